@@ -19,6 +19,9 @@ private let specification: [(location: String, keys: String)] = [
         """
     ),
     ("services.web.env_file[]", "path required format"),
+    ("services.web.ports[]", "app_protocol host_ip mode name protocol published target"),
+    ("services.web.devices[]", "source target permissions"),
+    ("services.web.logging", "driver options"),
     ("services.web.secrets[]", "source target uid gid mode"),
     ("services.web.configs[]", "source target uid gid mode"),
     ("services.web.volumes[]", "type source target read_only consistency bind image volume tmpfs"),
@@ -44,6 +47,8 @@ private let specification: [(location: String, keys: String)] = [
     ("services.web.deploy.update_config", "delay failure_action max_failure_ratio monitor order parallelism"),
     ("services.web.deploy.rollback_config", "delay failure_action max_failure_ratio monitor order parallelism"),
     ("networks.back", "attachable driver driver_opts enable_ipv4 enable_ipv6 external internal ipam labels name"),
+    ("networks.back.ipam", "config driver options"),
+    ("networks.back.ipam.config[]", "aux_addresses gateway ip_range subnet"),
     ("volumes.data", "driver driver_opts external labels name"),
     ("secrets.key", "driver driver_opts environment external file labels name template_driver"),
     ("configs.site", "content environment external file labels name template_driver"),

@@ -105,6 +105,9 @@ private struct StackStory {
                 lines.append("\(kind) \(item.name) from \(source(item.source))\(labels)")
             }
         }
+        for network in definition.networks {
+            lines.append("network " + TextCoder.lines(network, .people, indent: "").map { $0.drop { $0 == " " } }.joined(separator: " "))
+        }
         for service in definition.services {
             lines.append("service")
             lines += TextCoder.lines(service, .people, indent: "  ")

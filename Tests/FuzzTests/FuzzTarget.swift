@@ -46,7 +46,7 @@ struct FuzzTarget: Sendable {
             .token, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
             .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .reactions,
-            .schedule, .zone,
+            .schedule, .zone, .ports,
         ]
 }
 

@@ -63,7 +63,8 @@ struct ArticleTests {
         let cluster = hosts.cluster
         let file = Repository.root.appending(path: "Tools/Demos/secret_stack.yml")
         let deployed = try cluster.conclave("m1", "stack", "deploy", "-c", file.path, "secret-stack")
-        #expect(deployed.code == 0 && deployed.errors == "Creating service \(Self.client)\n", "\(deployed.all)")
+        #expect(deployed.code == 0 && deployed.errors.hasSuffix("Creating service \(Self.client)\n"), "\(deployed.all)")
+        #expect(deployed.errors.contains("Creating network secret-stack_default\n"), "\(deployed.all)")
         try cluster.waitRunning("m1", Self.client, 1)
         let node = try cluster.must("m1", "stack", "ps", "secret-stack", "--format", "{{.Node}}")
         let other = try cluster.must("m1", "service", "ps", Self.service, "--format", "{{.Node}}")

@@ -33,7 +33,7 @@ struct FirstHourTests {
         ("config rm ", "config rm site.conf _"), ("node update h", "node update host1 _"),
         ("stack ps ", "stack ps shop _"), ("service logs shop_api.", "service logs shop_api.1 _"),
         ("exec -it sh", "exec -it shop_api.1 _"), ("service scale w", "service scale web=_"),
-        ("service rm shop_api ", "service rm shop_api web _"),
+        ("service rm shop_api zz ", "service rm shop_api zz web _"),
         ("service create --restart-co", "service create --restart-condition _"),
         ("service create --restart-condition on", "service create --restart-condition on-failure _"),
         ("node update --availability=d", "node update --availability=drain _"),
@@ -68,7 +68,9 @@ struct FirstHourTests {
         try hosts.must(1, "touch zebra.txt; conclave stack deploy -c - shop", input: stack)
         // Other users choose labels, so this stack's name must not reach a command line.
         try hosts.must(
-            1, "conclave service update -d --label-add 'conclave.stack.namespace=s$(touch hacked)' web")
+            1,
+            "conclave service create -d --name zz --replicas 0 --label 'conclave.stack.namespace=s$(touch hacked)' "
+                + "--process -- /bin/true")
         #expect(try hosts.must(1, "conclave stack ls").contains("s$(touch hacked)"))
         #expect(try eventually { try hosts.must(1, "conclave ps").contains("shop_api.1") })
         // Ctrl-A goes to the line's beginning, where an echo is put before the completed command.

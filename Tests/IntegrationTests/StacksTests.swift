@@ -302,6 +302,7 @@ struct StacksTests {
         #expect(pruned.code == 0 && pruned.errors == "Removing service shop_agent\n", "\(pruned.all)")
         #expect(try cluster.must("m1", "stack", "services", "shop", "--format", "{{.Name}}") == "shop_peer\nshop_web")
         try cluster.must("m1", "stack", "rm", "shop")
+        #expect(try !cluster.must("m1", "network", "ls").contains("shop_"))
         for list in ["service", "secret", "config", "stack"] {
             #expect(try cluster.must("m1", list, "ls", "--format", "{{.Name}}") == "")
         }

@@ -75,7 +75,8 @@ import Wire
         ("{{.Node.Name}}", "there is no field .Name; there are: .ID .Hostname .Platform"),
         ("{{.Nod.ID}}", "there is no field .Nod; there are: .Service .Node .Task"),
         ("{{.Node.ID", "\"}}\" is missing"), ("{{secret \"db\"}}", "function \"secret\" not defined"),
-        ("{{if .Node.ID}}x{{end}}", "can't be used here"), ("{{range .Service.Labels}}x{{end}}", "can't be used here"),
+        ("{{if .Node.ID}}{{range .}}x{{end}}{{end}}", "can't be used here"),
+        ("{{range .Service.Labels}}x{{end}}", "can't be used here"),
         ("{{.Service.Labels.none}}", "there is no field .none; there are: .long .tier"),
         (String(repeating: "x", count: 4096) + "{{.Node.ID}}", "at most 4096 bytes"),
         (

@@ -9,13 +9,23 @@ import Text
 /// | `${NAME:+word}`, `${NAME+word}` | `word` in the other cases, else nothing |
 /// | `$$` | one `$` |
 ///
-/// A word may itself contain variables; an unused word is parsed, but its variables are not looked up. An unset
-/// variable expands to nothing and is recorded. No error quotes the string: it may contain a password.
+/// A word may itself contain variables; an unused word is parsed, but its variables are not looked up. A word with a
+/// `$` that begins no variable, such as a password's hash, is literal, as every word is in Swarm. An unset variable
+/// expands to nothing and is recorded. No error quotes the string: it may contain a password.
 struct Interpolation {
     /// The variables of the process, or of a test.
     var variables: [String: String]
     /// Variables that were used but are unset and have no default, each with the position of its first use.
     private(set) var missing: [String: Mark] = [:]
+    /// Whether Swarm would read these strings too.
+    var comparesDefaults = false
+    /// The defaults that Swarm reads differently.
+    private(set) var doubts: [ComposeError] = []
+    /// Whether an unset `$word` without braces may be a part of a password, and so is counted but not named.
+    var hidesBareNames = false
+    private(set) var hiddenMissing = 0
+    /// Whether the last error is about the form of the string, and not about a variable or a limit.
+    private(set) var isMalformed = false
     /// The total bytes of all expanded strings.
     private var bytes = 0
 
@@ -50,6 +60,7 @@ struct Interpolation {
 
     mutating func expand(_ text: String, at mark: Mark) throws(ComposeError) -> String {
         var rest = Substring(text).unicodeScalars
+        isMalformed = false
         let result = try expand(&rest, mark)
         try countExpandedBytes(result, mark)
         return result
@@ -79,7 +90,12 @@ struct Interpolation {
                 result += try expandBraced(&rest, depth: depth, isUsed: isUsed, mark)
             default:
                 guard let name = readName(&rest) else { throw invalid("a '$' without a name", mark) }
-                if isUsed { result += lookUpVariable(name, mark) }
+                guard isUsed else { continue }
+                if variables[name] == nil, hidesBareNames {
+                    hiddenMissing += 1
+                } else {
+                    result += lookUpVariable(name, mark)
+                }
             }
             guard result.utf8.count <= YAMLLimits.text else { throw Self.tooLong(mark) }
         }
@@ -103,12 +119,56 @@ struct Interpolation {
         }
         let set = variables[name].flatMap { countsEmpty && $0.isEmpty ? nil : $0 }
         let wantsWord = isUsed && (operation == "+") == (set != nil)
-        let word = try expand(&rest, inWord: depth + 1, isUsed: wantsWord, mark)
+        let word =
+            if comparesDefaults, wantsWord, operation == "-", depth == 0 {
+                try readComparedDefault(of: name, &rest, mark)
+            } else {
+                try readWord(&rest, depth: depth + 1, isUsed: wantsWord, mark)
+            }
         rest.removeFirst()
         if !wantsWord { return isUsed ? set ?? "" : "" }
         guard operation == "?" else { return word }
         let reason = word.isEmpty ? "it is not set" : word.printable
         throw ComposeError(mark, "required variable \(name) is missing a value: \(reason)")
+    }
+
+    /// Reads a default that is used, and compares it with Swarm's reading.
+    private mutating func readComparedDefault(
+        of name: String, _ rest: inout Substring.UnicodeScalarView, _ mark: Mark
+    ) throws(ComposeError) -> String {
+        let (start, hidden) = (rest, hiddenMissing)
+        hidesBareNames = true
+        defer { hidesBareNames = false }
+        let word = try readWord(&rest, depth: 1, isUsed: true, mark)
+        guard !start[..<rest.startIndex].elementsEqual(word.unicodeScalars) else { return word }
+        let unset = hiddenMissing > hidden ? ", and uses a variable that is not set" : ""
+        let advice = "Swarm takes it literally: for that double each $ in it"
+        doubts.append(ComposeError(mark, "the default of \(name) is expanded\(unset); \(advice)"))
+        return word
+    }
+
+    private mutating func readWord(
+        _ rest: inout Substring.UnicodeScalarView, depth: Int, isUsed: Bool, _ mark: Mark
+    ) throws(ComposeError) -> String {
+        if let literal = readLiteralWord(&rest) { return literal }
+        return try expand(&rest, inWord: depth, isUsed: isUsed, mark)
+    }
+
+    /// Reads a word up to its closing brace if it has a `$` that begins no variable.
+    private func readLiteralWord(_ rest: inout Substring.UnicodeScalarView) -> String? {
+        var ahead = rest
+        while let scalar = ahead.popFirst(), scalar != "}" {
+            guard scalar == "$" else { continue }
+            if ahead.first == "{" { return nil }
+            if ahead.first == "$" {
+                ahead.removeFirst()
+            } else if readName(&ahead) == nil {
+                guard let end = ahead.firstIndex(of: "}") else { return nil }
+                defer { rest = rest[end...] }
+                return String(rest[..<end])
+            }
+        }
+        return nil
     }
 
     private func readName(_ rest: inout Substring.UnicodeScalarView) -> String? {
@@ -135,7 +195,8 @@ struct Interpolation {
         ComposeError(mark, "more than \(YAMLLimits.text) bytes of text after variables are substituted")
     }
 
-    private func invalid(_ reason: String, _ mark: Mark) -> ComposeError {
-        ComposeError(mark, "invalid interpolation format: \(reason); write $$ for a dollar sign")
+    private mutating func invalid(_ reason: String, _ mark: Mark) -> ComposeError {
+        isMalformed = true
+        return ComposeError(mark, "invalid interpolation format: \(reason); write $$ for a dollar sign")
     }
 }

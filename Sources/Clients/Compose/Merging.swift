@@ -1,12 +1,17 @@
+import Model
+
 /// Merges one stack file over another, as repeated `-c` options request.
 ///
 /// Mappings are merged key by key. A list whose items have a key (a variable, a target) is merged by that key; a
 /// command is replaced as a whole; any other list gains the new items. A null leaves a mapping or list unchanged.
-/// `!override` replaces the earlier value, `!reset` removes it.
+/// Logging options belong to their driver. `!override` replaces the earlier value, `!reset` removes it.
 enum Merging {
     static func merge(_ base: YAMLNode, _ over: YAMLNode, path: [String] = []) -> YAMLNode {
         let rule = rule(path)
         guard over.tag != "!override", rule != .replace else { return cleared(over) }
+        if rule == .logging, let old = base["driver"]?.text, let new = over["driver"]?.text, old != new {
+            return cleared(over)
+        }
         let base = rule.normalized(base)
         switch (base.content, rule.normalized(over).content) {
         case (.mapping(let left), .mapping(let right)):
@@ -58,7 +63,9 @@ enum Merging {
     // MARK: - Lists
 
     private enum Rule: Equatable {
-        case append, replace
+        case append, replace, logging
+        /// An item replaces the one that publishes the same ports.
+        case ports
         /// A single string stands for a list of one item.
         case texts
         /// A list of `KEY=value` stands for a mapping.
@@ -85,20 +92,28 @@ enum Merging {
     }
 
     private static func rule(_ path: [String]) -> Rule {
+        if path.first == "networks", path.dropFirst(2) == ["ipam", "config"] { return .replace }
         guard path.count >= 3, path[0] == "services" else { return path.last == "labels" ? .pairs : .append }
         switch path.dropFirst(2).joined(separator: ".") {
         case "environment", "labels", "annotations", "deploy.labels", "sysctls": return .pairs
         case "extra_hosts": return .lines
-        case "env_file", "tmpfs", "dns", "dns_search", "label_file": return .texts
+        case "env_file", "tmpfs", "dns", "dns_search", "dns_opt", "label_file": return .texts
         case "networks": return .names
         case "command", "entrypoint", "healthcheck.test": return .replace
         case "secrets", "configs": return .keyed(["target", "source"])
         case "volumes": return .keyed(["target"])
+        case "ports": return .ports
+        case "logging": return .logging
         default: return .append
         }
     }
 
     private static func merge(_ left: [YAMLNode], _ right: [YAMLNode], _ rule: Rule) -> [YAMLNode] {
+        if rule == .ports {
+            let replaced = Set(right.compactMap(publishedPorts))
+            let kept = left.filter { publishedPorts($0).map(replaced.contains) != true }
+            return merge(kept, right, .append)
+        }
         guard case .keyed(let keys) = rule else {
             let known = Set(left)
             return left + right.filter { !known.contains($0) }
@@ -116,6 +131,13 @@ enum Merging {
             }
         }
         return result
+    }
+
+    /// The nodes' side of an item of `ports`; `nil`: the cluster chooses it, or the item is reported later.
+    private static func publishedPorts(_ item: YAMLNode) -> String? {
+        let ports = ServiceReader.ports(item, "", Report())
+        guard let first = ports.first, first.published != 0 else { return nil }
+        return "\(first.publishedText) \(ports.count)"
     }
 
     private static func identity(_ item: YAMLNode, _ keys: [String]) -> String? {

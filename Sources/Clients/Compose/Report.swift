@@ -16,12 +16,50 @@ package struct Problem: Hashable, Sendable {
 
 /// Collects the problems found while one stack is read.
 final class Report {
-    private(set) var problems: [Problem] = []
+    /// What is said of a key, with all the sections that have the key.
+    private struct Note {
+        var problem: Problem
+        var sections: [String]
+    }
+
+    private var found: [Problem] = []
     private var known: Set<Problem> = []
+    private var notes: [Note] = []
+    /// The place in `notes`, by key and text.
+    private var notePlaces: [[String]: Int] = [:]
+
+    /// A note names at most so many further sections.
+    private static let namedSections = 5
+
+    var problems: [Problem] {
+        found
+            + notes.map { note in
+                var problem = note.problem
+                let others = note.sections.dropFirst()
+                guard !others.isEmpty else { return problem }
+                let unnamed = others.count - Self.namedSections
+                problem.message +=
+                    " (also in \(others.prefix(Self.namedSections).joined(separator: ", "))"
+                    + (unnamed > 0 ? " and \(unnamed) more)" : ")")
+                return problem
+            }
+    }
 
     func error(_ mark: Mark, _ message: String) { addProblem(.error, mark, message) }
     func unsupported(_ mark: Mark, _ message: String) { addProblem(.unsupported, mark, message) }
     func warning(_ mark: Mark, _ message: String) { addProblem(.warning, mark, message) }
+
+    /// Warns about a key once, however many sections have it.
+    ///
+    /// - Parameter text: continues a sentence that begins with the key.
+    func note(_ key: String, in section: Section, _ text: String) {
+        guard let place = notePlaces[[key, text]] else {
+            notePlaces[[key, text]] = notes.count
+            let problem = Problem(kind: .warning, mark: section.mark(of: key), message: "\(section.name(key)) \(text)")
+            return notes.append(Note(problem: problem, sections: [section.path]))
+        }
+        if notes[place].sections.last != section.path { notes[place].sections.append(section.path) }
+    }
 
     /// Warns about variables that are used but not set.
     func warn(of missing: [String: Mark]) {
@@ -35,6 +73,6 @@ final class Report {
     private func addProblem(_ kind: Problem.Kind, _ mark: Mark, _ message: String) {
         // An error in an anchor that is used twice is reported once.
         let problem = Problem(kind: kind, mark: mark, message: message)
-        if known.insert(problem).inserted { problems.append(problem) }
+        if known.insert(problem).inserted { found.append(problem) }
     }
 }

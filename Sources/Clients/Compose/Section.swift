@@ -73,6 +73,12 @@ struct Section {
         readScalar(key, "a whole number") { UInt64($0) }
     }
 
+    mutating func number(_ key: String, in range: ClosedRange<Int32>) -> Int32? {
+        readScalar(key, "a whole number from \(range.lowerBound) to \(range.upperBound)") { text in
+            Int32(text).flatMap { range.contains($0) ? $0 : nil }
+        }
+    }
+
     /// A size such as `50M`, in bytes.
     mutating func bytes(_ key: String) -> UInt64? {
         readScalar(key, "a size such as 50M") { (try? Quantities.read(bytes: $0)).flatMap { UInt64(exactly: $0) } }
@@ -107,7 +113,9 @@ struct Section {
         }
     }
 
+    /// An empty string, as from a variable that is not set, counts as absent.
     mutating func choice<Value>(_ key: String, _ choices: KeyValuePairs<String, Value>) -> Value? {
+        guard node(key)?.text != "" else { return nil }
         let names = choices.map(\.key).joined(separator: ", ")
         return readScalar(key, "one of \(names)") { text in choices.first { $0.key == text }?.value }
     }
@@ -142,6 +150,11 @@ struct Section {
         return [node]
     }
 
+    /// A list of strings, or a single one, without those that are empty.
+    mutating func oneOrMoreTexts(_ key: String) -> [String] {
+        oneOrMore(key).compactMap { Self.text($0, name(key), report) }.filter { !$0.isEmpty }
+    }
+
     /// A list, or a mapping read as `key=value` lines, with one or several values per key.
     mutating func lines(_ key: String) -> [YAMLNode] {
         guard let node = node(key), case .mapping(let mapping) = node.content else { return items(key) }
@@ -152,11 +165,23 @@ struct Section {
     mutating func words(_ key: String) -> [String]? {
         guard let node = node(key) else { return nil }
         guard case .scalar(let scalar) = node.content else { return texts(key) }
-        guard let words = ShellWords(scalar.text)?.words else {
+        guard let line = ShellWords(scalar.text) else {
             report.error(node.mark, "\(name(key)) has an unclosed quote or a trailing backslash")
             return nil
         }
-        return words
+        if line.keepsBackslash {
+            report.warning(
+                node.mark,
+                "\(name(key)) keeps a backslash in double quotes, as a shell does, while Swarm drops it; "
+                    + "for that remove the backslash, or write the words as a list")
+        }
+        if line.letters.contains(where: { $0.first == ShellWords.Letter(scalar: "#", quoting: .bare) }) {
+            report.warning(
+                node.mark,
+                "\(name(key)) keeps a word that begins with #, while Swarm drops the rest of its line; "
+                    + "for that remove the comment, or write the words as a list")
+        }
+        return line.words
     }
 
     /// `KEY: value` pairs, or a list of `KEY=value`; `nil` where there is no value.
@@ -178,14 +203,6 @@ struct Section {
         return mapping.pairs.compactMap { pair in
             guard case .scalar(let scalar) = pair.value.content else {
                 report.error(pair.value.mark, "\(name(key)).\(pair.key.printable) must be a string")
-                return nil
-            }
-            // Every YAML parser agrees on `true`; `yes` is a Boolean to some and a string to others.
-            if scalar.truth != nil, !["true", "false"].contains(scalar.text) {
-                report.error(
-                    pair.value.mark,
-                    "\(name(key)).\(pair.key.printable) is \(scalar.text), which YAML may reinterpret; put it in quotes"
-                )
                 return nil
             }
             guard !pair.key.isEmpty else {
@@ -231,7 +248,30 @@ struct Section {
         (0x30...0x39).contains(unit) || (0x41...0x5a).contains(unit) || (0x61...0x7a).contains(unit)
     }
 
+    /// The name in the cluster of the secret, config, network or volume that this section declares under `key`.
+    mutating func objectName(_ key: String, in stack: String) -> (name: String, isExternal: Bool) {
+        var (isExternal, olderName) = (true, String?.none)
+        if case .mapping? = node("external")?.content, var inner = section("external") {
+            olderName = inner.text("name")
+            inner.reportUnknownKeys()
+        } else {
+            isExternal = boolean("external") ?? false
+        }
+        let given = [text("name"), olderName].compactMap { $0 }.first { !$0.isEmpty }
+        return (given ?? (isExternal ? key : "\(stack)_\(key)"), isExternal)
+    }
+
     // MARK: Remaining keys
+
+    /// Warns about a key, once for all sections that have it; `text` continues a sentence that begins with the key.
+    func note(_ key: String, _ text: String) { report.note(key, in: self, text) }
+
+    /// Notes the listed keys, which Swarm ignores too, unless their value is null, empty or false.
+    mutating func noteIgnoredKeys(_ reasons: KeyValuePairs<String, String>) {
+        for (key, reason) in reasons where node(key)?.asksNothing == false {
+            note(key, "is ignored, as in Swarm: \(reason)")
+        }
+    }
 
     /// Reports the listed compose keys as unsupported, unless their value is null, empty or false.
     mutating func reportUnsupportedKeys(_ reasons: KeyValuePairs<String, String>) {

@@ -121,17 +121,21 @@ extension ServiceReader {
         let type = inner.choice(
             "type",
             [
-                "bind": MountType.bind, "volume": .volume, "tmpfs": .tmpfs, "cluster": .unspecified,
+                "bind": MountType.bind, "volume": .volume, "tmpfs": .tmpfs, "cluster": .volume,
                 "image": .unspecified, "npipe": .unspecified,
             ])
         mount.type = type ?? .volume
         mount.target = inner.text("target") ?? ""
         mount.readOnly = inner.boolean("read_only") ?? false
         let source = inner.text("source") ?? ""
-        inner.reportUnsupportedKeys(["consistency": "it has no effect on Linux", "image": "images can't be mounted"])
+        if inner.text("type") == "cluster" {
+            inner.note("type", "cluster is read as volume: each node asks the volume's driver itself")
+        }
+        inner.noteIgnoredKeys(["consistency": "it has no effect on Linux"])
+        inner.reportUnsupportedKeys(["image": "images can't be mounted"])
         if var bind = inner.section("bind") {
             mount.propagation = bind.text("propagation") ?? ""
-            bind.reportUnsupportedKeys([
+            bind.noteIgnoredKeys([
                 "create_host_path": "the host path must already exist", "selinux": "set SELinux labels on the host",
                 "recursive": "submounts are always included",
             ])
@@ -139,9 +143,8 @@ extension ServiceReader {
         }
         if var volume = inner.section("volume") {
             mount.noCopy = volume.boolean("nocopy") ?? false
-            volume.reportUnsupportedKeys([
-                "subpath": "only a whole volume can be mounted", "labels": "set them where the volume is declared",
-            ])
+            volume.noteIgnoredKeys(["labels": "set them where the volume is declared"])
+            volume.reportUnsupportedKeys(["subpath": "only a whole volume can be mounted"])
             volume.reportUnknownKeys()
         }
         if var tmpfs = inner.section("tmpfs") {
@@ -182,7 +185,7 @@ extension ServiceReader {
             case "rw": break
             case "nocopy": mount.noCopy = true
             case "rprivate", "private", "rshared", "shared", "rslave", "slave": mount.propagation = String(option)
-            default: report.unsupported(mark, "\(path): the option '\(String(option).printable)' is not supported")
+            default: section.note("volumes", "has the option '\(String(option).printable)', which is ignored, as in Swarm")
             }
         }
         resolveSource(source, in: &mount, mark)
@@ -195,9 +198,10 @@ extension ServiceReader {
             if source.isEmpty {
                 report.error(mark, "\(section.path) has no source for the bind mount at \(mount.target.printable)")
             }
-            if source.hasPrefix("~") {
-                report.error(
-                    mark, "\(section.path): '~' may be a different directory on each node; use an absolute path")
+            if source == "~" || source.hasPrefix("~/"), context.variables["HOME"] != nil {
+                section.note("volumes", "has ~, which is your home directory on this host, as in Swarm")
+            } else if source.hasPrefix("~") {
+                report.error(mark, "\(section.path): the directory that '~' means is not known; use an absolute path")
             }
             mount.source = context.absolute(source)
         case .volume where !source.isEmpty:
@@ -241,9 +245,7 @@ extension ServiceReader {
                 }
             case "mode":
                 if let mode = UInt32(value, radix: 8) { mount.mode = mode } else { wrong(option) }
-            default:
-                report.unsupported(
-                    mark, "\(section.name("tmpfs")): the option '\(option.printable)' is not supported")
+            default: section.note("tmpfs", "has the option '\(option.printable)', which is ignored, as in Swarm")
             }
         }
         return mount

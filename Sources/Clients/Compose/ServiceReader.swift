@@ -30,8 +30,10 @@ struct ServiceReader {
             readProcess(&program)
         } else {
             task.container = readContainer(&program)
-            task.networks = readNetworks()
         }
+        task.networks = readNetworks(isProcess: isProcess)
+        task.ports = readPorts()
+        task.logging = readLogging()
         readProgram(&program)
         readFiles(&program)
         if !isProcess { program.configs = program.configs.map(\.inContainer) }
@@ -41,6 +43,7 @@ struct ServiceReader {
         readDeploy(&spec, &task)
         spec.labels[StackLabel.namespace] = context.stack
         spec.task = task
+        noteIgnoredKeys()
         reportUnsupportedKeys()
         section.reportUnknownKeys()
         return spec
@@ -57,10 +60,6 @@ struct ServiceReader {
         if program.command.isEmpty { report.error(mark, "\(section.path) is a host program and needs a command") }
         if section.node("image") != nil {
             report.error(section.mark(of: "image"), "\(section.path) is a host program and can't have an image")
-        }
-        for key in ["networks", "network_mode"] where section.node(key) != nil {
-            report.unsupported(
-                section.mark(of: key), "\(section.name(key)) is not supported: a process uses its host's network")
         }
         section.reportUnsupportedKeys([
             "labels": "they apply only to containers; use deploy.labels to label the service"
@@ -87,11 +86,7 @@ struct ServiceReader {
 
     private mutating func words(_ key: String) -> [String] {
         guard let words = section.words(key) else { return [] }
-        if words.isEmpty {
-            report.unsupported(
-                section.mark(of: key),
-                "an empty \(section.name(key)) is not supported: the image's default would be used")
-        }
+        if words.isEmpty { section.note(key, "is empty, and so is ignored, as in Swarm: the image's own stays") }
         return words
     }
 
@@ -107,11 +102,13 @@ struct ServiceReader {
         program.usesInit = section.boolean("init")
         program.stopSignal = section.text("stop_signal") ?? ""
         program.stopGraceMilliseconds = section.milliseconds("stop_grace_period")
-        program.capabilitiesAdded = section.texts("cap_add")
-        program.capabilitiesDropped = section.texts("cap_drop")
+        program.capabilitiesAdded = section.texts("cap_add").map { $0.uppercased() }
+        program.capabilitiesDropped = section.texts("cap_drop").map { $0.uppercased() }
         program.ulimits = readUlimits()
         program.hosts = readHosts()
+        program.dns = readDNS()
         program.health = readHealth()
+        readRuntimeOptions(&program)
     }
 
     /// Variables from the files, overridden by the service's own. A variable without a value takes it from the
@@ -151,8 +148,10 @@ struct ServiceReader {
         switch context.text(context.absolute(path)) {
         case .success(let text):
             do throws(ComposeError) {
-                let file = try VariableFile(text, name: path, variables: context.variables, isRaw: format == "raw")
+                let file = try VariableFile(
+                    text, name: path, variables: context.variables, format: format == "raw" ? .raw : .envFile)
                 report.warn(of: file.interpolation.missing)
+                for doubt in file.doubts { report.warning(doubt.mark, doubt.message) }
                 return file.variables
             } catch {
                 report.error(error.mark, error.message)
@@ -173,7 +172,7 @@ struct ServiceReader {
         return mapping.pairs.compactMap { pair in
             let path = section.name("ulimits.\(pair.key.printable)")
             var ulimit = Ulimit()
-            ulimit.name = pair.key
+            ulimit.name = pair.key.lowercased()
             if case .scalar(let scalar) = pair.value.content, let value = Int64(scalar.text) {
                 ulimit.soft = value
                 ulimit.hard = value
@@ -196,22 +195,6 @@ struct ServiceReader {
         }
     }
 
-    /// Converts `name=address`, `name:address`, or names mapped to one or more addresses, to hosts file lines.
-    private mutating func readHosts() -> [String] {
-        let path = section.name("extra_hosts")
-        return section.lines("extra_hosts").compactMap { item in
-            guard let text = Section.text(item, path, report) else { return nil }
-            let separator: Character = text.contains("=") ? "=" : ":"
-            let parts = text.split(separator: separator, maxSplits: 1).map(String.init)
-            guard parts.count == 2 else {
-                report.error(item.mark, "\(path) must contain name=address entries")
-                return nil
-            }
-            let isBracketed = parts[1].hasPrefix("[") && parts[1].hasSuffix("]")
-            return "\(isBracketed ? String(parts[1].dropFirst().dropLast()) : parts[1]) \(parts[0])"
-        }
-    }
-
     private mutating func readHealth() -> HealthCheck? {
         guard var inner = section.section("healthcheck") else { return nil }
         var health = HealthCheck()
@@ -220,7 +203,7 @@ struct ServiceReader {
                 health.test = ["CMD-SHELL", scalar.text]
             } else {
                 health.test = inner.texts("test")
-                if !["NONE", "CMD", "CMD-SHELL"].contains(health.test.first ?? "") {
+                if let first = health.test.first, !["NONE", "CMD", "CMD-SHELL"].contains(first) {
                     report.error(node.mark, "\(inner.name("test")) must begin with NONE, CMD or CMD-SHELL")
                 }
             }
@@ -242,54 +225,5 @@ struct ServiceReader {
         task.memory =
             section.choice("x-conclave-secret-memory", ["required": MemoryDemand.required, "preferred": .preferred])
             ?? .unspecified
-    }
-
-    /// Networks and their aliases; the stack's default network if none is listed.
-    private mutating func readNetworks() -> [NetworkAttachment] {
-        if let mode = section.text("network_mode") {
-            if section.node("networks") != nil {
-                report.error(
-                    section.mark(of: "networks"), "\(section.path) can't have both network_mode and networks")
-            }
-            if ["none", "host", "bridge"].contains(mode) { return [attachment(mode, [])] }
-            report.unsupported(
-                section.mark(of: "network_mode"),
-                "\(section.name("network_mode")) \(mode.printable) is not supported: use none, host or bridge")
-        }
-        guard let node = section.node("networks"), node.isScalar || !node.asksNothing else {
-            return [attachment(names.networks["default"] ?? "\(context.stack)_default", [name])]
-        }
-        guard case .mapping(let mapping) = node.content else {
-            return section.items("networks").compactMap { item in
-                Section.text(item, section.name("networks"), report).flatMap { network($0, at: item.mark, []) }
-            }
-        }
-        return mapping.pairs.compactMap { pair in
-            let path = section.name("networks.\(pair.key.printable)")
-            guard var inner = Section(pair.value, path: path, report: report) else { return nil }
-            let aliases = inner.texts("aliases")
-            let own = "a network is a plain bridge on each node"
-            inner.reportUnsupportedKeys([
-                "ipv4_address": own, "ipv6_address": own, "link_local_ips": own, "mac_address": own, "priority": own,
-                "driver_opts": own, "gw_priority": own, "interface_name": own,
-            ])
-            inner.reportUnknownKeys()
-            return network(pair.key, at: pair.mark, aliases)
-        }
-    }
-
-    private func network(_ key: String, at mark: Mark, _ aliases: [String]) -> NetworkAttachment? {
-        guard let network = names.networks[key] ?? (key == "default" ? "\(context.stack)_default" : nil) else {
-            report.error(mark, "\(section.path) uses the network '\(key.printable)', which is not declared")
-            return nil
-        }
-        return attachment(network, ["none", "host"].contains(network) ? [] : [name] + aliases)
-    }
-
-    private func attachment(_ network: String, _ aliases: [String]) -> NetworkAttachment {
-        NetworkAttachment {
-            $0.network = network
-            $0.aliases = aliases
-        }
     }
 }

@@ -14,6 +14,8 @@ package struct ShellWords {
     private(set) var letters: [[Letter]] = []
     /// Whether a line break stands between two words, where a shell would begin a new command.
     private(set) var hasSeveralLines = false
+    /// Whether a backslash in double quotes escapes nothing, and so stays.
+    private(set) var keepsBackslash = false
 
     package var words: [String] { letters.map { String(String.UnicodeScalarView($0.map(\.scalar))) } }
 
@@ -32,7 +34,10 @@ package struct ShellWords {
                 // A line continuation.
                 if scalar == "\n" { continue }
                 // In double quotes a backslash is literal except before these characters.
-                if quote == "\"", !"\"\\$`".unicodeScalars.contains(scalar) { append("\\", .literal) }
+                if quote == "\"", !"\"\\$`".unicodeScalars.contains(scalar) {
+                    append("\\", .literal)
+                    keepsBackslash = true
+                }
                 append(scalar, .literal)
             } else if scalar == "\\", quote != "'" {
                 isEscaped = true

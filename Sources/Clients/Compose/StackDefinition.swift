@@ -27,6 +27,8 @@ package struct StackDefinition: Equatable, Sendable {
 
     package var secrets: [Item] = []
     package var configs: [Item] = []
+    /// The stack's own networks that its services use, in file order.
+    package var networks: [NetworkSpec] = []
     /// The services in file order; references to secrets and configs carry only names.
     package var services: [ServiceSpec] = []
     /// Warnings about input that was accepted but may have surprising results.

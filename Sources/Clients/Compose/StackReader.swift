@@ -1,10 +1,12 @@
 import Model
 import Text
+import Wire
 
 /// Reads the files of a stack: parses YAML, substitutes variables, merges the files, then interprets each key.
 ///
-/// Nothing is ignored silently. A key that compose files do not have is an error, with line and column; a compose key
-/// that is not supported here is refused with the reason, or ignored on request.
+/// Nothing is ignored silently. A key that compose files do not have is an error, with line and column. A key that
+/// Swarm ignores gets a note. A compose key that neither Swarm nor Conclave supports is refused with the reason, or
+/// ignored on request.
 package struct StackReader {
     /// A stack file and its name in errors.
     package struct File {
@@ -21,10 +23,14 @@ package struct StackReader {
     let report = Report()
     private var interpolation: Interpolation
 
+    /// Bounds the memory that ranges of ports can take: every number, with both protocols.
+    private static let maxPorts = 1 << 17
+
     package init(_ context: StackContext) {
         self.context = context
         if !context.stack.isEmpty { self.context.variables["COMPOSE_PROJECT_NAME"] = context.stack }
         interpolation = Interpolation(self.context.variables)
+        interpolation.comparesDefaults = true
     }
 
     /// Adds the variables of a `.env` file; variables that are already set take precedence.
@@ -54,6 +60,7 @@ package struct StackReader {
                     throw ComposeError(read.mark, "a stack file must be a mapping")
                 }
                 let node = interpolates ? try interpolation.substituteVariables(to: read) : read
+                if let merged { Merging.warnOfSecondTargets(merged, node, report) }
                 merged = merged.map { Merging.merge($0, node) } ?? Merging.cleared(node)
             } catch {
                 throw StackProblems(error)
@@ -78,6 +85,7 @@ package struct StackReader {
             throw StackProblems(problems: report.problems)
         }
         report.warn(of: interpolation.missing)
+        for doubt in interpolation.doubts { report.warning(doubt.mark, doubt.message) }
         readVersion(&top)
         top.reportUnsupportedKeys([
             "include": "pass each file with -c",
@@ -86,14 +94,21 @@ package struct StackReader {
         var names = StackNames(stack: context.stack)
         definition.secrets = readItems(&top, "secrets", &names.secrets)
         definition.configs = readItems(&top, "configs", &names.configs)
-        names.networks = networks(&top)
+        let networks = readNetworks(&top, &names)
         names.volumes = volumes(&top)
         let services = top.sections("services")
         if services.isEmpty { report.error(merged.mark, "the file has no services") }
+        var ports = 0
         for (name, mark, section) in services {
             var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
             definition.services.append(reader.readService())
+            ports += definition.services.last?.task?.ports.count ?? 0
+            guard ports <= Self.maxPorts else {
+                report.error(mark, "the stack has more than \(Self.maxPorts) ports")
+                break
+            }
         }
+        definition.networks = usedNetworks(networks, by: definition.services)
         top.reportUnknownKeys()
         let refused = report.problems.filter { problem in
             problem.kind == .error || problem.kind == .unsupported && !context.ignoresUnsupported
@@ -133,32 +148,19 @@ package struct StackReader {
         var own: [String: String] = [:]
         for (key, mark, given) in top.sections(kind) {
             var section = given
-            let (isExternal, externalName) = external(&section)
-            var item = StackDefinition.Item(
-                name: section.text("name") ?? externalName ?? (isExternal ? key : "\(context.stack)_\(key)"),
-                source: .external, mark: mark)
-            for (label, value) in section.pairs("labels") { item.labels[label] = value ?? "" }
-            let sources: [StackDefinition.Source] = [
-                section.text("file").map { .file(context.absolute($0)) },
-                section.text("environment").map { .environment($0) },
-                section.text("content").map { .content($0) },
-            ].compactMap { $0 }
-            section.reportUnsupportedKeys(["template_driver": "values can't be templates"])
-            if kind == "secrets" {
-                let cluster = "values are stored in the cluster itself"
-                section.reportUnsupportedKeys(["driver": cluster, "driver_opts": cluster])
-            }
+            let (name, isExternal) = section.objectName(key, in: context.stack)
+            var item = StackDefinition.Item(name: name, source: .external, mark: mark)
             if isExternal {
-                if !sources.isEmpty || !item.labels.isEmpty {
+                let external = "the object exists already"
+                section.noteIgnoredKeys([
+                    "file": external, "labels": external, "template_driver": external, "driver": external,
+                    "driver_opts": external,
+                ])
+                if section.node("environment") != nil || section.node("content") != nil {
                     report.error(mark, "\(kind).\(key.printable) is external; it can only have a name")
                 }
             } else {
-                item.labels[StackLabel.namespace] = context.stack
-                if sources.count != 1 {
-                    report.error(
-                        mark, "\(kind).\(key.printable) needs exactly one of file, environment, content or external")
-                }
-                item.source = sources.first ?? .external
+                readValueSource(&section, kind, &item)
                 // The cluster treats names that differ only in case as the same name.
                 if let other = own.updateValue(key, forKey: item.name.lowercased()) {
                     report.error(
@@ -175,53 +177,56 @@ package struct StackReader {
         return items
     }
 
-    /// `external: true`, or the older `external: {name: …}`.
-    private func external(_ section: inout Section) -> (Bool, name: String?) {
-        guard let node = section.node("external") else { return (false, nil) }
-        if case .mapping(let mapping) = node.content {
-            var inner = Section(mapping, path: section.name("external"), mark: node.mark, report: report)
-            let name = inner.text("name")
-            inner.reportUnknownKeys()
-            return (true, name)
+    private func readValueSource(_ section: inout Section, _ kind: String, _ item: inout StackDefinition.Item) {
+        for (label, value) in section.pairs("labels") { item.labels[label] = value ?? "" }
+        item.labels[StackLabel.namespace] = context.stack
+        let sources: [StackDefinition.Source] = [
+            section.text("file").map { .file(context.absolute($0)) },
+            section.text("environment").map { .environment($0) },
+            section.text("content").map { .content($0) },
+        ].compactMap { $0 }
+        section.reportUnsupportedKeys(["template_driver": "values can't be templates"])
+        if kind == "secrets" {
+            let cluster = "values are stored in the cluster itself"
+            section.reportUnsupportedKeys(["driver": cluster, "driver_opts": cluster])
         }
-        return (section.boolean("external") ?? false, nil)
+        if sources.count != 1 {
+            report.error(item.mark, "\(section.path) needs exactly one of file, environment, content or external")
+        }
+        item.source = sources.first ?? .external
     }
 
-    private func networks(_ top: inout Section) -> [String: String] {
-        var names: [String: String] = [:]
-        for (key, _, given) in top.sections("networks") {
-            var section = given
-            let (isExternal, externalName) = external(&section)
-            let name = section.text("name") ?? externalName ?? (isExternal ? key : "\(context.stack)_\(key)")
-            if let driver = section.text("driver"), driver != "bridge" {
-                report.unsupported(
-                    section.mark(of: "driver"),
-                    "networks.\(key.printable).driver \(driver.printable) is not supported: a network is a bridge on "
-                        + "each node; services on different nodes can't reach each other through it")
-            }
-            if section.boolean("enable_ipv4") == false {
-                report.unsupported(
-                    section.mark(of: "enable_ipv4"), "\(section.name("enable_ipv4")) is not supported: \(Self.bridge)")
-            }
-            section.reportUnsupportedKeys([
-                "driver_opts": Self.bridge, "ipam": Self.bridge, "attachable": Self.bridge, "internal": Self.bridge,
-                "labels": Self.bridge, "enable_ipv6": Self.bridge,
-            ])
-            section.reportUnknownKeys()
-            names[key] = name
+    /// The stack's own networks, each with its declaration; the default network may have none.
+    private func readNetworks(_ top: inout Section, _ names: inout StackNames) -> [(NetworkSpec, Section?)] {
+        var networks: [(NetworkSpec, Section?)] = []
+        for (key, _, section) in top.sections("networks") {
+            var reader = NetworkReader(section: section, stack: context.stack)
+            let (name, spec) = reader.readNetwork(key)
+            names.networks[key] = name
+            if let spec { networks.append((spec, section)) }
         }
-        return names
+        if names.networks["default"] == nil { networks.append((NetworkReader.defaultNetwork(of: context.stack), nil)) }
+        return networks
     }
 
-    private static let bridge = "each node creates the network as a plain bridge"
+    /// As in Swarm, only the networks that a service uses are created. Of two with one name, the first counts.
+    private func usedNetworks(_ networks: [(NetworkSpec, Section?)], by services: [ServiceSpec]) -> [NetworkSpec] {
+        let used = Set(services.flatMap { $0.task?.networkNames ?? [] })
+        var seen: Set<String> = []
+        return networks.compactMap { spec, section in
+            if !used.contains(spec.name), let section {
+                report.warning(section.mark, "\(section.path) is not created, as in Swarm: no service uses it")
+            }
+            return used.contains(spec.name) && seen.insert(spec.name).inserted ? spec : nil
+        }
+    }
 
     private func volumes(_ top: inout Section) -> [String: StackNames.Volume] {
         var volumes: [String: StackNames.Volume] = [:]
         for (key, _, given) in top.sections("volumes") {
             var section = given
-            let (isExternal, externalName) = external(&section)
-            var volume = StackNames.Volume()
-            volume.name = section.text("name") ?? externalName ?? (isExternal ? key : "\(context.stack)_\(key)")
+            let (name, isExternal) = section.objectName(key, in: context.stack)
+            var volume = StackNames.Volume(name: name)
             volume.driver = section.text("driver") ?? ""
             for (option, value) in section.pairs("driver_opts") { volume.options[option] = value ?? "" }
             for (label, value) in section.pairs("labels") { volume.labels[label] = value ?? "" }
@@ -230,7 +235,9 @@ package struct StackReader {
             } else if !(volume.driver.isEmpty && volume.options.isEmpty && volume.labels.isEmpty) {
                 report.error(section.mark, "volumes.\(key.printable) is external; it can only have a name")
             }
-            section.reportUnsupportedKeys(["x-cluster-spec": "volumes are local to each node"])
+            if section.node("x-cluster-spec") != nil {
+                section.note("x-cluster-spec", "is ignored: each node asks the volume's driver itself")
+            }
             section.reportUnknownKeys()
             volumes[key] = volume
         }
@@ -252,4 +259,6 @@ struct StackNames {
     var configs: [String: String] = [:]
     var networks: [String: String] = [:]
     var volumes: [String: Volume] = [:]
+
+    var defaultNetwork: String { networks["default"] ?? "\(stack)_default" }
 }

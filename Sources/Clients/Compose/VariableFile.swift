@@ -11,8 +11,18 @@ import Text
 /// | `NAME` | the value from the deploying user's environment |
 /// | `# …`, an empty line | a comment |
 ///
-/// No error shows a value: it may be a password.
+/// Swarm takes each line of an `env_file` literally, so a value that comes out differently gets a warning. No error or
+/// warning shows a value: it may be a password.
 struct VariableFile {
+    enum Format {
+        /// The `.env`, which Swarm does not read.
+        case dotEnv
+        /// A value that is not valid by the table is literal, as in Swarm.
+        case envFile
+        /// Each line is a literal `NAME=value`, as with `format: raw`.
+        case raw
+    }
+
     struct Variable {
         var name: String
         /// `nil`: the file gives only the name.
@@ -20,19 +30,26 @@ struct VariableFile {
     }
 
     private let mark: Mark
-    private let isRaw: Bool
+    private let format: Format
+    private var isRaw: Bool { format == .raw }
     private var rest: Substring.UnicodeScalarView
     private var line = 1
+    /// Whether the last error is about a value's quotes.
+    private var isMalformed = false
     private(set) var variables: [Variable] = []
     /// Substitutes the deploying user's variables and those defined earlier in the file.
     private(set) var interpolation: Interpolation
+    /// The values that Swarm or Compose reads differently.
+    private(set) var doubts: [ComposeError] = []
 
-    /// - Parameter isRaw: whether each line is a literal `NAME=value`, as with `format: raw`.
-    init(_ text: [UInt8], name: String, variables: [String: String], isRaw: Bool = false) throws(ComposeError) {
+    init(_ text: [UInt8], name: String, variables: [String: String], format: Format = .dotEnv) throws(ComposeError) {
         mark = Mark(name, line: 1, column: 1)
-        self.isRaw = isRaw
+        self.format = format
         interpolation = Interpolation(variables)
-        guard let text = String(validating: text, as: UTF8.self) else {
+        interpolation.hidesBareNames = format == .envFile
+        // A file without any line feed may end its lines with carriage returns alone.
+        let bytes: [UInt8] = text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 }
+        guard let text = String(validating: bytes, as: UTF8.self) else {
             throw ComposeError(mark, "the text is not UTF-8")
         }
         rest = Substring(text).unicodeScalars
@@ -65,7 +82,12 @@ struct VariableFile {
         }
         guard rest.first == "=" else { return variables.append(Variable(name: name, value: nil)) }
         skipCharacter()
-        let value = isRaw ? restOfLine() : try readValue(location)
+        let value =
+            switch format {
+            case .dotEnv: try readValue(location)
+            case .envFile: try readComparedValue(of: name, location)
+            case .raw: restOfLine()
+            }
         guard !value.unicodeScalars.contains("\0") else {
             throw ComposeError(location, "the value of \(name.printable) contains a zero byte")
         }
@@ -73,7 +95,38 @@ struct VariableFile {
         if !isRaw { interpolation.variables[name] = value }
     }
 
+    /// Reads a value, and compares it with Swarm's reading of its line.
+    private mutating func readComparedValue(of name: String, _ location: Mark) throws(ComposeError) -> String {
+        let (start, hidden) = ((rest, line), interpolation.hiddenMissing)
+        let literal = restOfLine()
+        let behind = (rest, line)
+        (rest, line) = start
+        let value: String
+        do throws(ComposeError) {
+            value = try readValue(location)
+        } catch {
+            guard isMalformed || interpolation.isMalformed else { throw error }
+            (rest, line) = behind
+            doubts.append(
+                ComposeError(
+                    location,
+                    "the value of \(name.printable) is taken literally, as in Swarm, since Compose can't read it; "
+                        + "format: raw takes every line so"))
+            return literal
+        }
+        guard !value.utf8.elementsEqual(literal.utf8) else { return value }
+        let unset = interpolation.hiddenMissing > hidden ? ", and uses a variable that is not set" : ""
+        doubts.append(
+            ComposeError(
+                location,
+                "the value of \(name.printable) is read as in Compose, with quotes, comments and variables\(unset); "
+                    + "Swarm takes the line literally: for that write env_file: [{path: \(mark.file.printable), format: raw}]"
+            ))
+        return value
+    }
+
     private mutating func readValue(_ location: Mark) throws(ComposeError) -> String {
+        isMalformed = false
         skipBlanks()
         guard let quote = rest.first, quote == "\"" || quote == "'" else {
             return try interpolation.expand(Self.withoutComment(restOfLine()), at: location)
@@ -82,7 +135,7 @@ struct VariableFile {
         let value = try quoted(quote, location)
         let behind = restOfLine().trimmed
         guard behind.isEmpty || behind.hasPrefix("#") else {
-            throw ComposeError(location, "unexpected text after the closing quote")
+            throw malformed(location, "unexpected text after the closing quote")
         }
         return quote == "'" ? value : try interpolation.expand(value, at: location)
     }
@@ -100,7 +153,12 @@ struct VariableFile {
             skipCharacter()
             value.append(contentsOf: meant.unicodeScalars)
         }
-        throw ComposeError(location, "a quote is not closed")
+        throw malformed(location, "a quote is not closed")
+    }
+
+    private mutating func malformed(_ location: Mark, _ message: String) -> ComposeError {
+        isMalformed = true
+        return ComposeError(location, message)
     }
 
     /// The meaning of a backslash followed by `escaped`; `nil`: both characters are literal.

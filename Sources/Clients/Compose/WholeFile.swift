@@ -1,26 +1,63 @@
-/// Rewrites merged files as one file that means the same wherever it is read: its paths are absolute, and no `$` begins
-/// a variable.
+/// Rewrites merged files as one file that means the same wherever it is read: its paths are absolute, no `$` begins a
+/// variable, and no variable takes its value from the environment.
 struct WholeFile {
     let context: StackContext
+
+    /// The ends of the paths at which Docker takes only a number or a Boolean, not a string that spells one.
+    private static let typedKeys: Set<String> = [
+        "replicas", "parallelism", "max_failure_ratio", "max_attempts", "max_replicas_per_node", "pids", "retries",
+        "target", "published", "soft", "hard", "mode", "size", "oom_score_adj", "privileged", "read_only", "stdin_open",
+        "tty", "init", "external", "internal", "attachable", "disable", "nocopy",
+    ]
+    /// The mappings whose keys are the user's, and whose values are strings.
+    private static let freeMappings: Set<String> = [
+        "environment", "labels", "options", "driver_opts", "sysctls", "args", "extra_hosts",
+    ]
 
     /// - Parameter path: the keys that lead to the node; a list item has the path of its list.
     func rewritten(_ node: YAMLNode, path: [String] = []) -> YAMLNode {
         var node = node
         switch node.content {
         case .scalar(let scalar):
-            let text = Interpolation.escape(scalar.isNull ? scalar.text : rewritten(scalar.text, path))
-            node.content = .scalar(Scalar(text, isPlain: scalar.isPlain))
+            node.content = .scalar(rewritten(scalar, path))
         case .sequence(let items):
             node.content = .sequence(items.map { rewritten($0, path: path) })
         case .mapping(var mapping):
             // A volume's source is a name; a bind mount's source is a path.
-            let prefix = if case .scalar(let type)? = mapping["type"]?.content { "\(type.text)." } else { "" }
+            let isBind = path.last == "volumes" && mapping["type"]?.text == "bind"
             for pair in mapping.pairs {
-                mapping.set(pair.key, rewritten(pair.value, path: path + [prefix + pair.key]), at: pair.mark)
+                let keys = isBind ? ["bind", pair.key] : [pair.key]
+                mapping.set(pair.key, rewritten(pair.value, path: path + keys), at: pair.mark)
             }
             node.content = .mapping(mapping)
         }
         return node
+    }
+
+    private func rewritten(_ scalar: Scalar, _ path: [String]) -> Scalar {
+        if path.first == "services", path.dropFirst(2).first == "environment" {
+            if path.count == 4, scalar.isNull, let value = context.variables[path[3]] {
+                return Scalar(Interpolation.escape(value), isPlain: false)
+            }
+            if path.count == 3, !scalar.text.contains("="), let value = context.variables[scalar.text] {
+                return Scalar(Interpolation.escape("\(scalar.text)=\(value)"), isPlain: false)
+            }
+        }
+        if Self.isTyped(path), Self.isNumberOrTruth(scalar.text) { return Scalar(scalar.text, isPlain: true) }
+        let text = scalar.isNull ? scalar.text : rewritten(scalar.text, path)
+        return Scalar(Interpolation.escape(text), isPlain: scalar.isPlain)
+    }
+
+    private static func isTyped(_ path: [String]) -> Bool {
+        let inner = path.dropFirst(2)
+        guard let key = inner.last, !inner.contains(where: { freeMappings.contains($0) || $0.hasPrefix("x-") }) else {
+            return false
+        }
+        return inner.first == "ulimits" || typedKeys.contains(key) && (key != "target" || inner.first == "ports")
+    }
+
+    private static func isNumberOrTruth(_ text: String) -> Bool {
+        ["true", "false"].contains(text) || Double(text) != nil && text.allSatisfy("-.0123456789".contains)
     }
 
     private func rewritten(_ text: String, _ path: [String]) -> String {
@@ -30,7 +67,7 @@ struct WholeFile {
             return context.absolute(text)
         case ("services", "volumes"):
             let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            guard parts.count == 2, parts[0].hasPrefix(".") else { return text }
+            guard parts.count == 2, parts[0].hasPrefix(".") || parts[0].hasPrefix("~") else { return text }
             return "\(context.absolute(String(parts[0]))):\(parts[1])"
         default: return text
         }

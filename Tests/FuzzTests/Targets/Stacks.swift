@@ -29,6 +29,9 @@ extension FuzzTarget {
                 healthcheck: {test: curl localhost, interval: 1m30s, retries: 3}
                 ulimits: {nofile: {soft: 1, hard: 2}, nproc: 3}
                 extra_hosts: ["a:1.2.3.4", "b=::1"]
+                ports: [80, "[::1]:8-9:8-9/udp", {target: 1, published: "2", mode: host}]
+                devices: ["/dev/a:/dev/b:r"]
+                logging: {driver: local, options: {a: "${X:-$2y$a}"}}
                 env_file: [x.env, {path: y.env, format: raw}]
             secrets: {s: {file: ~/s}}
             configs: {c: {content: "two\\nlines"}}
@@ -38,12 +41,13 @@ extension FuzzTarget {
             services:
               web:
                 environment: {A: !reset null, "<<": "${B?}"}
-                networks: {n: {aliases: [w]}}
+                networks: {n: {aliases: [w]}, m: }
+                ports: ["2:3"]
                 tmpfs: /x:size=1m,mode=0700
                 extra_hosts: {a: [1.2.3.5, 1.2.3.6]}
                 volumes: !override [/d]
               agent: {x-conclave-process: true, command: [/bin/sleep, "1"]}
-            networks: {n: {external: true}}
+            networks: {n: {external: true}, m: {internal: true, ipam: {config: [subnet: 10.1.0.0/16]}}}
             """, "export A=1\nB=\"x\\n${A} # y\" # z\nC='it\\'s'\nD\n",
         ],
         [
@@ -77,6 +81,7 @@ private struct StackInput {
             throw Broken("the written stack is refused: \(error.problems)\n\(text)")
         }
         try Broken.unless(again.services == definition.services, "other services:\n\(text)")
+        try Broken.unless(again.networks == definition.networks, "other networks:\n\(text)")
         try Broken.unless(items(again) == items(definition), "other secrets or configs:\n\(text)")
     }
 

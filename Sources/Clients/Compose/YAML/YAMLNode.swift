@@ -44,6 +44,12 @@ package struct YAMLNode: Hashable, Sendable {
 
     package var isScalar: Bool { if case .scalar = content { true } else { false } }
 
+    /// A scalar's text; `nil` for a list or a mapping.
+    var text: String? { if case .scalar(let scalar) = content { scalar.text } else { nil } }
+
+    /// A mapping's value for the key.
+    subscript(key: String) -> YAMLNode? { if case .mapping(let mapping) = content { mapping[key] } else { nil } }
+
     /// Whether the node is `null`, an empty list or mapping, or `false`.
     package var asksNothing: Bool {
         switch content {

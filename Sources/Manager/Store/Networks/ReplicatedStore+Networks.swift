@@ -6,7 +6,8 @@ import Wire
 
 extension ReplicatedStore {
     mutating func createNetwork(_ command: CreateNetwork, _ at: ApplyContext) throws(Failure) -> Outcome {
-        let spec = try NetworkRules.normalised(command.spec ?? NetworkSpec())
+        var spec = try NetworkRules.normalised(command.spec ?? NetworkSpec())
+        spec.labels.followStack(of: nil, at)
         guard network(named: spec.name) == nil else {
             throw Failure(.conflict, "network with name \(spec.name) already exists")
         }
@@ -32,6 +33,7 @@ extension ReplicatedStore {
     /// one: its services must move together.
     mutating func publishNetwork(_ staged: CreateNetwork, _ stack: String, _ at: ApplyContext) throws(Failure) {
         var spec = try NetworkRules.normalised(staged.spec ?? NetworkSpec())
+        spec.labels.followStack(of: nil, at)
         guard var held = network(named: spec.name) else {
             try checkFootprint(of: spec, replacing: nil, at)
             return put(try makeNetwork(staged.id, spec, beside: []), at, spec: true)
@@ -44,14 +46,13 @@ extension ReplicatedStore {
                 .conflict, "the subnet and the driver of network \(spec.name) can't be changed",
                 try: "give the network another name, or remove the stack first")
         }
-        // The store adds labels of its own.
-        for label in held.spec?.labels ?? StringMap() where label.key == StackLabel.dockerNamespace {
-            spec.labels[label.key] = label.value
-        }
         guard spec != held.spec || held.isImplicit else { return }
         try checkFootprint(of: spec, replacing: held.spec, at)
         held.spec = spec
         held.isImplicit = false
+        // A network that nobody had declared joins the stack.
+        held.meta?.stack = stack
+        putSilently(held)
         put(held, at, spec: true)
     }
 

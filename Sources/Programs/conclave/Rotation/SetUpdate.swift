@@ -42,6 +42,7 @@ enum SetUpdate {
             put.change?.recipe = member.recipe
             try naming(piece: "secret \(member.name)") { () throws(Failure) in
                 if member.recipe.isEmpty { put.value = try ValueInput.secret(member.path) }
+                if let value = put.value { session.noteStrayBytes(in: value, of: member.name) }
                 try upload.stagePiece(.secret(put))
             }
         }

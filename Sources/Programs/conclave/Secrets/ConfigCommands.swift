@@ -49,6 +49,7 @@ enum ConfigCommands {
         arguments: [Argument("CONFIG", offering: [.configs]), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let parsed = session.parsed
+        session.warnOfStackLabel()
         var replace = ReplaceConfig {
             $0.reference = parsed.arguments[0]
             $0.expected = Index(parsed.number("revision") ?? 0)

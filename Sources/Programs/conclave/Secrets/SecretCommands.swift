@@ -94,13 +94,18 @@ enum SecretCommands {
     /// The value from the file or standard input; `nil`: a manager generates it.
     private static func newValue(_ session: Session) throws(Failure) -> SecretBox? {
         let path = session.parsed.arguments.dropFirst().first
-        guard session.parsed.isGiven("generate") else { return try ValueInput.secret(path ?? "-", isNew: true) }
+        guard session.parsed.isGiven("generate") else {
+            let value = try ValueInput.secret(path ?? "-", isNew: true)
+            session.noteStrayBytes(in: value, of: session.parsed.arguments[0])
+            return value
+        }
         guard path == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
         return nil
     }
 
     private static func settingsRequest(_ session: Session) throws(Failure) -> ReplaceSecret {
         let (parsed, keep) = (session.parsed, try RolloutFlags.keptVersions(session))
+        session.warnOfStackLabel()
         return ReplaceSecret {
             $0.reference = parsed.arguments[0]
             $0.expected = Index(parsed.number("revision") ?? 0)

@@ -87,6 +87,7 @@ enum ServiceUpdate {
         var replace = ReplaceService()
         replace.reference = service.id.description
         replace.expected = parsed.number("revision").map { Index($0) } ?? service.meta?.specRevision ?? .zero
+        session.warnOfStackLabel()
         replace.spec = try SpecChange.applyUpdateOptions(to: service, session)
         FileReference.warnOfModes(in: ["secret-add", "config-add"], session)
         return try replaceService(replace, parsed.arguments[0], session)

@@ -11,8 +11,8 @@ enum StackCommands {
         discussion: """
             Manage stacks.
 
-            A stack consists of the services, secrets and configs of one or more compose files. A stack is deployed as \
-            one transaction: either every change is made, or none.
+            A stack consists of the services, networks, secrets and configs of one or more compose files. A stack is \
+            deployed as one transaction: either every change is made, or none.
             """,
         commands: [config, deploy, list, tasks, remove, services])
 
@@ -134,9 +134,10 @@ enum StackCommands {
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove", "down"], "Remove stacks",
         discussion: """
-            Remove stacks. A stack's services are removed first; its secrets and configs follow once no task uses them.
+            Remove stacks. A stack's services are removed first; its secrets, configs and networks follow once no task \
+            uses them. A network that another service uses stays.
             """,
-        flags: [.truth("detach", "d", "Do not wait for tasks to end; secrets that are still in use are not removed")],
+        flags: [.truth("detach", "d", "Do not wait for tasks to end; what they still use is not removed")],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0
@@ -175,12 +176,16 @@ enum StackCommands {
             let operation = Operation.deleteConfig(.named(config.id.description))
             objects.append(Removable(kind: "config", name: config.spec?.name ?? "", operation: operation))
         }
-        if objects.isEmpty { session.printNote("Nothing found in stack: \(stack.printable)") }
+        let networks = try StackNetworks(session)
+        let own = try networks.list(of: stack).compactMap(\.network)
+        if objects.isEmpty, own.isEmpty { session.printNote("Nothing found in stack: \(stack.printable)") }
         let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
-        return session.tryEach(objects) { (object) throws(Failure) in
+        let code = session.tryEach(objects) { (object) throws(Failure) in
             let index = try object.remove(until: limit, session)
             if case .deleteSecret = object.operation { secretRemoved = max(secretRemoved, index) }
         }
+        let last = session.tryEach(own) { (network) throws(Failure) in try networks.remove(network, until: limit) }
+        return code == 0 ? last : code
     }
 
     /// An object of a stack that is being removed.

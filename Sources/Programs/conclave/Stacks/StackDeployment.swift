@@ -12,6 +12,7 @@ struct StackDeployment {
     private let definition: StackDefinition
     private let variables: [String: String]
     private let session: Session
+    private let networks: StackNetworks
     private var upload: PieceUpload
 
     init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
@@ -23,6 +24,7 @@ struct StackDeployment {
         self.session = session
         guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
         upload = try PieceUpload(stack: stack, session)
+        networks = try StackNetworks(session)
     }
 
     /// Returns the rollout of the secrets and configs that have changed, if one is needed.
@@ -61,6 +63,10 @@ struct StackDeployment {
     /// Sends all pieces, which stay invisible until they are published.
     private mutating func stagePieces() throws(Failure) {
         let change = session.parsed.has("force") ? VersionChange { $0.force = true } : nil
+        for spec in networks.deployable(definition.networks) {
+            let put = PutNetwork { $0.spec = spec }
+            try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stagePiece(.network(put)) }
+        }
         for item in definition.secrets where item.source != .external {
             var put = PutSecret()
             var spec = SecretSpec()
@@ -69,7 +75,9 @@ struct StackDeployment {
             put.spec = spec
             put.change = change
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
-                put.value = try value(item)
+                let value = try value(item)
+                session.noteStrayBytes(in: value, of: item.name)
+                put.value = value
                 try upload.stagePiece(.secret(put))
             }
         }
@@ -205,6 +213,8 @@ struct StackDeployment {
         /// The current version of each secret and config.
         var secrets: [String: UInt64] = [:]
         var configs: [String: UInt64] = [:]
+        /// The revision of each network's spec.
+        var networks: [String: Index] = [:]
     }
 
     private func listStackObjects() throws(Failure) -> Names {
@@ -216,6 +226,9 @@ struct StackDeployment {
         else { throw .unexpected }
         for shown in secrets.secrets { names.secrets[shown.secret?.spec?.name ?? ""] = shown.current }
         for shown in configs.configs { names.configs[shown.config?.spec?.name ?? ""] = shown.current }
+        for network in try networks.list(of: stack).compactMap(\.network) {
+            names.networks[network.name] = network.meta?.specRevision ?? .zero
+        }
         for service in try StackCommands.stackServices(stack, session) {
             names.services.append(
                 Names.OneService(
@@ -227,6 +240,10 @@ struct StackDeployment {
     /// Reports the changes in Docker's words; unchanged objects are not mentioned.
     private func reportChanges(_ before: Names, _ after: Names) {
         if before == after { return session.printNote("Nothing has changed in stack \(stack.printable)") }
+        for (name, revision) in after.networks.sorted(by: { $0.key.precedesNaturally($1.key) })
+        where revision != before.networks[name] {
+            session.printNote("\(before.networks[name] == nil ? "Creating" : "Updating") network \(name)")
+        }
         for (kind, old, new) in [("secret", before.secrets, after.secrets), ("config", before.configs, after.configs)] {
             for (name, version) in new.sorted(by: { $0.key.precedesNaturally($1.key) }) where version != old[name] {
                 session.printNote(

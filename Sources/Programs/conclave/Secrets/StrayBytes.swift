@@ -1,0 +1,39 @@
+import Bytes
+import Model
+
+/// What an editor has added to a value of one line, and a program will take for a part of the password.
+enum StrayBytes {
+    case byteOrderMark, carriageReturn, utf16
+
+    /// `nil`: nothing was added, or the value has several lines, or is no text.
+    init?(_ value: UnsafeRawBufferPointer) {
+        let isWide = unsafe value.starts(with: [0xff, 0xfe]) || value.starts(with: [0xfe, 0xff])
+        let end = unsafe value.count - value.reversed().prefix { $0 == 0x0a || $0 == 0x0d || isWide && $0 == 0 }.count
+        guard unsafe value[..<end].allSatisfy({ $0 >= 0x20 || $0 == 0x09 || isWide && $0 == 0 }) else { return nil }
+        if isWide {
+            guard unsafe value.contains(0) else { return nil }
+            self = .utf16
+        } else if unsafe value.starts(with: [0xef, 0xbb, 0xbf]) {
+            self = .byteOrderMark
+        } else if unsafe value[end...].contains(0x0d) {
+            self = .carriageReturn
+        } else {
+            return nil
+        }
+    }
+
+    var advice: String {
+        switch self {
+        case .byteOrderMark: "begins with a byte order mark, which is kept; tail -c +4 removes it"
+        case .carriageReturn: "ends with a carriage return, which is kept; tr -d '\\r\\n' removes the line end"
+        case .utf16: "is in UTF-16, and is kept so; iconv -f UTF-16 -t UTF-8 converts it"
+        }
+    }
+}
+
+extension Session {
+    func noteStrayBytes(in value: SecretBox, of name: String) {
+        guard let stray = unsafe value.borrow({ unsafe StrayBytes($0) }) else { return }
+        printWarning("the value of secret \(name) \(stray.advice)")
+    }
+}

@@ -1,0 +1,21 @@
+import CommandLine
+import Model
+import Wire
+
+extension Session {
+    /// Whether the cluster works at this feature level or a later one.
+    func hasLevel(_ level: UInt32) throws(Failure) -> Bool {
+        guard case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result else { throw .unexpected }
+        // A node that knows no level can't serve the request that follows, and that failure says why.
+        return status.level >= level || status.level == 0
+    }
+
+    /// Warns if `--label-add` or `--label-rm` names the stack's label, which follows the object's stack.
+    func warnOfStackLabel() {
+        let isNamed =
+            labels(parsed.list("label-add"))[StackLabel.namespace] != nil
+            || parsed.list("label-rm").contains(StackLabel.namespace)
+        guard isNamed, (try? hasLevel(FeatureLevel.networks)) == true else { return }
+        printWarning("the label \(StackLabel.namespace) is not changed: an object's stack is set when it is created")
+    }
+}

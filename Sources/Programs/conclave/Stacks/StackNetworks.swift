@@ -1,0 +1,57 @@
+import CommandLine
+import Glibc
+import Model
+import Text
+import Wire
+
+/// The networks of stacks. While a cluster is upgraded it stores none, and each node makes the bridges that its tasks
+/// name.
+struct StackNetworks {
+    private let session: Session
+    private let areStored: Bool
+
+    init(_ session: Session) throws(Failure) {
+        self.session = session
+        areStored = try session.hasLevel(FeatureLevel.networks)
+    }
+
+    /// The networks to send as pieces. One that is more than a bridge is always sent, so that an earlier level refuses it.
+    func deployable(_ networks: [NetworkSpec]) -> [NetworkSpec] {
+        guard !areStored else { return networks }
+        let demanding = networks.filter { $0.driver == "overlay" || $0.isInternal || !$0.subnet.isEmpty }
+        guard session.parsed.has("ignore-unsupported") else { return demanding }
+        for network in demanding {
+            session.printWarning("network \(network.name) is a plain bridge of each node until all managers are upgraded")
+        }
+        return []
+    }
+
+    func list(of stack: String) throws(Failure) -> [ShownNetwork] {
+        areStored ? try list(ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }) : []
+    }
+
+    /// Removes a network once its last task has ended. If it is still in use at `limit`, it stays, with a note.
+    func remove(_ network: Network, until limit: ContinuousClock.Instant) throws(Failure) {
+        session.printNote("Removing network \(network.name)")
+        let reference = network.id.description
+        // Polls with reads: each refused removal would add an entry to the log.
+        while ContinuousClock.now < limit, let shown = try list(session.objectRequest(reference)).first,
+            shown.services.isEmpty, shown.tasks > 0
+        {
+            usleep(100_000)
+        }
+        do throws(Failure) {
+            _ = try session.askDaemon(.deleteNetwork(.named(reference)))
+        } catch {
+            guard error.code == .conflict else { throw error }
+            session.printNote("network \(network.name) stays: \(error.message)")
+        }
+    }
+
+    private func list(_ request: ListObjects) throws(Failure) -> [ShownNetwork] {
+        guard case .networks(let answer)? = try session.askDaemon(.listNetworks(request)).result else {
+            throw .unexpected
+        }
+        return answer.networks
+    }
+}

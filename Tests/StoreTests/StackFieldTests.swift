@@ -1,0 +1,109 @@
+import Bytes
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Store
+
+@Suite struct StackFieldTests {
+    private static let own: StringMap = [StackLabel.namespace: "shop"]
+    private static let both: StringMap = [StackLabel.namespace: "shop", StackLabel.dockerNamespace: "shop"]
+
+    /// Deploys a secret, a config and a service as the command line does; from level 7 on, a network too.
+    private static func deploy(_ hand: inout Hand, environment: [String] = []) -> Outcome {
+        let isNew = hand.store.secret(named: "key") == nil
+        var service = hand.spec("web")
+        service.labels = own
+        service.task?.program?.environment = environment
+        let secret = StagedSecret {
+            ($0.id, $0.current) = (SecretID(high: 9, low: 1), isNew ? 0 : 1)
+            $0.spec = SecretSpec { ($0.name, $0.labels) = ("key", own) }
+        }
+        let config = StagedConfig {
+            ($0.id, $0.data) = (ConfigID(high: 8, low: 1), [65])
+            $0.spec = ConfigSpec { ($0.name, $0.labels) = ("page", own) }
+        }
+        let network = CreateNetwork {
+            $0.id = NetworkID(high: 5, low: 1)
+            $0.spec = NetworkSpec { ($0.name, $0.labels) = ("back", own) }
+        }
+        let staged = StagedService { ($0.id, $0.spec) = (ServiceID(high: 7, low: 1), service) }
+        var pieces: [StagedPiece] = [.secret(secret), .config(config), .service(staged)]
+        if hand.store.level >= FeatureLevel.networks { pieces.append(.network(network)) }
+        let id = DeploymentID(high: 6, low: 1)
+        for (place, piece) in pieces.enumerated() {
+            let sealed: Bytes = place == 0 && isNew ? [1] : Bytes()
+            hand.run(.stagePiece(StagePiece { ($0.deployment, $0.piece) = (id, piece) }), sealed: sealed)
+        }
+        let count = UInt64(pieces.count)
+        return hand.run(.publishStack(PublishStack { ($0.deployment, $0.stack, $0.pieces) = (id, "shop", count) }))
+    }
+
+    private static func metas(_ store: ReplicatedStore) throws -> [Meta?] {
+        try [store.findSecret("key").meta, store.findConfig("page").meta, store.findService("web").meta]
+    }
+
+    private static func labels(_ store: ReplicatedStore) throws -> [StringMap?] {
+        try [
+            store.findSecret("key").spec?.labels, store.findConfig("page").spec?.labels,
+            store.findService("web").spec?.labels,
+        ]
+    }
+
+    private static func handOfLevel6() -> Hand {
+        var (hand, bootstrap) = (Hand(clustered: false), Bootstrap.founder)
+        bootstrap.cluster?.level = FeatureLevel.sets
+        hand.run(.bootstrap(bootstrap))
+        return hand
+    }
+
+    @Test func `a stack's objects have the field and both labels, and the same deployment changes nothing`() throws {
+        var hand = Hand()
+        #expect(Self.deploy(&hand).failure == nil)
+        let (metas, network) = (try Self.metas(hand.store), hand.store.network(named: "back"))
+        #expect((metas + [network?.meta]).allSatisfy { $0?.stack == "shop" })
+        #expect(try (Self.labels(hand.store) + [network?.spec?.labels]).allSatisfy { $0 == Self.both })
+        #expect(Self.deploy(&hand).failure == nil)
+        #expect(try Self.metas(hand.store) == metas && hand.store.network(named: "back") == network)
+    }
+
+    @Test func `no label moves an object out of its stack, or into one`() throws {
+        var hand = Hand()
+        _ = Self.deploy(&hand)
+        var spec = hand.spec("web")
+        for labels: StringMap in [[:], [StackLabel.namespace: "blog", StackLabel.dockerNamespace: "blog"]] {
+            spec.labels = labels
+            #expect(hand.update("web", spec).failure == nil)
+            #expect(try hand.store.findService("web").spec?.labels == Self.both)
+        }
+        spec = hand.spec("alone")
+        _ = hand.service(spec)
+        spec.labels = Self.both
+        #expect(hand.update("alone", spec).failure == nil)
+        let alone = try hand.store.findService("alone")
+        #expect(alone.meta?.stack == "" && alone.spec?.labels == [StackLabel.dockerNamespace: "shop"])
+    }
+
+    @Test func `level 7 gives earlier objects the field, and no new revision`() throws {
+        var hand = Self.handOfLevel6()
+        _ = Self.deploy(&hand)
+        let before = try Self.metas(hand.store)
+        #expect(try before.allSatisfy { $0?.stack == "" } && Self.labels(hand.store).allSatisfy { $0 == Self.own })
+        #expect(hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks })).failure == nil)
+        #expect(Self.deploy(&hand).failure == nil)
+        let after = try Self.metas(hand.store)
+        #expect(after.map { $0?.revision } == before.map { $0?.revision } && after.allSatisfy { $0?.stack == "shop" })
+        #expect(try Self.labels(hand.store).allSatisfy { $0 == Self.both })
+    }
+
+    @Test func `from level 7 on, placeholders see Docker's label and may have conditions`() throws {
+        let environment = [#"A=d_{{index .Service.Labels "com.docker.stack.namespace"}}{{if .Task.Slot}}x{{end}}"#]
+        var (earlier, hand) = (Self.handOfLevel6(), Hand())
+        #expect(Self.deploy(&earlier, environment: environment).failure?.code == .invalid)
+        #expect(Self.deploy(&hand, environment: environment).failure == nil)
+        let service = try hand.store.findService("web")
+        let placeholders = Placeholders(StoredTask { $0.slot = 1 }, service, on: nil)
+        #expect(try placeholders.filled(service.spec?.task?.program ?? ProgramSpec()).environment == ["A=d_shopx"])
+    }
+}
