@@ -58,6 +58,7 @@ let targets: [Target] = [
     library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
     library("CMicroHTTP", pkgConfig: "libmicrohttpd", debian: "libmicrohttpd-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux", cSettings: [.define("_GNU_SOURCE")]),
+    .target(name: "CSockets", path: "Sources/Base/CSockets", cSettings: [.define("_GNU_SOURCE")]),
 
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
@@ -131,6 +132,7 @@ let targets: [Target] = [
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
+    program("Sources/Programs/conclave-net", "CSockets", "CommandLine", "NameService"),
     program(
         "Sources/Programs/conclave-web", "Bytes", "CMicroHTTP", "Client", "CommandLine", "Cryptography", "DockerJSON",
         "Linux", "Metrics", "Model", "Platform", "Text", "Wire",
@@ -188,7 +190,7 @@ let targets: [Target] = [
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "Noise", "Planning",
+        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise", "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
         "Text", "Wire", "Worker"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
@@ -197,7 +199,7 @@ let targets: [Target] = [
     tests(
         "Integration", "Bytes", "CommandLine", "Cryptography", "Identity", "Link", "Linux", "Managing", "Model",
         "NetworkHosts", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
-        "WireTools", "client-example", "conclave", "conclave-web", "conclaved", "wire"),
+        "WireTools", "client-example", "conclave", "conclave-net", "conclave-web", "conclaved", "wire"),
     tests(
         "KeyManagement", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport",
         "Model", "Sealing", "Store", "TestSupport", "Wire"),
@@ -218,6 +220,7 @@ let targets: [Target] = [
     tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
     tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Wire"),
+    tests("NameService", "Bytes", "NameService"),
     tests(
         "NodeAgent", "Bytes", "Linux", "Model", "Node", "NodeAgent", "Platform", "Runners", "TestSupport", "Transport",
         "Wire", "Worker"),
@@ -262,6 +265,7 @@ let package = Package(
     products: [
         .executable(name: "conclave", targets: ["conclave"]),
         .executable(name: "conclaved", targets: ["conclaved"]),
+        .executable(name: "conclave-net", targets: ["conclave-net"]),
         .executable(name: "conclave-web", targets: ["conclave-web"]),
         // For clients, and for programs beside this package: the messages and their codec.
         .library(name: "ConclaveMessages", targets: ["Raft", "Model", "Wire", "Bytes"]),

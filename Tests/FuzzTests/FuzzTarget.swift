@@ -47,6 +47,7 @@ struct FuzzTarget: Sendable {
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
             .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .reactions,
             .schedule, .zone, .ports,
+            .dns, .networkFiles,
         ]
 }
 

@@ -11,6 +11,8 @@ struct ChecksTests {
         free=50000000000
         sync=1200000
         swap=0
+        nftables=works
+        links=wireguard vxlan
 
         """
 
@@ -28,6 +30,11 @@ struct ChecksTests {
         ("sync=", "sync failed"), ("sync=80000000", "sync warning"), ("free=1000", "space failed"),
         ("free=1000000000", "space warning"),
         ("free=-9223372036854775808", "space failed"), ("swap=1024", "swap warning"), ("swap=9223372036854775807", ""),
+        ("missing=nft wg", "networking warning"), ("missing=tzdata", "networking warning"),
+        ("nftables=Protocol not supported", "networking warning"), ("links=wireguard", "vxlan warning"),
+        ("links=vxlan", "wireguard warning"), ("links=vxlan\ntun=yes", "wireguard warning"),
+        ("links=vxlan\nwireguard-go=yes", "wireguard warning"), ("links=vxlan\ntun=yes\nwireguard-go=yes", ""),
+        ("udp-holders=1", "udp warning"), ("udp-holders=2\ntunnel=yes", ""),
     ])
     func `each fact is checked by itself`(fact: String, problem: String) { #expect(problems(fact).joined() == problem) }
 
@@ -38,6 +45,22 @@ struct ChecksTests {
         #expect(problems("") { $0.clockOffset = -3_000_000_000 } == ["clock warning"])
         #expect(problems("") { $0.clockOffset = 60_000_000_000 } == ["clock failed"])
         #expect(problems("") { $0.dials = [("a:1", "open"), ("b:1", "")] } == ["ports failed"])
+        #expect(problems("missing=nft wg\nnftables=\nlinks=vxlan\ntun=yes") { $0.awaitsPackage = true } == [])
+        #expect(problems("links=vxlan") { $0.awaitsPackage = true } == ["wireguard warning"])
+    }
+
+    @Test(arguments: [
+        ("open", "open", ""), ("lost", "closed", "don't get through from m2 (lost), so"),
+        ("silent", "silent", "from m2"),
+    ])
+    func `a datagram that does not arrive is a warning that names its way`(
+        outcome: String, result: String, advice: String
+    ) throws {
+        var checks = Checks(HostFacts(Self.sound))
+        checks.datagrams = [("from m1", "open"), ("from m2", outcome)]
+        let check = try #require(checks.all.last)
+        #expect(check.result == result && check.verdict == (advice.isEmpty ? .ok : .warning))
+        #expect((advice.isEmpty || check.advice.contains(advice)) && !check.advice.contains("m1"))
     }
 
     @Test func `a quoted word survives a shell`() { #expect("a'b $c".shellQuoted == #"'a'\''b $c'"#) }

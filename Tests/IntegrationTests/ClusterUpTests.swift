@@ -112,7 +112,8 @@ struct ClusterUpTests {
         try hosts.must(3, "mkdir /var/lib/conclave && mount -t tmpfs -o size=4k full /var/lib/conclave")
         try expectRefusal(
             "m1: this host can't reach 10.0.0.13:7377", "m3: this host can't reach 10.0.0.11:7377",
-            "m2: the clock is 59", "m3: the disk of the state directory is full")
+            "m2: the clock is 59", "m3: the disk of the state directory is full",
+            "m3: UDP datagrams don't get through from m1 (lost), so")
         try hosts.must(1, "ip route delete 10.0.0.13/32")
         try hosts.must(2, "rm /usr/local/bin/date")
         try hosts.must(3, "umount /var/lib/conclave && rmdir /var/lib/conclave")

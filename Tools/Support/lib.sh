@@ -47,12 +47,14 @@ need_swift() {
 # g++ is needed for its library: a program with Swift's runtime built in links against it.
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev libmicrohttpd-dev pkg-config g++ libc6-dev"
 PACKAGE_PACKAGES="dpkg-dev"
-RUN_PACKAGES="bubblewrap"
+RUN_PACKAGES="bubblewrap nftables iproute2 conntrack wireguard-tools wireguard-go tzdata"
 ROTATION_PACKAGES="postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl"
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
+# dig, the client of the DNS responder.
+TEST_PACKAGES="$TEST_PACKAGES bind9-dnsutils"
 # The servers whose certificates are rotated.
 TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
 # What tests the package, its hosts under systemd, its metrics and its page.

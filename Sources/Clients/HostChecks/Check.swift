@@ -26,7 +26,7 @@ package struct Check: Equatable, Sendable {
 package struct Checks {
     package let facts: HostFacts
     package var isManager = true
-    /// Whether the package is yet to come, and to bring bubblewrap with it.
+    /// Whether the package is yet to come, and to bring bubblewrap and the programs for networks with it.
     package var awaitsPackage = false
     /// Whether the program that listens on the cluster's port, if any, is `conclaved`.
     package var hasDaemon = false
@@ -34,6 +34,9 @@ package struct Checks {
     package var clockOffset: Int64?
     /// The managers that this host has dialled, and what `HostFacts.dialScript` said of each.
     package var dials: [(address: String, outcome: String)] = []
+    /// The ways that UDP datagrams were sent, such as `from m2`, and what became of them: `open`, `silent`, or why they
+    /// failed.
+    package var datagrams: [(way: String, outcome: String)] = []
 
     /// A manager's log begins with three segments, and the package takes as much again.
     private static let leastBytes: Int64 = 200 << 20
@@ -41,7 +44,9 @@ package struct Checks {
 
     package init(_ facts: HostFacts) { self.facts = facts }
 
-    package var all: [Check] { [kernel, noswap, bubblewrap, clock, ports, sync, space, swap, engines] }
+    package var all: [Check] {
+        [kernel, noswap, bubblewrap, clock, ports, sync, space, swap, engines, networking, wireGuard, vxlan, udp]
+    }
 
     private var kernel: Check {
         let numbers = facts["kernel"].prefix { $0.isNumber || $0 == "." }

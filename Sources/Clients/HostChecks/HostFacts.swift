@@ -23,7 +23,8 @@ package struct HostFacts: Equatable, Sendable {
 
         """#
 
-    /// The script for `Checks`, to be run as root. Its only change to the host is one small file, for a moment.
+    /// The script for `Checks`, to be run as root. It changes the host only by one small file, for a moment, and by
+    /// the modules that the kernel loads when it is asked for WireGuard, VXLAN and nftables.
     package static func script(stateDirectory: String, port: UInt16) -> String {
         preamble + #"""
             say begun "$(date +%s%N)"
@@ -48,6 +49,7 @@ package struct HostFacts: Equatable, Sendable {
             fi
             say swap "$(sed -n 's/^SwapTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)"
             say engines "$([ -S /run/docker.sock ] && echo docker; [ -S /run/podman/podman.sock ] && echo podman)"
+            \#(networkScript(port: port))
             say ended "$(date +%s%N)"
 
             """#
@@ -64,13 +66,12 @@ package struct HostFacts: Equatable, Sendable {
             }
             1 while wait > 0;
             """#
-        return (["LC_ALL=C perl -MIO::Socket::IP -e"] + ([perl] + addresses).map(\.shellQuoted)).joined(separator: " ")
+        return perlCommand(perl, addresses)
     }
 
-    /// A script that prints one line once it listens in place of a daemon, and ends with its standard input.
-    package static func listenScript(port: UInt16) -> String {
-        let perl = "my $port = IO::Socket::INET->new(LocalPort => \(port), Listen => 1024, ReuseAddr => 1); "
-        return "perl -MIO::Socket::INET -e " + (perl + #"syswrite STDOUT, "ready\n"; alarm 120; <STDIN>"#).shellQuoted
+    /// Every Debian has Perl, with its sockets.
+    static func perlCommand(_ program: String, _ arguments: [String]) -> String {
+        (["LC_ALL=C perl -MIO::Socket::IP -e"] + ([program] + arguments).map(\.shellQuoted)).joined(separator: " ")
     }
 }
 

@@ -13,6 +13,8 @@ package struct Preflight {
         package var answered: Int64
         /// The output of `HostFacts.dialScript` for the managers.
         package var dials = HostFacts("")
+        /// The output of `HostFacts.listenScript`.
+        package var arrivals = HostFacts("")
 
         package init(_ facts: HostFacts, asked: Int64, answered: Int64) {
             self.facts = facts
@@ -54,8 +56,14 @@ package struct Preflight {
     }
 
     /// The managers that a host must reach, as `host:port`.
-    package static func targets(of host: Host, among hosts: [Host]) -> [String] {
+    private static func targets(of host: Host, among hosts: [Host]) -> [String] {
         hosts.filter { $0.isManager && $0 != host }.map { "\($0.address):\(port)" }
+    }
+
+    /// The script with which `host` tries to reach `listeners`, on which `HostFacts.listenScript` runs meanwhile.
+    package static func reachScript(of host: Host, to listeners: [Host]) -> String {
+        HostFacts.sendScript(from: host.name, to: listeners.filter { $0 != host }.map(\.address), port: port) + "\n"
+            + HostFacts.dialScript(targets(of: host, among: listeners))
     }
 
     /// Whether the work may begin.
@@ -90,6 +98,12 @@ package struct Preflight {
         checks.clockOffset = clockOffset(survey)
         checks.dials = Self.targets(of: host, among: file.hosts.filter { surveys[$0] != nil }).map {
             ($0, survey.dials[$0])
+        }
+        if survey.arrivals["listened"] == "yes" {
+            let heard = Set(survey.arrivals["heard"].split(separator: " "))
+            checks.datagrams = file.hosts.filter { $0 != host && surveys[$0] != nil }.map {
+                ("from \($0.name)", heard.contains($0.name[...]) ? "open" : "lost")
+            }
         }
         let own = fault(of: host, survey.facts).map { Check("host", "wrong", .failed, "this host \($0)") }
         return [own ?? Check("host", state.package.isEmpty ? "new" : state.package)] + checks.all

@@ -14,8 +14,8 @@ enum Diagnose {
         "diagnose", "Check whether this host can be a node",
         discussion: """
             Check whether this host can be a node: its kernel, memory that can't be swapped, bubblewrap, clock, ports, \
-            the disk's sync time and space, swap, and container engines. With the addresses of managers, it also checks \
-            that this host reaches them. The daemon may be running. The exit code is 1 if a check has failed.
+            the disk's sync time and space, swap, container engines, and the programs and kernel features for networks. \
+            With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. The daemon may be running. The exit code is 1 if a check has failed.
             """,
         examples: [Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its way to two managers")],
         flags: DaemonOptions.settings.flags.filter { ["listen", "socket", "state-dir"].contains($0.name) }
@@ -33,6 +33,7 @@ enum Diagnose {
         let managers = parsed.arguments.map { SocketAddress($0, defaultPort: 7377)?.description ?? $0 }
         let script =
             HostFacts.script(stateDirectory: options.stateDirectory, port: port) + HostFacts.dialScript(managers)
+            + "\n" + HostFacts.probeScript(managers)
         let shell: ChildProgram
         do throws(SystemError) { shell = try ChildProgram(loop, ["sh", "-c", script]) } catch {
             throw Failure(.unspecified, "the checks can't be started", why: "\(error)")
@@ -44,6 +45,7 @@ enum Diagnose {
         var checks = Checks(HostFacts(shell.output))
         checks.hasDaemon = (try? LinuxFiles().status(options.socket)) != nil
         checks.dials = managers.map { ($0, checks.facts[$0]) }
+        checks.datagrams = managers.map { ("to \($0)", checks.facts["udp \($0)"]) }
         var table = Table(["CHECK", "RESULT", "VERDICT"])
         for check in checks.all { table.append([check.name, check.result, check.verdict.rawValue]) }
         let advice = checks.all.filter { $0.verdict != .ok }.map { "\($0.name): \($0.advice)\n" }

@@ -22,6 +22,9 @@ final class Provisioner {
     /// The host that this run has upgraded last, and the version that it had.
     private var upgraded: (host: Host, before: String)?
 
+    /// Hosts that listen at a time; each needs a connection of ssh meanwhile.
+    private static let mostListeners = 64
+
     init(_ file: HostsFile, path: String, _ session: Session) throws(Failure) {
         self.file = file
         self.path = path
@@ -50,9 +53,7 @@ final class Provisioner {
             surveys[host] = Preflight.Survey(
                 HostFacts(program.output), asked: asked[host] ?? 0, answered: Session.wallClock)
         }
-        for (host, program) in try dialManagers(file.hosts.filter { surveys[$0] != nil }) {
-            surveys[host]?.dials = HostFacts(program.output)
-        }
+        try checkWays(between: &surveys)
         architectures = surveys.mapValues { $0.facts["architecture"] }
         let preflight = Preflight(file, surveys: surveys, refusals: refusals)
         session.printText(preflight.report + "\n")
@@ -72,21 +73,37 @@ final class Provisioner {
         }
     }
 
-    /// Lets each host dial the managers, on which a stand-in listens meanwhile unless a daemon does.
-    private func dialManagers(_ hosts: [Host]) throws(Failure) -> [(host: Host, program: ChildProgram)] {
+    /// Lets each host dial the managers, and send datagrams to all others.
+    private func checkWays(between surveys: inout [Host: Preflight.Survey]) throws(Failure) {
+        let hosts = file.hosts.filter { surveys[$0] != nil }
+        var dials: [Host: String] = [:]
+        for first in stride(from: 0, to: hosts.count, by: Self.mostListeners) {
+            let group = Array(hosts[first...].prefix(Self.mostListeners))
+            let (listeners, diallers) = try reach(group, from: hosts)
+            for (host, program) in zip(group, listeners) { surveys[host]?.arrivals = HostFacts(program.output) }
+            for (host, program) in diallers { dials[host, default: ""] += program.output }
+        }
+        for (host, output) in dials { surveys[host]?.dials = HostFacts(output) }
+    }
+
+    /// On a manager of `group`, a stand-in listens meanwhile unless a daemon does.
+    private func reach(_ group: [Host], from hosts: [Host]) throws(Failure)
+        -> (listeners: [ChildProgram], diallers: [(host: Host, program: ChildProgram)])
+    {
         var listeners: [ChildProgram] = []
-        // The stand-ins end with the pipe, and so also when this command is killed.
+        // The listeners end with the pipe, and so also when this command is killed.
         defer { _ = shell.loop.run(until: { listeners.allSatisfy(\.isDone) }) }
-        return try shell.withPipe { read, _ throws(Failure) in
-            for host in hosts where host.isManager {
-                listeners.append(
-                    try shell.startScript(HostFacts.listenScript(port: Preflight.port), on: host, input: read))
+        let diallers = try shell.withPipe { read, _ throws(Failure) in
+            for host in group {
+                let script = HostFacts.listenScript(port: Preflight.port, standsIn: host.isManager)
+                listeners.append(try shell.startScript(script, on: host, input: read))
             }
             _ = shell.loop.run(until: { listeners.allSatisfy { $0.isDone || !$0.output.isEmpty } }, limit: .seconds(30))
             return try shell.runEach(hosts) { host throws(Failure) in
-                try shell.startScript(HostFacts.dialScript(Preflight.targets(of: host, among: hosts)), on: host)
+                try shell.startScript(Preflight.reachScript(of: host, to: group), on: host)
             }
         }
+        return (listeners, diallers)
     }
 
     // MARK: - Stepping

@@ -1,0 +1,92 @@
+import CSockets
+import CommandLine
+import Glibc
+
+@main
+struct Main {
+    private enum Work { case showVersion, serveNames, holdPorts, showSupportFile }
+
+    private static let declaration = Command<Work>(
+        "conclave-net", "Answers the DNS queries of a node's tasks, and holds its published ports",
+        discussion: """
+            Answers the DNS queries of a node's tasks, and holds its published ports. conclaved starts it when a service \
+            needs it; there is no need to run it by hand.
+
+            It starts as root, and becomes the user conclave-net, or else nobody, before it reads from the network. It never \
+            sees a secret. It outlives the daemon, follows a file in its FOLDER, and ends when that folder is removed.
+            """,
+        flags: [.truth("version", nil, "Show the version")], action: .showVersion
+    ).with(commands: [
+        Command(
+            "completion", "Print a completion script, or the manual page",
+            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
+            action: .showSupportFile),
+        Command(
+            "names", "Answer DNS queries from the file FOLDER/names",
+            discussion: """
+                Answer DNS queries over UDP and TCP from the file FOLDER/names. A query's source address selects the networks \
+                whose names it sees. Other names go on to the task's own resolvers, or to those in /etc/resolv.conf.
+                """,
+            arguments: [Argument("FOLDER"), Argument("ADDRESS:PORT")], action: .serveNames),
+        Command(
+            "ports", "Hold the ports in the file FOLDER/ports",
+            discussion: """
+                Keep the ports in the file FOLDER/ports from other programs, and relay their IPv6 clients to the same port of \
+                the IPv4 address RELAY_ADDRESS. Ports that are in use are listed in FOLDER/status/held, and tried again \
+                every two seconds.
+                """,
+            arguments: [Argument("FOLDER"), Argument("RELAY_ADDRESS")], action: .holdPorts),
+    ])
+
+    static func main() {
+        do throws(UsageError) {
+            exit(writeText(try answer(Array(Swift.CommandLine.arguments.dropFirst())), to: STDOUT_FILENO) ? 0 : 1)
+        } catch {
+            writeText(error.text(program: declaration.name), to: STDERR_FILENO)
+            exit(2)
+        }
+    }
+
+    /// The output of a command line; does not return if the line asks to serve.
+    private static func answer(_ words: [String]) throws(UsageError) -> String {
+        guard words.first != Shell.request else {
+            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
+        }
+        switch try declaration.parse(words) {
+        case .help(let text): return text
+        case .run(let parsed): return try run(parsed)
+        }
+    }
+
+    private static func run(_ parsed: Parsed<Work>) throws(UsageError) -> String {
+        let arguments = parsed.arguments
+        switch parsed.command.action {
+        case .showVersion, nil:
+            guard parsed.has("version") else { throw parsed.failure("a command is needed: names or ports") }
+            return "\(declaration.name) \(programVersion)\n"
+        case .showSupportFile:
+            guard let text = declaration.supportFile(arguments[0], section: 8) else {
+                throw parsed.failure("unknown shell \(arguments[0])")
+            }
+            return text
+        case .serveNames:
+            let parts = arguments[1].split(separator: ":", omittingEmptySubsequences: false)
+            guard parts.count == 2, let port = UInt16(parts[1]), port != 0,
+                let local = Endpoint(String(parts[0]), port: port)
+            else { throw parsed.failure("\(arguments[1]) is not an IPv4 address and a port", try: "10.0.0.1:5300") }
+            serve { () throws(SystemError) in try NameServer.serve(folder: arguments[0], on: local) }
+        case .holdPorts:
+            guard let relay = Endpoint(arguments[1], port: 0), !relay.isIPv6 else {
+                throw parsed.failure("\(arguments[1]) is not an IPv4 address")
+            }
+            serve { () throws(SystemError) in try PortHolder.serve(folder: arguments[0], relayingTo: relay) }
+        }
+    }
+
+    private static func serve(_ work: () throws(SystemError) -> Void) -> Never {
+        signal(SIGPIPE, SIG_IGN)
+        cs_raise_descriptor_limit()
+        do { try work() } catch { logProblem("\(error)") }
+        exit(1)
+    }
+}

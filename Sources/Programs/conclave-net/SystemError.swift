@@ -1,0 +1,37 @@
+import Glibc
+
+/// A system call that failed.
+struct SystemError: Error, CustomStringConvertible {
+    /// What could not be done: `open /run/x`.
+    let action: String
+    let code: Int32
+
+    var description: String { "can't \(action): \(unsafe String(cString: strerror(code)))" }
+
+    /// The result of a function of `CSockets`, unless it is a negative `errno`.
+    @discardableResult
+    static func check(_ result: Int32, _ action: @autoclosure () -> String) throws(SystemError) -> Int32 {
+        guard result >= 0 else { throw SystemError(action: action(), code: -result) }
+        return result
+    }
+
+    /// The result of a function of the C library, unless it has failed.
+    @discardableResult
+    static func checkErrno(_ result: Int32, _ action: @autoclosure () -> String) throws(SystemError) -> Int32 {
+        try check(result < 0 ? -errno : result, action())
+    }
+}
+
+/// Writes all of `text`, and tells whether that succeeded.
+@discardableResult
+func writeText(_ text: String, to descriptor: Int32) -> Bool {
+    var rest = Array(text.utf8)
+    while !rest.isEmpty {
+        let count = unsafe write(descriptor, rest, rest.count)
+        guard count > 0 else { return false }
+        rest.removeFirst(count)
+    }
+    return true
+}
+
+func logProblem(_ text: String) { writeText("conclave-net: \(text)\n", to: STDERR_FILENO) }
