@@ -42,7 +42,7 @@ func tests(_ name: String, _ arrows: Target.Dependency...) -> Target {
 let data = [
     "Raft": ["Transcripts"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
     "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"], "Noise": ["Vectors"], "Runners": ["Vectors"],
-    "Wire": ["Vectors/Protobuf"], "Integration": ["Releases"],
+    "Wire": ["Vectors/Protobuf"], "Integration": ["Releases", "Stacks"],
 ]
 
 /// A library of Debian's, imported by the one module that owns it.

@@ -23,7 +23,7 @@ struct ArticleTests {
 
     @Test(arguments: RealEngine.kinds)
     func `the article's walkthrough works with real containers`(_ kind: String) throws {
-        let hosts = try EngineHosts("article", kind)
+        let hosts = try Rig("article", engine: kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
         try createService(cluster)
@@ -59,7 +59,7 @@ struct ArticleTests {
     }
 
     /// The stack's task is on another node, and reads the same secret.
-    private func deployStack(_ hosts: EngineHosts) throws {
+    private func deployStack(_ hosts: Rig) throws {
         let cluster = hosts.cluster
         let file = Repository.root.appending(path: "Tools/Demos/secret_stack.yml")
         let deployed = try cluster.conclave("m1", "stack", "deploy", "-c", file.path, "secret-stack")
@@ -108,7 +108,7 @@ struct ArticleTests {
     }
 
     /// The step that Swarm can't do: a new value in the same containers.
-    private func changeInPlace(_ hosts: EngineHosts) throws {
+    private func changeInPlace(_ hosts: Rig) throws {
         let before = try hosts.containers()
         try hosts.cluster.must("m1", "secret", "update", "my-secret.v2", "-", input: Self.values[2])
         for service in [Self.service, Self.client] {

@@ -83,7 +83,7 @@ struct ContainersTests {
 
     @Test(arguments: RealEngine.kinds)
     func `a login reaches each node that fetches the image, and no other node`(_ kind: String) throws {
-        let hosts = try EngineHosts("login", kind)
+        let hosts = try Rig("login", engine: kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
         let password = "Canary\(UUID().uuidString)"
@@ -150,7 +150,7 @@ struct ContainersTests {
             #expect(refused.code == 5, "\(refused.all)")
         }
         for form in [password, Data("ann:\(password)".utf8).base64EncodedString()] {
-            let isLeaked = try cluster.isOnDisk(form) || hosts.engines.contains { try $0.holds(form) }
+            let isLeaked = try cluster.isOnDisk(form) || hosts.engines.values.contains { try $0.holds(form) }
             #expect(!isLeaked)
         }
         try cluster.must("m1", "stack", "rm", "shop")

@@ -245,7 +245,7 @@ struct StacksTests {
         .disabled(if: Effort.current == .quick, "a quick run starts no engine"), arguments: RealEngine.kinds
     )
     func `a stack of containers and processes is deployed, updated and removed`(_ kind: String) throws {
-        let hosts = try EngineHosts("stack", kind)
+        let hosts = try Rig("stack", engine: kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
         let stack = Stack(cluster: cluster)
@@ -266,17 +266,14 @@ struct StacksTests {
         let web = try cluster.must("m1", "service", "ps", "shop_web", "--format", "{{.Name}}").split(separator: "\n")
             .map(String.init)
         #expect(web.count == 3)
-        let front = Dictionary(uniqueKeysWithValues: EngineHosts.nodes.map { ($0, ["shop_front"]) })
+        let front = Dictionary(uniqueKeysWithValues: hosts.nodes.map { ($0, ["shop_front"]) })
         #expect(try hosts.networks() == front)
         for task in web {
             #expect(try stack.read(task, "/run/secrets/key") == "the first key")
             #expect(try stack.read(task, "/etc/page") == "the first page")
         }
         #expect(try stack.read("shop_agent.1", "/run/secrets/key") == "the first key")
-        // Services on a node reach each other by name. All Podman engines of one machine would share one DNS server.
-        if kind == "docker" {
-            #expect(try cluster.conclave("m1", "exec", "shop_peer.1", "ping", "-c", "1", "web").code == 0)
-        }
+        #expect(try hosts.resolve("tasks.web", in: "shop_peer.1").count == 3)
 
         // New values, in the same containers.
         let containers = try hosts.containers()

@@ -1,33 +1,5 @@
 # The walkthrough of the article «Secrets management with Docker Swarm», with containers; sourced by Tools/quickstart.
 
-names="m1 w1 w2"
-network=10.217.77
-address_of() { case $1 in m1) echo $network.11:7377 ;; w1) echo $network.12:7377 ;; w2) echo $network.13:7377 ;; esac; }
-
-# One network namespace per host, behind a bridge in its own namespace, out of reach of this machine's firewall.
-make_hosts() {
-    switch=$(host_of switch)
-    ip netns add "$switch" && ip -n "$switch" link add bridge0 type bridge && ip -n "$switch" link set bridge0 up ||
-        return 1
-    for name in $names; do
-        host=$(host_of "$name") address=$(address_of "$name")
-        ip netns add "$host" && ip -n "$host" link set lo up &&
-            ip -n "$host" link add eth0 type veth peer name "$name" netns "$switch" &&
-            ip -n "$switch" link set "$name" master bridge0 up &&
-            ip -n "$host" addr add "${address%:*}/24" dev eth0 && ip -n "$host" link set eth0 up || return 1
-    done
-}
-
-start_engines() {
-    started_engines=''
-    for name in $names; do
-        mkdir -p "$base/$name"
-        $(inside "$name") Tools/engine start "$engine" "$base/$name/engine" &
-        started_engines="$started_engines $!"
-    done
-    for one in $started_engines; do wait "$one" || return 1; done
-}
-
 # Whether a service's task runs, where, what it reads, and whether its update has ended.
 runs() { [ "$(on m1 service ps "$1" --format '{{.DesiredState}} {{.CurrentState}}' | grep -c '^Running Running')" -eq 1 ]; }
 node_of() { on m1 service ps "$1" --filter desired-state=running --format '{{.Node}}'; }
@@ -56,21 +28,16 @@ refused() {
 }
 
 title "Three hosts with a container engine each ($engine), and an image centos:latest made of busybox"
-need_engines
-mkdir -p "$base"
-chmod 0755 "$base"
-make_hosts || die "the hosts could not be made"
-start_engines || die "an engine did not start"
-for name in $names; do start "$name" --engine "unix://$base/$name/engine/engine.sock"; done
-for name in $names; do wait_for 100 test -S "$base/$name/control.sock" || die "$name did not start"; done
+start_hosts "m1=$engine" "w1=$engine" "w2=$engine"
+for name in $names; do Tools/rig daemon "$base" "$name" || die "$name did not start"; done
 shown "conclaved --engine unix://$base/m1/engine/engine.sock … &   # on m1, w1 and w2"
 
 title "A cluster"
 show swarm init || die "swarm init failed"
 worker=$(on m1 swarm join-token -q worker) || die "no worker token"
 for name in w1 w2; do
-    shown "conclave swarm join --token CNCLT-1-w-… $(address_of m1)   # on $name"
-    on "$name" swarm join --token "$worker" "$(address_of m1)" || die "$name could not join"
+    shown "conclave swarm join --token CNCLT-1-w-… 10.0.0.11   # on $name"
+    on "$name" swarm join --token "$worker" 10.0.0.11 || die "$name could not join"
 done
 ready() { [ "$(on m1 node ls --format '{{.Status}}' | grep -c Ready)" -eq 3 ]; }
 wait_for 200 ready || die "not every node became ready"

@@ -57,6 +57,8 @@ TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headles
 TEST_PACKAGES="$TEST_PACKAGES bind9-dnsutils"
 # The servers whose certificates are rotated.
 TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
+# A UDP server for the tasks, and a resolver for their hosts.
+TEST_PACKAGES="$TEST_PACKAGES socat dnsmasq-base"
 # What tests the package, its hosts under systemd, its metrics and its page.
 TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES lintian debootstrap systemd-container prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is

@@ -16,7 +16,8 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
-HEAVY = [*BOOTED, "Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages"]
+HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
+HEAVY += ["Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages"]
 HEAVY += ["Article", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 # These suites and modules begin first, so that no long one runs alone at the end.
 LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Race", "Leaving", "Planning"]

@@ -9,16 +9,17 @@ struct RealEngine {
         && ["/usr/sbin/dockerd", "/usr/bin/podman", "/bin/busybox"].allSatisfy(FileManager.default.fileExists)
 
     let folder: String
-    /// The engine's network namespace; `nil`: the machine's own.
-    private let namespace: String?
+    /// The command that runs its further arguments on the engine's host; empty: that is this machine.
+    private let launcher: [String]
 
-    private init(_ kind: String, in namespace: String?) {
-        folder = "/var/tmp/conclave-test-\(kind)-\(UUID().uuidString.prefix(8))"
-        self.namespace = namespace
+    /// An engine that another tool has started.
+    init(runningIn folder: String, launcher: [String]) {
+        self.folder = folder
+        self.launcher = launcher
     }
 
     init(_ kind: String) throws {
-        self.init(kind, in: nil)
+        self.init(runningIn: "/var/tmp/conclave-test-\(kind)-\(UUID().uuidString.prefix(8))", launcher: [])
         try tool(["start", kind, folder])
     }
 
@@ -37,21 +38,6 @@ struct RealEngine {
             engines[suite + kind] = engine
             return engine
         }
-    }
-
-    /// Starts an engine in each namespace, all at once. Each uses a registry at port 5000 of its own loopback.
-    static func start(_ kind: String, in namespaces: [String]) throws -> [RealEngine] {
-        let engines = namespaces.map { RealEngine(kind, in: $0) }
-        let starting = try engines.map { engine in
-            let (program, arguments) = engine.line(script, ["start", kind, engine.folder, "5000"])
-            return try Running(program, arguments)
-        }
-        let failed = starting.map { $0.wait() }.filter { $0.code != 0 }
-        guard failed.isEmpty else {
-            for engine in engines { engine.stop() }
-            throw TestFailure("Tools/engine start \(kind): \(failed.map(\.all))")
-        }
-        return engines
     }
 
     /// The engine's address, for `conclaved --engine`.
@@ -96,9 +82,9 @@ struct RealEngine {
     private static let script = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../../Tools/engine").standardized.path
 
-    /// The command line that runs `program` in the engine's network namespace.
+    /// The command line that runs `program` on the engine's host.
     func line(_ program: String, _ arguments: [String]) -> (program: String, arguments: [String]) {
-        guard let namespace else { return (program, arguments) }
-        return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)
+        let words = launcher + [program] + arguments
+        return (words[0], Array(words.dropFirst()))
     }
 }

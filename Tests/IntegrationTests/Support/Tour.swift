@@ -3,6 +3,7 @@ import Testing
 /// Pages that one test follows in order on the same hosts, so that they share a cluster and an engine.
 enum Tour: CaseIterable {
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
+    case networks
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -14,6 +15,7 @@ enum Tour: CaseIterable {
         case .jobs: Self.users("Services/Jobs")
         case .rotation: Self.users("Secrets/Rotation")
         case .installation: Self.users("Start/Installation")
+        case .networks: Self.users("Services/PublishPort", "Services/Networks")
         case .containers:
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",

@@ -18,6 +18,8 @@ enum UnrunCommands {
         "Tools/wire": "It builds first, and `accept` rewrites the repository. Tools/test runs `wire check`.",
         "Tools/scripts": "Tools/test runs it as a step of its own.",
         "Tools/hosts": "Pages only name it. BootedHosts runs it.",
+        "Tools/rig": "Pages only name it. Rig runs it.",
+        "Tools/engine": "Pages only name it. RealEngine runs it, and Tools/soak fetches with it.",
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
         "Tools/build": "Tools/test runs it as a step of its own.",
         "conformance_test_runner": "No package has protobuf's runner. ConformanceVectors plays its part.",

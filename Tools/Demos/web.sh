@@ -1,0 +1,109 @@
+# shellcheck shell=bash disable=SC2154
+# A site of nginx, an application and PostgreSQL on three hosts, changed under load; sourced by Tools/quickstart.
+
+site=$base/site addresses=(10.0.0.11 10.0.0.12 10.0.0.13)
+
+outside() { Tools/rig on "$base" outside "$@"; }
+
+# Makes the site's certificate and key, with the serial number $1; the client trusts it.
+make_certificate() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj "/O=$1/CN=site" \
+        -set_serial "0x$1" -out "$site/$1.crt" -keyout "$site/$1.key" 2>/dev/null || die "openssl failed"
+    cat "$site/$1.crt" >>"$site/trusted"
+}
+use_certificate() { cp "$site/$1.crt" "$site/site.crt" && cp "$site/$1.key" "$site/site.key"; }
+
+deploy() {
+    (cd "$site" && show stack deploy -c stack.yml --wait --timeout 5m site) ||
+        { on m1 stack ps --no-trunc site; on m1 logs --tail 5 site_nginx; die "stack deploy failed"; }
+}
+placement() { on m1 stack ps --filter desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' site; }
+is_drained() { ! on m1 node ps w2 | grep -q Running && [ "$(placement | grep -c ' Running')" -eq 5 ]; }
+
+# Whether the last 30 requests since the line $1 of the client's report had the serial number $2 and the release $3.
+is_settled() { [ "$(tail -n "+$(($1 + 1))" "$base/requests" | tail -n 30 | grep -c "^ok [^ ]* $2 $3 ")" -eq 30 ]; }
+# Waits until the client sees only the serial number $1 and the release $2, and reports the requests so far.
+expect_served() {
+    wait_for 600 is_settled "$(wc -l <"$base/requests")" "$1" "$2" ||
+        die "the client does not see certificate $1 and release $2: $(tail -n 3 "$base/requests")"
+    if grep -q '^failed' "$base/requests"; then die "requests failed: $(grep -m 5 '^failed' "$base/requests")"; fi
+    echo "the client sees certificate $1 and release $2; $(wc -l <"$base/requests") requests so far, none failed"
+}
+
+title "Three hosts, with Docker, Podman and Docker, and images made of Debian's nginx and PostgreSQL"
+need_packages postgresql nginx openssl python3
+start_hosts m1=docker w1=podman w2=docker
+postgres=$(printf '%s\n' /usr/lib/postgresql/* | sort -V | tail -n 1)
+image() { Tools/rig image "$base" "$1" "Tools/Demos/Web/$1" "${@:2}" || die "the image $1 could not be made"; }
+image nginx /usr/sbin/nginx
+image app "$postgres/bin/psql"
+Tools/engine image "$base/m1/engine" postgres Tools/Demos/Web/postgres "$postgres"/bin/{initdb,postgres,psql} \
+    "$postgres"/lib/{plpgsql,dict_snowball}.so "${postgres/lib/share}" /usr/share/zoneinfo/UTC ||
+    die "the image postgres could not be made"
+Tools/rig form "$base" || die "the cluster did not form"
+show node ls
+
+title "The stack"
+# The keys and the password are made in memory.
+mount --mkdir -t tmpfs -o size=1m,mode=0700 tmpfs "$site" || die "no memory could be mounted at $site"
+cp Tools/Demos/Web/{stack.yml,nginx.conf,index.html} "$site"
+openssl rand -hex 16 >"$site/password"
+make_certificate 1001
+make_certificate 1002
+# The hosts have mount namespaces of their own, and do not see that memory.
+cp "$site/trusted" "$base/trusted"
+use_certificate 1001
+shown "cat stack.yml"
+cat "$site/stack.yml"
+deploy
+show stack services site
+placement
+
+title "A client outside reaches it at every node"
+for address in "${addresses[@]}" '[fd00::11]'; do
+    shown "curl --insecure https://$address/ https://$address/visit"
+    outside curl --silent --show-error --fail-early --fail --globoff --noproxy '*' --insecure --max-time 20 \
+        "https://$address/" "https://$address/visit" || die "$address does not answer"
+done
+
+title "Steady load at all three nodes"
+outside python3 -B Tools/Demos/Web/load.py "$base/trusted" "$base/stop" "${addresses[@]}" >"$base/requests" &
+load=$!
+# The cleanup waits for its own jobs, and this one ends with its host.
+disown
+expect_served 1001 1
+
+title "A new certificate, in the same containers"
+before=$(on m1 service ps --quiet site_nginx)
+use_certificate 1002
+deploy
+expect_served 1002 1
+[ "$before" = "$(on m1 service ps --quiet site_nginx)" ] || die "a task of nginx was replaced"
+
+title "A new release of the application, start-first"
+shown "export RELEASE=2"
+export RELEASE=2
+deploy
+expect_served 1002 2
+
+title "A node is drained, and still answers"
+placement | grep -q ' w2 ' || die "w2 has no task"
+show node update --availability drain w2 || die "node update failed"
+wait_for 600 is_drained || { placement; die "the tasks of w2 did not move"; }
+placement
+expect_served 1002 2
+
+title "The requests, as the client and the database have counted them"
+touch "$base/stop"
+tail --pid "$load" -s 0.1 -f /dev/null
+sent=$(wc -l <"$base/requests") answered=$(grep -c '^ok .* 203\.0\.113\.7$' "$base/requests")
+cut -d ' ' -f 1,2 "$base/requests" | sort | uniq -c
+stored=$(on m1 exec site_db.1 "$postgres/bin/psql" -XAt -h /tmp -c "SELECT count(*) FROM visits WHERE client = '203.0.113.7'")
+echo "the client: $sent sent, $answered answered; the database: $stored visits from 203.0.113.7, with curl's three"
+[ "$sent" -eq "$answered" ] || die "a request failed, or nginx saw another address"
+[ "$stored" -eq $((sent + 3)) ] || die "the counts differ"
+
+title "Removing it all"
+show stack rm site || die "stack rm failed"
+umount "$site"
+ended
