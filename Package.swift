@@ -106,7 +106,8 @@ let targets: [Target] = [
     module("Sources/Agent/NameService"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model", "NameService", "Networking", "Platform", "Text", "Wire",
+        "Sources/Agent/Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model", "NameService",
+        "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
@@ -140,7 +141,8 @@ let targets: [Target] = [
 
     module(
         "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Containers", "Cryptography", "Dispatching",
-        "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "NameService", "Networking", "Node", "NodeAgent", "Platform",
+        "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "NameService", "Networking",
+        "Node", "NodeAgent", "Platform",
         "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
     module("Sources/Simulation/Linearizability"),
@@ -190,8 +192,10 @@ let targets: [Target] = [
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise", "Planning",
-        "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
+        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise",
+        "Planning",
+        "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
+        "TestSupport",
         "Text", "Wire", "Worker"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HostChecks", "HostChecks"),

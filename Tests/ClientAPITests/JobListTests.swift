@@ -49,7 +49,9 @@ extension Desk {
         let shown = try #require(try desk.listJobs().first)
         let (service, due) = (try #require(shown.service), Timestamp(seconds: 86_400))
         #expect(shown.desired == 0 && shown.nextRun == due)
-        var run = JobRun { ($0.serviceID, $0.after, $0.scheduled) = (service.id, service.jobStatus?.scheduled ?? .zero, due) }
+        var run = JobRun {
+            ($0.serviceID, $0.after, $0.scheduled) = (service.id, service.jobStatus?.scheduled ?? .zero, due)
+        }
         desk.apply(.changeTasks(ChangeTasks { $0.runs = [run] }))
         try desk.endTask(of: "backup", slot: 1, as: .failed)
         (run.after, run.endedIteration) = (due, 1)

@@ -55,7 +55,9 @@ import Wire
 }
 
 @Test func `the settings of names reach the spec`() {
-    let read = ReadStack(service: "dns: 10.0.0.2, dns_search: [a, b], dns_opt: ['ndots:2'], deploy: {endpoint_mode: dnsrr}")
-    #expect(read.program.dns == DNSConfig { ($0.servers, $0.search, $0.options) = (["10.0.0.2"], ["a", "b"], ["ndots:2"]) })
+    let read = ReadStack(
+        service: "dns: 10.0.0.2, dns_search: [a, b], dns_opt: ['ndots:2'], deploy: {endpoint_mode: dnsrr}")
+    #expect(
+        read.program.dns == DNSConfig { ($0.servers, $0.search, $0.options) = (["10.0.0.2"], ["a", "b"], ["ndots:2"]) })
     #expect(read.service.usesDNSRoundRobin && read.said.isEmpty)
 }

@@ -28,7 +28,8 @@ func `each form of a port is read`(text: String, expected: String) throws {
 ])
 func `a bad port is refused with the reason`(text: String, why: String) {
     let failure = #expect(throws: Failure.self) { try PortSyntax.read(text) }
-    #expect(failure?.message == "invalid port \"\(text)\"" && failure?.why.contains(why) == true, "\(failure?.why ?? "")")
+    #expect(
+        failure?.message == "invalid port \"\(text)\"" && failure?.why.contains(why) == true, "\(failure?.why ?? "")")
 }
 
 @Test func `a service's ports come in both syntaxes, and each once`() {
@@ -38,7 +39,8 @@ func `a bad port is refused with the reason`(text: String, why: String) {
             {target: 80, published: "81", host_ip: "::1", name: web}]
             """)
     #expect(shown(read.task.ports) == "22/tcp>22, 0/tcp>9000, 53/udp>53 host, [::1]:81/tcp>80" && read.said.isEmpty)
-    #expect(ReadStack(service: "ports: ['70000:80']").says("f:1: services.web.ports[0]: the port 70000 is out of range"))
+    #expect(
+        ReadStack(service: "ports: ['70000:80']").says("f:1: services.web.ports[0]: the port 70000 is out of range"))
     #expect(ReadStack(service: "ports: [1-4096, 5000]").says("has more than 4096 ports"))
 }
 

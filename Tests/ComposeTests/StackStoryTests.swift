@@ -106,7 +106,10 @@ private struct StackStory {
             }
         }
         for network in definition.networks {
-            lines.append("network " + TextCoder.lines(network, .people, indent: "").map { $0.drop { $0 == " " } }.joined(separator: " "))
+            lines.append(
+                "network "
+                    + TextCoder.lines(network, .people, indent: "").map { $0.drop { $0 == " " } }.joined(separator: " ")
+            )
         }
         for service in definition.services {
             lines.append("service")

@@ -40,7 +40,8 @@ func `a key that Swarm ignores changes nothing, and gets a note`(key: String) {
 
 @Test func `a later file's log driver does not get the options of an earlier one`() {
     let base = "services: {web: {image: app, logging: {driver: local, options: {a: b}}}}"
-    #expect(ReadStack(base, "services: {web: {logging: {driver: none}}}").task.logging == LogDriver { $0.name = "none" })
+    #expect(
+        ReadStack(base, "services: {web: {logging: {driver: none}}}").task.logging == LogDriver { $0.name = "none" })
     #expect(ReadStack(base, "services: {web: {logging: {options: {c: d}}}}").task.logging?.options.count == 2)
 }
 

@@ -11,7 +11,8 @@ import Testing
 func `an env_file keeps Compose's reading, with a warning`(written: String, value: String) {
     let read = ReadStack(service: "env_file: e", envFile: "Z=1\nA=\(written)\n")
     #expect(read.program.environment == ["Z=1", "A=\(value)"])
-    #expect(read.says("e:2: the value of A", "format: raw") && !read.says(written) && !read.says("word"), "\(read.said)")
+    #expect(
+        read.says("e:2: the value of A", "format: raw") && !read.says(written) && !read.says("word"), "\(read.said)")
     let raw = ReadStack(service: "env_file: [{path: e, format: raw}]", envFile: "A=\(written)\n")
     #expect(raw.program.environment.joined(separator: "\n") == "A=\(written)" && raw.said.isEmpty)
 }

@@ -12,7 +12,9 @@ import Wire
 
     /// Node one has a task in network 1; node two has one there too, and one in network 2.
     init() {
-        for (number, node, low) in [(1, bench.one, 1), (2, bench.two, 1), (3, bench.two, 2)] as [(UInt64, NodeID, UInt64)] {
+        for (number, node, low) in [(1, bench.one, 1), (2, bench.two, 1), (3, bench.two, 2)]
+            as [(UInt64, NodeID, UInt64)]
+        {
             let network = Network { $0.id = NetworkID(high: 6, low: low) }
             bench.store.putSilently(network)
             tasks.append(bench.addTask(number, on: node, uses: false))
@@ -30,10 +32,13 @@ import Wire
     }
 
     private static func rows(_ effects: [Dispatcher.Effect]) -> [NetworkRow] {
-        effects.assignments.flatMap(\.changes).compactMap { if case .networkRow(let row) = $0.thing { row } else { nil } }
+        effects.assignments.flatMap(\.changes).compactMap {
+            if case .networkRow(let row) = $0.thing { row } else { nil }
+        }
     }
 
-    @Test mutating func `a node sees the tasks of its own networks, and no verdict on a node that is yet to register`() {
+    @Test mutating func `a node sees the tasks of its own networks, and no verdict on a node that is yet to register`()
+    {
         let rows = registerOne()
         #expect(rows.compactMap(\.task?.taskID) == [tasks[0], tasks[1]])
         #expect(rows.compactMap(\.task?.state) == [.unready, .unspecified] && rows.last == NetworkRow())

@@ -48,7 +48,8 @@ struct JobsTests {
         let second = try #require(try cluster.leader(other))
         cluster.kill(second)
         try cluster.start(second)
-        try #require(try eventually(within: 20) { try create("often", on: other, ["--schedule", "@every 1s"]).code == 0 })
+        try #require(
+            try eventually(within: 20) { try create("often", on: other, ["--schedule", "@every 1s"]).code == 0 })
         #expect(try eventually(within: 20) { try states("often").count { $0 == "Complete" } >= 2 })
         #expect(try states("daily") == ["Complete"] && states("migrate") == ["Complete"])
     }

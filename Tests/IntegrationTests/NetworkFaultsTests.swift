@@ -112,7 +112,8 @@ struct NetworkFaultsTests {
         let others = "nft list table inet operator; iptables -C FORWARD -s 192.0.2.1 -j DROP; ip rule show pref 50"
         try rig.must(
             on: node,
-            "nft add table inet operator && iptables -I FORWARD -s 192.0.2.1 -j DROP && ip rule add pref 50 to 192.0.2.1")
+            "nft add table inet operator && iptables -I FORWARD -s 192.0.2.1 -j DROP && ip rule add pref 50 to 192.0.2.1"
+        )
         let kept = try rig.must(on: node, "set -e; \(others)")
         try rig.must(on: node, "conclave swarm leave --force")
         var left = ""
@@ -204,7 +205,8 @@ struct NetworkFaultsTests {
         defer { rig.tearDown() }
         try rig.addStandIn()
         for name in ["app", "db"] {
-            try rig.must(on: "m1", "\(Self.create) --name \(name) --network old --constraint node.role==manager standin")
+            try rig.must(
+                on: "m1", "\(Self.create) --name \(name) --network old --constraint node.role==manager standin")
             try rig.cluster.waitRunning("m1", name, 1)
         }
         func reachedNode() throws -> String? { try rig.fetch(["db"], in: "app.1")["db"]?.node }
@@ -224,7 +226,8 @@ struct NetworkFaultsTests {
         try rig.must(on: "m1", "conclave network move old")
         #expect(try eventually(within: 40) { try Set(rig.taskIDs()).subtracting(updated).count == 2 })
         try rig.must(
-            on: "m1", "conclave service update --constraint-rm node.role==manager --constraint-add node.role==worker db")
+            on: "m1", "conclave service update --constraint-rm node.role==manager --constraint-add node.role==worker db"
+        )
         try rig.cluster.waitRunning("m1", "app", 1)
         #expect(try eventually { try reachedNode() == "w1" })
         #expect(try !rig.must(on: "m1", "conclave status").contains("network move"))

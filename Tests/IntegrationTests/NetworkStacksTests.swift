@@ -48,7 +48,9 @@ struct NetworkStacksTests {
             }
             // A node hears of the last task a moment after the manager does.
             for node in rig.nodes {
-                for (port, _, _) in ports { _ = try eventually { try rig.fetch("\(rig.address(node)):\(port)") != nil } }
+                for (port, _, _) in ports {
+                    _ = try eventually { try rig.fetch("\(rig.address(node)):\(port)") != nil }
+                }
             }
         } catch {
             rig.tearDown()
@@ -126,13 +128,15 @@ struct NetworkStacksTests {
     // MARK: - Names
 
     @Test(arguments: [
-        ("wordpress_wordpress", "db:3306", "wordpress_db", "s3cret"), ("wordpress_db", "wordpress", "wordpress_wordpress", "s3cret"),
+        ("wordpress_wordpress", "db:3306", "wordpress_db", "s3cret"),
+        ("wordpress_db", "wordpress", "wordpress_wordpress", "s3cret"),
         ("voting_vote", "redis:6379", "voting_redis", ""), ("voting_worker", "redis:6379", "voting_redis", ""),
         ("voting_worker", "db:5432", "voting_db", ""), ("proxy_traefik", "api", "backend_api", ""),
         ("backend_api", "store", "backend_store", "s3cret"), ("backend_store", "api", "backend_api", ""),
         ("monitoring_prometheus", "exporter:9100", "monitoring_exporter", ""),
         ("cluster_member", "member:9300", "cluster_member", ""), ("programs_app", "cache:11211", "programs_cache", ""),
-        ("programs_cache", "app:8080", "programs_app", "s3cret"), ("proxy_traefik", "traefik", "proxy_traefik", "s3cret"),
+        ("programs_cache", "app:8080", "programs_app", "s3cret"),
+        ("proxy_traefik", "traefik", "proxy_traefik", "s3cret"),
     ])
     func `a task reaches a service by each of its names`(from: String, url: String, service: String, secrets: String)
         throws

@@ -22,7 +22,8 @@ struct FilesTests {
                 """)
         let port = HeldPort(port: 80)
         #expect(PortRequest(serial: 7, ports: [port]).text == "conclave-ports\nserial 7\nport tcp 80 %\nend\n")
-        #expect(PortStatus(serial: 7, refused: [port: 98]).text == "conclave-held\nserial 7\nrefused tcp 80 % 98\nend\n")
+        #expect(
+            PortStatus(serial: 7, refused: [port: 98]).text == "conclave-held\nserial 7\nrefused tcp 80 % 98\nend\n")
     }
 
     @Test(arguments: ["", "%", "%41", " ", "x\nend\n", "\r\n", "\0", "é€😀", "end"])
@@ -37,7 +38,9 @@ struct FilesTests {
 
     @Test func `no part of a file is taken for the whole`() {
         let bytes = Array(Self.table.text.utf8)
-        for count in bytes.indices { #expect(throws: TableError.self) { try NameTable(parsing: Array(bytes[..<count])) } }
+        for count in bytes.indices {
+            #expect(throws: TableError.self) { try NameTable(parsing: Array(bytes[..<count])) }
+        }
         #expect(throws: TableError.self) { try PortRequest(parsing: bytes) }
     }
 

@@ -77,7 +77,9 @@ struct ResponderTests {
     }
 
     @Test(arguments: [(nil, false, 512), (100, false, 512), (900, false, 900), (4096, false, 1232), (nil, true, 65535)])
-    func `a long answer fills the sender's size, and says that it is cut`(size: Int?, isOverTCP: Bool, limit: Int) throws {
+    func `a long answer fills the sender's size, and says that it is cut`(size: Int?, isOverTCP: Bool, limit: Int)
+        throws
+    {
         let reply = try ask(question("many", size: size), isOverTCP: isOverTCP)
         #expect(reply.isTruncated && (limit - 15...limit).contains(reply.bytes.count))
         #expect(Set(reply.answers).count == reply.answers.count && reply.bytes[11] == (size == nil ? 0 : 1))

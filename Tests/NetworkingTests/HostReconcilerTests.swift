@@ -43,11 +43,13 @@ extension ObservedHost {
 
     @Test func `without the tunnel, a network's addresses lead to the anchor and not out of the host`() {
         let text = Routing(scene.plan, ObservedHost(links: ["conclave0"])).steps.text
-        #expect(text.contains("route replace 10.1.0.0/25 dev conclave0") && text.contains("10.1.0.128/25 dev conclave0"))
+        #expect(
+            text.contains("route replace 10.1.0.0/25 dev conclave0") && text.contains("10.1.0.128/25 dev conclave0"))
     }
 
     @Test func `routes and rules that are there are left alone, and stale ones removed`() {
-        let routes = #"{"dst":"10.1.0.0/25","dev":"conclave0","metric":100},{"dst":"10.7.0.0/25","dev":"conclave0","metric":100}"#
+        let routes =
+            #"{"dst":"10.1.0.0/25","dev":"conclave0","metric":100},{"dst":"10.7.0.0/25","dev":"conclave0","metric":100}"#
         let rules = #"{"priority":91,"table":"4194313","protocol":"73"},{"priority":32766,"table":"main"}"#
         let text = Routing(scene.plan, ObservedHost(links: ["conclave0"], routes: routes, rules: rules)).steps.text
         #expect(!text.contains("10.1.0.0/25") && text.contains("route delete 10.7.0.0/25"))
@@ -67,7 +69,9 @@ extension ObservedHost {
         var flows = FlowCleaner()
         #expect(flows.steps(for: scene.plan).isEmpty)
         scene.setTask(20, of: 2, on: 2, .unready)
-        #expect(flows.steps(for: scene.plan).text.hasSuffix("10.1.0.20 -p udp\n-D --reply-src 10.1.0.20 -p tcp --state SYN_SENT\n"))
+        #expect(
+            flows.steps(for: scene.plan).text.hasSuffix(
+                "10.1.0.20 -p udp\n-D --reply-src 10.1.0.20 -p tcp --state SYN_SENT\n"))
         scene.view.takeRows([NetworkRow(removing: .task(TaskID(high: 4, low: 20)))], beginsSession: false)
         #expect(flows.steps(for: scene.plan).text.hasSuffix("-\n-D --reply-src 10.1.0.20\n"))
         #expect(flows.steps(for: scene.plan).isEmpty)
@@ -100,11 +104,14 @@ extension ObservedHost {
         let pieces = ["10", "0", "255", "256", "8", "33", ".", ".", ".", "/", "-", " ", "٣", "10.9.8.7", "10.9.8."]
         var read = 0
         for _ in 0..<3000 {
-            let text = (0..<Int.random(in: 0...5, using: &random)).map { _ in pieces.randomElement(using: &random)! }.joined()
+            let text = (0..<Int.random(in: 0...5, using: &random)).map { _ in pieces.randomElement(using: &random)! }
+                .joined()
             _ = ObservedHost.ownRoutes(inKernelTable: "\n\(text) \(text) 0 0 0 0 0 \(text)")
             guard let subnet = Subnet(text) else { continue }
             read += 1
-            #expect(Subnet("\(subnet)") == subnet && subnet.contains(subnet.last) && subnet.contains(subnet.guests.last), "\(text)")
+            #expect(
+                Subnet("\(subnet)") == subnet && subnet.contains(subnet.last) && subnet.contains(subnet.guests.last),
+                "\(text)")
         }
         #expect(read > 0)
     }

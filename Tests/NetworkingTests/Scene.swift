@@ -70,7 +70,8 @@ struct Scene {
     }
 
     mutating func setOwnTask(
-        _ number: UInt64, of service: UInt64, _ stage: NetworkedTask.Stage = .ready, in networks: [Network] = [network()],
+        _ number: UInt64, of service: UInt64, _ stage: NetworkedTask.Stage = .ready,
+        in networks: [Network] = [network()],
         isContainer: Bool = true
     ) {
         setTask(number, of: service, on: 1)

@@ -131,7 +131,9 @@ import Wire
 
 /// The world begins at second 1000, so `@hourly` is due at 3600.
 @Suite struct ScheduledJobTests {
-    private static func hourly(replicas: UInt64? = 1, _ behaviour: World.Behaviour = .ends, skips: Bool = false) -> World {
+    private static func hourly(replicas: UInt64? = 1, _ behaviour: World.Behaviour = .ends, skips: Bool = false)
+        -> World
+    {
         var world = World.withJobs()
         world.create(
             World.job(replicas: replicas, behaviour) { ($0.schedule, $0.skipsWhileRunning) = ("@hourly", skips) })

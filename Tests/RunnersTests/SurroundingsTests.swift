@@ -51,7 +51,8 @@ import Wire
         node.waitLog(task, "done")
         #expect(
             node.log(task)
-                == "from the host\nread-only\n1024\n200\n0\n\(task.gid) 4242 4343\n1\n3072\ndone\n", "\(node.log(task))")
+                == "from the host\nread-only\n1024\n200\n0\n\(task.gid) 4242 4343\n1\n3072\ndone\n", "\(node.log(task))"
+        )
         #expect(text("\(open)/copy") == "from the host")
         #expect(node.exec(task, ExecLaunch("id -G")).output == "\(task.gid) 4242 4343\n")
         #expect(node.exec(task, ExecLaunch("ulimit -Hn")).output == "200\n")

@@ -7,9 +7,11 @@ import Text
 /// The next times of a schedule, in UTC and without the seconds that are zero.
 private func times(_ text: String, after start: String, in zone: String = "UTC", count: Int = 3) throws -> String {
     let (schedule, rules) = (try Schedule(text), try ZoneRules(file: zoneFile(zone)))
-    return sequence(first: try seconds(start + ":00Z")) { schedule.next(after: $0, in: rules) }.dropFirst().prefix(count)
-        .map { Moments.timestamp($0 * 1_000_000_000) }
-        .map { String($0.dropLast($0.hasSuffix(":00Z") ? 4 : 1)) }.joined(separator: " ")
+    return sequence(first: try seconds(start + ":00Z")) { schedule.next(after: $0, in: rules) }.dropFirst().prefix(
+        count
+    )
+    .map { Moments.timestamp($0 * 1_000_000_000) }
+    .map { String($0.dropLast($0.hasSuffix(":00Z") ? 4 : 1)) }.joined(separator: " ")
 }
 
 @Suite struct ScheduleTests {
@@ -82,7 +84,8 @@ private func times(_ text: String, after start: String, in zone: String = "UTC",
 
     @Test(arguments: [
         ("", "it has 0 fields"), ("* * * *", "it has 4 fields"), ("* * * * * * *", "it has 7 fields"),
-        ("60 * * * *", "the minute is \"60\", and must be from 0 to 59"), ("* * 0 * *", "the day of the month is \"0\""),
+        ("60 * * * *", "the minute is \"60\", and must be from 0 to 59"),
+        ("* * 0 * *", "the day of the month is \"0\""),
         ("* * * * monday", "or a name such as mon"), ("* * L * *", "is \"L\""), ("1,,2 * * * *", "the minute is \"\""),
         ("+1 * * * *", "the minute is \"+1\""), ("* 5-2 * * *", "the range 5-2 of the hour runs backwards"),
         ("*/0 * * * *", "the step of the minute is \"0\""), ("\u{1b} * * * *", "is \"\\x1b\""),

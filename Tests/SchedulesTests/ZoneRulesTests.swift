@@ -22,7 +22,8 @@ func seconds(_ text: String) throws -> Int64 { try Moments.read(timestamp: text)
         func expected(_ time: Int64) -> Int64 {
             Int64(other.secondsFromGMT(for: Date(timeIntervalSince1970: Double(time))))
         }
-        let times = stride(from: try seconds("2005-01-01T00:00:00Z"), to: try seconds("2070-01-01T00:00:00Z"), by: 9_000_000)
+        let times = stride(
+            from: try seconds("2005-01-01T00:00:00Z"), to: try seconds("2070-01-01T00:00:00Z"), by: 9_000_000)
         for time in times {
             let period = rules.period(at: time)
             for moment in [time, max(period.start ?? time, 1_000_000_000), (period.end ?? time + 1) - 1] {
@@ -35,7 +36,8 @@ func seconds(_ text: String) throws -> Int64 { try Moments.read(timestamp: text)
     @Test(arguments: [
         ("<+03>-3", "2028-06-01T00:00:00Z", 10_800),
         // Daylight-saving time all year.
-        ("EST5EDT,0/0,J365/25", "2028-01-01T05:00:00Z", -14_400), ("EST5EDT,0/0,J365/25", "2028-07-01T00:00:00Z", -14_400),
+        ("EST5EDT,0/0,J365/25", "2028-01-01T05:00:00Z", -14_400),
+        ("EST5EDT,0/0,J365/25", "2028-07-01T00:00:00Z", -14_400),
         // Day 59 is 29 February in a leap year, and J60 is always 1 March.
         ("AAA0BBB,59/0,300", "2028-02-29T12:00:00Z", 3600), ("AAA0BBB,J60/0,300", "2028-02-29T12:00:00Z", 0),
         ("AAA0BBB-0:30:15,J60/0,300", "2028-03-01T00:00:00Z", 1815),
@@ -44,7 +46,9 @@ func seconds(_ text: String) throws -> Int64 { try Moments.read(timestamp: text)
         #expect(try ZoneRule(Array(text.utf8)[...])?.period(at: seconds(time)).offset == offset)
     }
 
-    @Test(arguments: ["CET", "C-1", "CET-25", "CET-1CEST", "CET-1CEST,M3.5.0", "CET-1CEST,M13.5.0,J1", "CET-1CEST,1,2x", "<a"])
+    @Test(arguments: [
+        "CET", "C-1", "CET-25", "CET-1CEST", "CET-1CEST,M3.5.0", "CET-1CEST,M13.5.0,J1", "CET-1CEST,1,2x", "<a",
+    ])
     func `a broken yearly rule is refused`(text: String) {
         #expect(ZoneRule(Array(text.utf8)[...]) == nil)
     }
@@ -60,7 +64,8 @@ func seconds(_ text: String) throws -> Int64 { try Moments.read(timestamp: text)
         for name in ["UTC", "America/Port-au-Prince", "America/Argentina/La_Rioja", "Etc/GMT+5"] {
             #expect(ZoneRules.isName(name))
         }
-        for name in ["", "/UTC", "Europe/", "Europe/../UTC", "localtime", "right/UTC", "Europe/Ber lin", "Ö", "A\u{0}"] {
+        for name in ["", "/UTC", "Europe/", "Europe/../UTC", "localtime", "right/UTC", "Europe/Ber lin", "Ö", "A\u{0}"]
+        {
             #expect(!ZoneRules.isName(name), "\(name)")
         }
     }

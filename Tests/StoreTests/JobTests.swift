@@ -53,7 +53,9 @@ extension Hand {
 
     fileprivate func labelled(replicas: UInt64 = 0, _ labels: [String: String] = [:]) -> ServiceSpec {
         var spec = spec("job", replicas: replicas)
-        for (key, value) in labels.merging(["enable": "true", "schedule": "0 * * * * *"], uniquingKeysWith: { a, _ in a }) {
+        for (key, value) in labels.merging(
+            ["enable": "true", "schedule": "0 * * * * *"], uniquingKeysWith: { a, _ in a })
+        {
             spec.labels["swarm.cronjob." + key] = value
         }
         return spec
@@ -66,7 +68,10 @@ extension Hand {
         ("0 0 31 4 *", "", "service job: the schedule \"0 0 31 4 *\" is never due"),
         ("@daily", "Mars/Olympus", "service job: unknown time zone \"Mars/Olympus\""),
         ("TZ=../UTC @daily", "", "service job: unknown time zone \"../UTC\""),
-        ("TZ=UTC @daily", "Europe/Lisbon", "service job: the schedule has two time zones, \"UTC\" and \"Europe/Lisbon\""),
+        (
+            "TZ=UTC @daily", "Europe/Lisbon",
+            "service job: the schedule has two time zones, \"UTC\" and \"Europe/Lisbon\""
+        ),
         ("", "Europe/Lisbon", "service job: a time zone and skip-running need a schedule"),
     ])
     func `a schedule that can't be followed is refused`(schedule: String, zone: String, message: String) {
@@ -105,7 +110,9 @@ extension Hand {
         let spec = hand.labelled(["replicas": "3", "skip-running": "True"])
         #expect(try hand.put(spec).contains("make service job a job that runs only at \"0 * * * * *\", in UTC"))
         let job = hand.job
-        #expect(job.spec?.job == JobSpec { ($0.schedule, $0.skipsWhileRunning, $0.isFromLabels) = ("0 * * * * *", true, true) })
+        #expect(
+            job.spec?.job
+                == JobSpec { ($0.schedule, $0.skipsWhileRunning, $0.isFromLabels) = ("0 * * * * *", true, true) })
         #expect(job.spec?.replicated?.replicas == 3 && job.openRun == nil)
         try hand.put(spec)
         try hand.edit { _ in }
@@ -138,8 +145,11 @@ extension Hand {
         #expect(hand.held.job == nil)
     }
 
-    @Test(arguments: [["enable": "yes"], ["schedule": ""], ["schedule": "daily"], ["replicas": "0"], ["skip-running": "2"]])
-    func `a wrong label is refused, unless the service has it from an earlier release`(labels: [String: String]) throws {
+    @Test(arguments: [
+        ["enable": "yes"], ["schedule": ""], ["schedule": "daily"], ["replicas": "0"], ["skip-running": "2"],
+    ])
+    func `a wrong label is refused, unless the service has it from an earlier release`(labels: [String: String]) throws
+    {
         var hand = Hand()
         let spec = hand.labelled(labels)
         #expect(#expect(throws: Failure.self) { try hand.put(spec) }?.code == .invalid)

@@ -81,7 +81,9 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         #expect(hand.service(hand.container("web", in: ["small"])).failure == nil)
         let ids = try (1...10).map { try hand.task(of: "web", slot: $0) }
         #expect(ids.map { hand.store.task($0)?.addresses.first.map { $0.address & 255 } } == Array(3...11) + [nil])
-        #expect(hand.service(hand.container("db", in: ["small"])).failure?.message == "network small (10.9.0.0/28) has no free address")
+        #expect(
+            hand.service(hand.container("db", in: ["small"])).failure?.message
+                == "network small (10.9.0.0/28) has no free address")
         hand.change {
             $0.id = ids[4]
             $0.status = TaskStatus { $0.state = .failed }
@@ -96,7 +98,8 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
     @Test mutating func `a virtual address and a chosen port stay through updates`() throws {
         _ = hand.service(hand.container("web", in: ["front"], ports: [port(0), port(0, target: 443)]))
         let before = try hand.store.findService("web")
-        #expect(before.ports.map(\.published) == [30000, 30001] && hand.store.network(named: "front")?.isImplicit == true)
+        #expect(
+            before.ports.map(\.published) == [30000, 30001] && hand.store.network(named: "front")?.isImplicit == true)
         _ = hand.update("web", hand.container("web", in: ["back", "front"], ports: [port(0, target: 443)]))
         let after = try hand.store.findService("web")
         #expect(after.ports.map(\.published) == [30001] && after.virtualAddresses.last == before.virtualAddresses.first)

@@ -23,7 +23,9 @@ import Wire
             task.logging = LogDriver { ($0.name, $0.options) = ("grafana/loki:latest", ["loki-url": "http://a/b c"]) }
             program.sysctls = ["net.ipv4.ip_local_port_range": "1024\t65000", "net/ipv4/conf/eth0.7/forwarding": "1"]
             program.dns = DNSConfig {
-                ($0.servers, $0.search, $0.options) = (["192.0.2.1", "2001:db8::1"], ["a.test", "."], ["ndots:2", "use-vc"])
+                ($0.servers, $0.search, $0.options) = (
+                    ["192.0.2.1", "2001:db8::1"], ["a.test", "."], ["ndots:2", "use-vc"]
+                )
             }
             program.devices = [device("/dev/net/tun"), device("/dev/sda", "/dev/xvda", "rw")]
             (program.shmBytes, program.oomScoreAdjustment) = (1 << 30, -1000)
@@ -37,7 +39,9 @@ import Wire
         #expect(refusal { $1.dns = DNSConfig { $0.search = [text] } }.hasPrefix("invalid DNS search domain"))
         #expect(refusal { $1.dns = DNSConfig { $0.options = [text] } }.hasPrefix("invalid DNS option"))
         #expect(refusal { $1.sysctls = ["net.\(text)": "1"] }.hasPrefix("invalid sysctl"))
-        #expect(refusal { task, _ in task.logging = LogDriver { $0.options = [text: "1"] } }.hasPrefix("invalid log option"))
+        #expect(
+            refusal { task, _ in task.logging = LogDriver { $0.options = [text: "1"] } }.hasPrefix("invalid log option")
+        )
     }
 
     @Test func `paths, permissions and numbers are checked`() {

@@ -29,7 +29,8 @@ private struct ShownJob {
     #expect(job.job?.maxConcurrent == 2 && job.replicated?.replicas == 2)
     #expect(try changed(job, "--replicas", "9").replicated?.replicas == 9)
     let nightly = try created("--schedule", "@daily", "--time-zone", "Asia/Tokyo", "--skip-running", "app")
-    #expect(nightly.job == JobSpec { ($0.schedule, $0.timeZone, $0.skipsWhileRunning) = ("@daily", "Asia/Tokyo", true) })
+    #expect(
+        nightly.job == JobSpec { ($0.schedule, $0.timeZone, $0.skipsWhileRunning) = ("@daily", "Asia/Tokyo", true) })
     #expect(try changed(nightly, "--schedule", "").job == JobSpec())
     #expect(try created("app").job == nil)
     let refused = [

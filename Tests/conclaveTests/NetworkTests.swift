@@ -91,7 +91,8 @@ private func selected(_ verb: String, _ filters: String...) throws -> [String] {
 @Test func `runtime options can be set, and taken back without a trace`() throws {
     let spec = try created(
         "--dns", "192.0.2.1", "--dns-search", "a.test", "--dns-option", "ndots:2", "--sysctl", "net.a=1", "--device",
-        "/dev/a:/dev/b:r", "--shm-size", "1m", "--oom-score-adj", "-5", "--log-driver", "syslog", "--log-opt", "tag=x", "app")
+        "/dev/a:/dev/b:r", "--shm-size", "1m", "--oom-score-adj", "-5", "--log-driver", "syslog", "--log-opt", "tag=x",
+        "app")
     let page = ServicePage.text(Service { $0.spec = spec }.dockerJSON, now: 0)
     for line in [
         " DNS:\t\t192.0.2.1 \n DNS search:\ta.test \n DNS options:\tndots:2 ", " Shm size:\t1MiB\n OOM score adj:\t-5",
@@ -101,7 +102,8 @@ private func selected(_ verb: String, _ filters: String...) throws -> [String] {
     }
     #expect(try changed(spec, "--log-opt", "a=b").task?.logging?.options == ["a": "b", "tag": "x"])
     let plain = try changed(
-        spec, "--dns-rm", "192.0.2.1", "--dns-search-rm", "a.test", "--dns-option-rm", "ndots:2", "--sysctl-rm", "net.a",
+        spec, "--dns-rm", "192.0.2.1", "--dns-search-rm", "a.test", "--dns-option-rm", "ndots:2", "--sysctl-rm",
+        "net.a",
         "--device-rm", "/dev/a", "--shm-size", "0", "--oom-score-adj", "0", "--log-driver", "")
     #expect(plain == (try created("app")))
     #expect(complaint { _ = try created("--sysctl", "net.a", "app") }.hasSuffix("write it as NAME=value"))

@@ -121,7 +121,8 @@ extension ContainerLifecycle {
             state = .ready
             return [.reportPrepared(.success(work.result))]
         }
-        let request = EngineRequest.connectContainer(work.result.containerID, next, address: work.needs.addresses[next.network])
+        let request = EngineRequest.connectContainer(
+            work.result.containerID, next, address: work.needs.addresses[next.network])
         return enter(.preparing(.joiningNetwork(rest: networks.dropFirst()), work), awaiting: .engine(request))
     }
 

@@ -43,6 +43,9 @@ extension EngineAnswer {
 
     /// The ID of the object that a request created.
     package var createdID: Result<String, EngineError> {
-        flatMap { ($0["Id"] ?? $0["id"])?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object")) }
+        flatMap {
+            ($0["Id"] ?? $0["id"])?.string.map { .success($0) }
+                ?? .failure(.garbled("it has no ID for the created object"))
+        }
     }
 }

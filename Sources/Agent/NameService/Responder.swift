@@ -25,7 +25,8 @@ package struct Responder: Sendable {
 
     package init(_ table: NameTable = NameTable()) {
         zones = table.zones.map(Self.foldingCase)
-        clients = Dictionary(table.clients.map { (Subnet(of: $0.address, prefix: $0.prefix), $0) }) { first, _ in first }
+        clients = Dictionary(table.clients.map { (Subnet(of: $0.address, prefix: $0.prefix), $0) }) { first, _ in first
+        }
         prefixes = Set(table.clients.map(\.prefix)).sorted(by: >)
     }
 

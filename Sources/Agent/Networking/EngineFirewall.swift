@@ -31,7 +31,8 @@ struct EngineFirewall {
             changes += ours.map { "-D" + $0.dropFirst(2) } + wanted.reversed().map { "-I" + $0.dropFirst(2) }
         }
         guard !changes.isEmpty else { return [] }
-        let command = HostCommand(["iptables-restore", "--wait", "5", "--noflush"], input: ["*filter"] + changes + ["COMMIT"])
+        let command = HostCommand(
+            ["iptables-restore", "--wait", "5", "--noflush"], input: ["*filter"] + changes + ["COMMIT"])
         return [.run(command, subject: "the rules in iptables")]
     }
 }

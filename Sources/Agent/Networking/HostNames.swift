@@ -41,7 +41,8 @@ package enum HostNames {
     static func address(ofNode number: UInt32) -> IPv4Address { IPv4Address(ownAddress.rawValue + (number & 0xffff)) }
 
     static func hardwareAddress(ofNode number: UInt32) -> String {
-        "02:63:00:00:" + [number >> 8 & 255, number & 255].map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
+        "02:63:00:00:"
+            + [number >> 8 & 255, number & 255].map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
             .joined(separator: ":")
     }
 }

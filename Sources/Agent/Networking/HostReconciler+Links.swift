@@ -27,7 +27,9 @@ extension HostReconciler {
             let mtu = "mtu \(HostNames.taskMTU)"
             // A bridge without an address of its own takes that of a port, and changes it when the port goes.
             let own = "link add \(bridge) address \(HostNames.hardwareAddress(ofNode: 0)) \(mtu) type bridge"
-            let pair = ["link add \(port) \(mtu) master \(bridge) up type veth peer name \(peer)", "link set \(peer) up"]
+            let pair = [
+                "link add \(port) \(mtu) master \(bridge) up type veth peer name \(peer)", "link set \(peer) up",
+            ]
             let attach = host.links[port]?.master == bridge ? [] : ["link set \(port) master \(bridge)"]
             make((host.links[bridge] == nil ? [own] : []) + (host.links[port] == nil ? pair : attach), "a bridge")
         }
@@ -45,14 +47,17 @@ extension HostReconciler {
         for (place, member) in own.members.enumerated() where host.links[member.link] == nil {
             let mtu = "mtu \(HostNames.taskMTU)"
             outside.append("link add \(member.link) \(mtu) type veth peer name eth\(place) \(mtu) netns \(name)")
-            inside += ["address add \(member.address)/\(member.subnet.prefix) dev eth\(place)", "link set eth\(place) up"]
+            inside += [
+                "address add \(member.address)/\(member.subnet.prefix) dev eth\(place)", "link set eth\(place) up",
+            ]
             if place == 0 { inside.append("route add default via \(member.subnet.gateway)") }
         }
         let enter = ["nsenter", "--net=\(HostNames.namespaceFolder)/\(name)"]
         // As in a container, a program may listen on port 80 of its own namespace.
         let lowPorts = HostCommand(enter + ["sysctl", "-qw", "net.ipv4.ip_unprivileged_port_start=0"])
         let commands = [
-            HostCommand(["ip", "-batch", "-"], input: outside), HostCommand(enter + ["ip", "-batch", "-"], input: inside),
+            HostCommand(["ip", "-batch", "-"], input: outside),
+            HostCommand(enter + ["ip", "-batch", "-"], input: inside),
             lowPorts,
         ]
         return commands.map { .run($0, subject: Self.subject(of: own.task.id)) }

@@ -183,28 +183,36 @@ extension NetworkPlan {
 // MARK: - Services
 
 extension NetworkPlan {
-    private mutating func addVirtualAddresses(of service: ServiceEndpoint, _ serving: [TaskEndpoint], _ zones: inout Zones) {
+    private mutating func addVirtualAddresses(
+        of service: ServiceEndpoint, _ serving: [TaskEndpoint], _ zones: inout Zones
+    ) {
         for joined in service.networks where zones.has(joined.networkID) {
             let behind = serving.flatMap(\.addresses).filter { $0.networkID == joined.networkID }.map(\.address)
             zones.addService(joined, tasks: behind)
-            if joined.virtualAddress != 0 { virtuals[IPv4Address(joined.virtualAddress)] = behind.map { IPv4Address($0) } }
+            if joined.virtualAddress != 0 {
+                virtuals[IPv4Address(joined.virtualAddress)] = behind.map { IPv4Address($0) }
+            }
         }
     }
 
     /// A port leads to this node's own tasks if there are any.
-    private mutating func publishPorts(of service: ServiceEndpoint, _ serving: [TaskEndpoint], _ numbers: [NodeID: UInt32]) {
+    private mutating func publishPorts(
+        of service: ServiceEndpoint, _ serving: [TaskEndpoint], _ numbers: [NodeID: UInt32]
+    ) {
         guard !service.ports.isEmpty else { return }
         var backends: [HeldPort: [Backend]] = [:]
         for endpoint in serving {
             guard let address = endpoint.addresses.first?.address else { continue }
             let far = endpoint.nodeID == node ? nil : numbers[endpoint.nodeID]
             for port in endpoint.ports {
-                backends[HeldPort(port), default: []].append(Backend(address: .init(address), port: port.target, node: far))
+                backends[HeldPort(port), default: []].append(
+                    Backend(address: .init(address), port: port.target, node: far))
             }
         }
         for port in service.ports.map({ HeldPort($0) }) {
             let near = backends[port, default: []].filter { $0.node == nil }
-            ports.append(Published(port: port, service: service.name, backends: near.isEmpty ? backends[port] ?? [] : near))
+            ports.append(
+                Published(port: port, service: service.name, backends: near.isEmpty ? backends[port] ?? [] : near))
         }
     }
 
@@ -217,7 +225,9 @@ extension NetworkPlan {
             for port in task.ports where port.isHostMode {
                 let backend = Backend(address: IPv4Address(address), port: port.target, node: nil)
                 ports.append(
-                    Published(port: HeldPort(port), service: task.serviceName, backends: task.stage == .ready ? [backend] : []))
+                    Published(
+                        port: HeldPort(port), service: task.serviceName, backends: task.stage == .ready ? [backend] : []
+                    ))
             }
         }
         var open: [UInt32: [PortConfig]] = [:]

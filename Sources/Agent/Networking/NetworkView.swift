@@ -50,8 +50,10 @@ package struct NetworkView: Equatable, Sendable {
 extension NetworkView {
     package var encoded: Bytes {
         let all = rows.keys.sorted().map { rows[$0] } + [NetworkRow()]
-        return Assignment { $0.changes = all.map { row in AssignmentChange { $0.thing = row.map { .networkRow($0) } } } }
-            .encoded()
+        return Assignment {
+            $0.changes = all.map { row in AssignmentChange { $0.thing = row.map { .networkRow($0) } } }
+        }
+        .encoded()
     }
 
     package init(encoded: Bytes) throws(WireError) {

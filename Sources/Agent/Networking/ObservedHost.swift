@@ -21,7 +21,9 @@ package struct ObservedHost: Sendable {
         var table: UInt32 = 0
 
         static func < (left: Route, right: Route) -> Bool {
-            (left.table, left.destination, left.metric, left.link) < (right.table, right.destination, right.metric, right.link)
+            (left.table, left.destination, left.metric, left.link) < (
+                right.table, right.destination, right.metric, right.link
+            )
         }
     }
 
@@ -60,7 +62,9 @@ package struct ObservedHost: Sendable {
     /// Reads one JSON array a line; `nil`: the first three are not all there.
     package init?(listing: String) {
         let parts = listing.split(separator: "\n").map { (try? JSON.read(String($0)))?.array }
-        guard parts.count >= 3, let linkList = parts[0], let routeList = parts[1], let ruleList = parts[2] else { return nil }
+        guard parts.count >= 3, let linkList = parts[0], let routeList = parts[1], let ruleList = parts[2] else {
+            return nil
+        }
         for link in linkList {
             links[link["ifname"]?.string ?? ""] = Link(
                 index: link["ifindex"]?.integer ?? 0, isUp: link["flags"]?.array?.contains("UP") == true,

@@ -13,13 +13,17 @@ struct Routing {
     }
 
     /// The peers that clients are passed to and from.
-    private var entries: [NetworkPlan.Peer] { plan.hasIngress && host.links[HostNames.ingress] != nil ? plan.peers : [] }
+    private var entries: [NetworkPlan.Peer] {
+        plan.hasIngress && host.links[HostNames.ingress] != nil ? plan.peers : []
+    }
 
     /// The engine routes a whole subnet to its bridge. The two halves are longer, and so take what is not on this node;
     /// without the tunnel they lead to the anchor, so that nothing leaves the host unencrypted.
     private var wanted: Set<ObservedHost.Route> {
         let tunnel = HostNames.tunnel(of: plan.node)
-        func halves(_ subnet: Subnet) -> [Subnet] { [subnet.base, subnet.last].map { Subnet($0, prefix: subnet.prefix + 1) } }
+        func halves(_ subnet: Subnet) -> [Subnet] {
+            [subnet.base, subnet.last].map { Subnet($0, prefix: subnet.prefix + 1) }
+        }
         var routes: [ObservedHost.Route] = []
         for subnet in [Subnet.transit] + plan.subnets.flatMap(halves) {
             routes.append(ObservedHost.Route(destination: "\(subnet)", link: HostNames.anchor, metric: 100))

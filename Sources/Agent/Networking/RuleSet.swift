@@ -68,7 +68,9 @@ package struct RuleSet {
             ("exits", Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steered | $1))" }.sorted()),
             (
                 "entries",
-                plan.peers.map { "\(HostNames.hardwareAddress(ofNode: $0.number)) : \(Mark.text(Mark.steered | $0.number))" }
+                plan.peers.map {
+                    "\(HostNames.hardwareAddress(ofNode: $0.number)) : \(Mark.text(Mark.steered | $0.number))"
+                }
             ),
         ]
     }

@@ -23,7 +23,9 @@ struct Zones {
             guard let place = places[each.networkID] else { continue }
             if let name = task.names.first { zones[place].pointers[each.address] = "\(name).\(zones[place].name)" }
             guard task.state != .lost else { continue }
-            for name in Set(task.names.map { $0.lowercased() }) { zones[place].records[name, default: []].append(each.address) }
+            for name in Set(task.names.map { $0.lowercased() }) {
+                zones[place].records[name, default: []].append(each.address)
+            }
         }
     }
 

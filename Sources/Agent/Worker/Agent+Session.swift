@@ -154,6 +154,8 @@ extension Agent {
 
     func nextWake() -> [Effect] {
         let checks = watched.compactMap { tasks[$0]?.health?.due }
-        return ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop].compactMap(\.self) + checks).min().map { [.wakeAt($0)] } ?? []
+        return ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop].compactMap(\.self) + checks).min().map {
+            [.wakeAt($0)]
+        } ?? []
     }
 }

@@ -133,7 +133,9 @@ extension Agent {
     mutating func stopLeavingTasks(at now: Moment, _ effects: inout [Effect]) {
         while let (id, stop) = leaving.first, stop <= now {
             leaving.removeFirst()
-            if let held = tasks[id], held.isLive { effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds)) }
+            if let held = tasks[id], held.isLive {
+                effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+            }
         }
     }
 

@@ -40,10 +40,12 @@ struct ZoneRule: Equatable, Sendable {
         guard text.skipName(), let west = text.readClock(hours: 24) else { return nil }
         standardOffset = -west
         guard !text.isEmpty else { return }
-        guard text.skipName(), let summerWest = text.first == UInt8(ascii: ",") ? west - 3600 : text.readClock(hours: 24)
+        guard text.skipName(),
+            let summerWest = text.first == UInt8(ascii: ",") ? west - 3600 : text.readClock(hours: 24)
         else { return nil }
         for (before, after) in [(west, summerWest), (summerWest, west)] {
-            guard text.skip(","), let day = text.readDay(), let time = text.skip("/") ? text.readClock(hours: 167) : 7200
+            guard text.skip(","), let day = text.readDay(),
+                let time = text.skip("/") ? text.readClock(hours: 167) : 7200
             else { return nil }
             changes.append(Change(day: day, time: time + before, offset: -after))
         }

@@ -40,7 +40,8 @@ struct NetworkReader {
             spec.options[option] = value ?? ""
             // Traffic between nodes is always encrypted.
             if option != "encrypted" {
-                section.note("driver_opts", "has no effect with \(option.printable): the cluster sets its links up itself")
+                section.note(
+                    "driver_opts", "has no effect with \(option.printable): the cluster sets its links up itself")
             }
         }
         if let ipam = section.section("ipam") { spec.subnet = readSubnet(ipam) }

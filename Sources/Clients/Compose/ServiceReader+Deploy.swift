@@ -41,7 +41,9 @@ extension ServiceReader {
         var config = UpdateConfig()
         config.parallelism = inner.number("parallelism")
         config.delayMilliseconds = inner.milliseconds("delay") ?? 0
-        let actions: KeyValuePairs<String, FailureAction> = ["pause": .pause, "continue": .continue, "rollback": .rollback]
+        let actions: KeyValuePairs<String, FailureAction> = [
+            "pause": .pause, "continue": .continue, "rollback": .rollback,
+        ]
         config.failureAction = inner.choice("failure_action", actions) ?? .unspecified
         if isRollback, config.failureAction == .rollback {
             inner.note("failure_action", "rollback is read as pause, as in Swarm: a rollback is not rolled back")

@@ -185,7 +185,8 @@ extension ServiceReader {
             case "rw": break
             case "nocopy": mount.noCopy = true
             case "rprivate", "private", "rshared", "shared", "rslave", "slave": mount.propagation = String(option)
-            default: section.note("volumes", "has the option '\(String(option).printable)', which is ignored, as in Swarm")
+            default:
+                section.note("volumes", "has the option '\(String(option).printable)', which is ignored, as in Swarm")
             }
         }
         resolveSource(source, in: &mount, mark)

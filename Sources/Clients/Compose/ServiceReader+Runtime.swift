@@ -43,7 +43,8 @@ extension ServiceReader {
             report.warning(item.mark, "\(path) is ignored, as in Swarm: only a path such as /dev/fuse is passed on")
             return nil
         }
-        guard device.target.isEmpty || device.target.hasPrefix("/"), device.permissions.allSatisfy("rwm".contains) else {
+        guard device.target.isEmpty || device.target.hasPrefix("/"), device.permissions.allSatisfy("rwm".contains)
+        else {
             report.error(item.mark, "\(path) must be SOURCE:TARGET:PERMISSIONS, such as /dev/sdb:/dev/xvda:rw")
             return nil
         }

@@ -30,7 +30,9 @@ extension TaskNetwork {
             "Ingress": .bool(network.name == Network.ingressName), "Scope": .string(network.scopeWord),
         ]
         return [
-            "Network": ["ID": .string(network.shownID), "Spec": spec, "DriverState": ["Name": JSON(network.driverWord)]],
+            "Network": [
+                "ID": .string(network.shownID), "Spec": spec, "DriverState": ["Name": JSON(network.driverWord)],
+            ],
             "Addresses": .array(address == 0 ? [] : [.string(network.text(ofAddress: address))]),
         ]
     }

@@ -21,7 +21,9 @@ extension [PortConfig] {
     /// The ports as Docker's tables show them, with neighbours joined: `*:80->80/tcp`, `*:8000-8009->9000-9009/tcp`.
     package var dockerWords: [String] {
         var ranges: [PortRange] = []
-        for port in sorted(by: { ($0.protocolName, $0.address, $0.published) < ($1.protocolName, $1.address, $1.published) }) {
+        for port in sorted(by: {
+            ($0.protocolName, $0.address, $0.published) < ($1.protocolName, $1.address, $1.published)
+        }) {
             if ranges.last?.isContinued(by: port) == true {
                 ranges[ranges.count - 1].last = port
             } else {
@@ -42,12 +44,14 @@ private struct PortRange {
             return false
         }
         let isParallel = last.target &- first.target == last.published &- first.published
-        return port.target == last.target && last.target == first.target || port.target == last.target &+ 1 && isParallel
+        return port.target == last.target && last.target == first.target
+            || port.target == last.target &+ 1 && isParallel
     }
 
     var text: String {
         func span(_ low: UInt32, _ high: UInt32) -> String { low == high ? "\(low)" : "\(low)-\(high)" }
         let host = first.address.isEmpty ? "*" : first.address.contains(":") ? "[\(first.address)]" : first.address
-        return "\(host):\(span(first.published, last.published))->\(span(first.target, last.target))/\(first.protocolName)"
+        return
+            "\(host):\(span(first.published, last.published))->\(span(first.target, last.target))/\(first.protocolName)"
     }
 }

@@ -41,7 +41,8 @@ extension RequestTracker {
     private mutating func planCommand(_ asked: OpenRequest, _ view: some RequestView) {
         do throws(Failure) {
             var plan = try RequestPlanner(view.store).plan(asked.request, generator: &generator)
-            plan.command = try JobAdmission(view.store, zones: view.zones, at: view.wallClock).admitCommand(plan.command)
+            plan.command = try JobAdmission(view.store, zones: view.zones, at: view.wallClock).admitCommand(
+                plan.command)
             if case .updateNode(let update) = plan.command, update.role == .worker,
                 let row = view.store.node(update.id), view.members.contains(row.member),
                 // The store refuses another revision, which must not cost the manager its vote.

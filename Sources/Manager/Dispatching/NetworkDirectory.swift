@@ -52,7 +52,8 @@ struct NetworkDirectory {
             let (old, new) = (rows[key], Self.row(key, store, state))
             guard old != new else { return nil }
             rows[key] = new
-            publishers += (new?.service?.ports.isEmpty == false ? 1 : 0) - (old?.service?.ports.isEmpty == false ? 1 : 0)
+            publishers +=
+                (new?.service?.ports.isEmpty == false ? 1 : 0) - (old?.service?.ports.isEmpty == false ? 1 : 0)
             return (key, old, new)
         }
     }
@@ -109,7 +110,8 @@ struct NetworkDirectory {
         return endpoint.ports.isEmpty && endpoint.networks.isEmpty ? nil : endpoint
     }
 
-    private static func endpoint(of task: StoredTask, _ state: EndpointState, _ store: ReplicatedStore) -> TaskEndpoint {
+    private static func endpoint(of task: StoredTask, _ state: EndpointState, _ store: ReplicatedStore) -> TaskEndpoint
+    {
         var endpoint = TaskEndpoint()
         endpoint.taskID = task.id
         endpoint.serviceID = task.serviceID

@@ -31,7 +31,11 @@ struct NodeLoads: Sendable {
         mutating func countPorts(_ ports: [PortConfig], _ sign: Int) {
             for port in ports {
                 var open = hostPorts[port.indexKey] ?? []
-                if sign > 0 { open.append(port) } else if let place = open.firstIndex(of: port) { open.remove(at: place) }
+                if sign > 0 {
+                    open.append(port)
+                } else if let place = open.firstIndex(of: port) {
+                    open.remove(at: place)
+                }
                 hostPorts[port.indexKey] = open.isEmpty ? nil : open
             }
         }

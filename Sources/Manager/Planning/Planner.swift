@@ -93,7 +93,9 @@ package struct Planner: Sendable {
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
         orchestrator.plan.wakeAt = others
         if !isWhole { orchestrator.plan.isPartial = true }
-        if isWhole, before == (orchestrator.plan.changes.count, orchestrator.plan.updates.count, orchestrator.plan.runs.count) {
+        if isWhole,
+            before == (orchestrator.plan.changes.count, orchestrator.plan.updates.count, orchestrator.plan.runs.count)
+        {
             due.remove(service)
         }
     }

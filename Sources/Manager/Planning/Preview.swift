@@ -130,7 +130,8 @@ package struct Preview {
                 staying.insert(Position(task))
             }
         }
-        for position in wanted where !staying.contains(position) && supervisor.nextTask(at: positions[position]) != .never {
+        for position in wanted
+        where !staying.contains(position) && supervisor.nextTask(at: positions[position]) != .never {
             addStart(of: service.name, at: position)
         }
     }

@@ -35,7 +35,8 @@ struct Scheduler {
         // Taken out while it changes, so that it is not copied.
         var group =
             groups.removeValue(forKey: key)
-            ?? SchedulingGroup(task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task), in: view.store)
+            ?? SchedulingGroup(
+                task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task), in: view.store)
         switch group.chooseCandidate(task, nodes, taken) {
         case .success(let choice):
             group.countPlacement(choice)

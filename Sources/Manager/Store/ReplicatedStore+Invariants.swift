@@ -81,7 +81,8 @@ extension ReplicatedStore {
     /// A1: no address is given twice. A2: no two services have one port, unless both are in host mode.
     var brokenNetworkInvariant: String? {
         var seen: Set<CompositeKey<NetworkID, UInt32>> = []
-        let held = services.values.flatMap(\.virtualAddresses) + tasks.values.filter(\.holdsAddresses).flatMap(\.addresses)
+        let held =
+            services.values.flatMap(\.virtualAddresses) + tasks.values.filter(\.holdsAddresses).flatMap(\.addresses)
         for each in held where !seen.insert(CompositeKey(each.networkID, each.address)).inserted {
             return "A1: \(IPv4Address(each.address)) is given twice"
         }

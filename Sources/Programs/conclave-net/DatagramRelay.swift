@@ -40,7 +40,8 @@ final class DatagramRelay {
 
     func endSessionsOfClosedPorts() { endSessions { !$0.listener.isOpen } }
 
-    private func beginSession(_ path: ReturnPath, _ listener: Socket, _ target: Endpoint) throws(SystemError) -> UInt64 {
+    private func beginSession(_ path: ReturnPath, _ listener: Socket, _ target: Endpoint) throws(SystemError) -> UInt64
+    {
         let (number, socket) = (loop.nextNumber(), try Socket(loop, to: target, isUDP: true))
         try socket.watch { [self] _ in
             for _ in 0..<Self.datagramsPerTurn {

@@ -70,7 +70,9 @@ extension NameServer {
         }
         for (message, path) in batch {
             let source = path.peer.ipv4Address
-            guard floods.admits(source, hasBacklog: batch.count == Self.datagramsPerTurn, at: loop.now) else { continue }
+            guard floods.admits(source, hasBacklog: batch.count == Self.datagramsPerTurn, at: loop.now) else {
+                continue
+            }
             answer(message, from: source, isOverTCP: false) { socket.sendDatagram($0[...], along: path) }
         }
     }

@@ -122,7 +122,8 @@ extension DaemonOptions {
             .text(
                 "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
             .choice(
-                "networking", nil, ["on", "off"], "Networks between hosts and published ports; off leaves the firewall alone",
+                "networking", nil, ["on", "off"],
+                "Networks between hosts and published ports; off leaves the firewall alone",
                 standard: "on"),
             .choice(
                 "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",

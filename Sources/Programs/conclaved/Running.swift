@@ -201,7 +201,8 @@ final class Running {
 
     private func findNetworkSupport() -> NetworkSupport {
         let port: UInt16 = if case .tcp(_, let port)? = SocketAddress(options.listen) { port } else { 0 }
-        let support = NetworkSupport(isOn: options.hasNetworking, runDirectory: options.runDirectory, port: port, host: environment)
+        let support = NetworkSupport(
+            isOn: options.hasNetworking, runDirectory: options.runDirectory, port: port, host: environment)
         if options.hasNetworking, let warning = support.warning { logger.warning(warning) }
         return support
     }

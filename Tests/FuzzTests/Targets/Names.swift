@@ -20,7 +20,8 @@ extension FuzzTarget {
             }
         },
         run: { (input) throws(Broken) in
-            let parts = unsafe [UInt8](input).split(separator: replyMark, maxSplits: 1, omittingEmptySubsequences: false)
+            let parts = unsafe [UInt8](input).split(
+                separator: replyMark, maxSplits: 1, omittingEmptySubsequences: false)
             let (message, serverReply) = (Array(parts.first ?? []), Array(parts.last ?? []))
             var chance = SplitMix(seed: 1)
             for (source, isOverTCP) in [(UInt32(1), false), (1, true), (2, false), (3, false)] {

@@ -29,7 +29,8 @@ extension FuzzTarget {
             guard let zone = try? unsafe ZoneRules(file: [UInt8](input)) else { return }
             for time in moments {
                 let period = zone.period(at: time)
-                try Broken.unless(period.start ?? time <= time && time < period.end ?? .max, "\(time) is outside its period")
+                try Broken.unless(
+                    period.start ?? time <= time && time < period.end ?? .max, "\(time) is outside its period")
             }
             guard let nightly = try? Schedule("30 2 * * *") else { throw Broken("a valid schedule is refused") }
             for time in moments {

@@ -48,7 +48,8 @@ extension Rig {
 
     /// The IPv4 addresses that a name has in a task, sorted.
     func resolve(_ name: String, in task: String) throws -> [String] {
-        try exec(in: task, "busybox nslookup -type=a \(name) | sed -n 's/^Address: //p'").filter { !$0.isEmpty }.sorted()
+        try exec(in: task, "busybox nslookup -type=a \(name) | sed -n 's/^Address: //p'").filter { !$0.isEmpty }
+            .sorted()
     }
 
     /// The ID of each task that should run.

@@ -125,7 +125,8 @@ import Wire
             plan { launch, _ in launch.spec.logging = logging }["HostConfig"]?["LogConfig"]
         }
         #expect(config(nil) == ["Type": "json-file", "Config": ["max-file": "2", "max-size": "8388608"]])
-        #expect(config(LogDriver { $0.options = ["max-size": "1m"] })?["Config"] == ["max-file": "2", "max-size": "1m"])
+        #expect(
+            config(LogDriver { $0.options = ["max-size": "1m"] })?["Config"] == ["max-file": "2", "max-size": "1m"])
         #expect(config(LogDriver { $0.name = "syslog" }) == ["Type": "syslog", "Config": [:]])
     }
 

@@ -589,7 +589,9 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `ulimits and runtime options are applied, and exceeding the memory limit ends the program`(_ kind: String) throws {
+    func `ulimits and runtime options are applied, and exceeding the memory limit ends the program`(_ kind: String)
+        throws
+    {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("echo kept; sleep 1000")
         let limit = Ulimit {
@@ -602,7 +604,9 @@ struct EngineTests {
         task.spec.program?.devices = [Device { ($0.source, $0.target) = ("/dev/zero", "/dev/other") }]
         task.spec.program?.shmBytes = 3 << 20
         task.spec.program?.oomScoreAdjustment = 700
-        task.spec.program?.dns = DNSConfig { ($0.servers, $0.search, $0.options) = (["192.0.2.53"], ["a.test"], ["ndots:3"]) }
+        task.spec.program?.dns = DNSConfig {
+            ($0.servers, $0.search, $0.options) = (["192.0.2.53"], ["a.test"], ["ndots:3"])
+        }
         task.spec.networks = [NetworkAttachment { $0.network = "host" }]
         task.spec.logging = LogDriver { ($0.name, $0.options) = ("local", ["max-size": "1m"]) }
         try node.run(task)

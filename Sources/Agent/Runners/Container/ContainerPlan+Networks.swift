@@ -36,7 +36,9 @@ extension ContainerPlan {
 
     /// The task's addresses by the engine's names of their networks.
     var addresses: [String: IPv4Address] {
-        let pairs = launch.networks.filter { $0.address != 0 }.map { ($0.network?.engineName ?? "", IPv4Address($0.address)) }
+        let pairs = launch.networks.filter { $0.address != 0 }.map {
+            ($0.network?.engineName ?? "", IPv4Address($0.address))
+        }
         return Dictionary(pairs) { first, _ in first }
     }
 
@@ -52,7 +54,8 @@ extension ContainerPlan {
     /// Docker's resolver at 127.0.0.11, which many configurations of nginx name, then knows our names too.
     func addResolver(to host: inout JSONObject) {
         guard let server = TaskResolver.server(of: launch),
-            hasOwnResolver || launch.networks.contains(where: { $0.address != 0 && $0.network?.name != Network.ingressName })
+            hasOwnResolver
+                || launch.networks.contains(where: { $0.address != 0 && $0.network?.name != Network.ingressName })
         else { return }
         host["Dns"] = [JSON("\(server)")]
     }

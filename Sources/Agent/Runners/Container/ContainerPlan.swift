@@ -60,7 +60,9 @@ struct ContainerPlan {
         if mode != "host" { body["Hostname"] = JSON(launch.hostname) }
         if !program.stopSignal.isEmpty { body["StopSignal"] = JSON(program.stopSignal) }
         if let first = networks.first, first.network == mode {
-            body["NetworkingConfig"] = ["EndpointsConfig": .object([mode: first.engineEndpoint(address: addresses[mode])])]
+            body["NetworkingConfig"] = [
+                "EndpointsConfig": .object([mode: first.engineEndpoint(address: addresses[mode])])
+            ]
         }
         return .object(body)
     }

@@ -145,7 +145,8 @@ final class ContainerTask: KeptTask {
     /// Brings the sources of the task's mounts up to date, and returns the reason if that fails.
     private func prepareSources() -> String? {
         do { try layout.prepareSources() } catch { return "\(error)" }
-        guard plan.hasOwnResolver, let text = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
+        guard plan.hasOwnResolver,
+            let text = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
         else { return nil }
         do { try SmallFile.replace(plan.resolverPath, Array(text.utf8), mode: 0o644) } catch { return "\(error)" }
         return nil

@@ -15,7 +15,9 @@ struct HostPrograms {
 
     /// The daemon's own folders come first, so that `iptables` is the one that its engine runs.
     private static let folders =
-        (unsafe getenv("PATH").map { unsafe String(cString: $0) } ?? "").split(separator: ":").filter { $0.hasPrefix("/") }
+        (unsafe getenv("PATH").map { unsafe String(cString: $0) } ?? "").split(separator: ":").filter {
+            $0.hasPrefix("/")
+        }
         .map { String($0) } + ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
 
     /// Far longer than the largest table takes to load.
@@ -35,7 +37,8 @@ struct HostPrograms {
             guard let path = Self.find(name) else { throw SystemError("run", name, detail: "it is not installed") }
             let environment = ["PATH=" + Self.folders.joined(separator: ":"), "LC_ALL=C"]
             let request = SpawnRequest(program: path, arguments: command.words, environment: environment)
-            try ProgramRun(name, done: done).startProgram(request, input: command.input, within: Self.timeLimit, on: host)
+            try ProgramRun(name, done: done).startProgram(
+                request, input: command.input, within: Self.timeLimit, on: host)
         } catch {
             host.time.atEndOfTurn { done(Outcome(failure: "\(error)")) }
         }
@@ -60,7 +63,9 @@ private final class ProgramRun {
         self.done = done
     }
 
-    func startProgram(_ request: SpawnRequest, input: String, within limit: Duration, on host: any Host) throws(SystemError) {
+    func startProgram(_ request: SpawnRequest, input: String, within limit: Duration, on host: any Host)
+        throws(SystemError)
+    {
         var request = request
         var theirs: [Descriptor] = []
         defer { theirs.forEach(host.processes.closeDescriptor) }

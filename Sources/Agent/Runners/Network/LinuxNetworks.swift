@@ -62,7 +62,9 @@ package final class LinuxNetworks: TaskNetworks {
         if description.unavailable.isEmpty { description.routes = Self.ownRoutes }
     }
 
-    private static var ownRoutes: [String] { ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "") }
+    private static var ownRoutes: [String] {
+        ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "")
+    }
 
     // MARK: - TaskNetworks
 

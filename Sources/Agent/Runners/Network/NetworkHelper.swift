@@ -15,7 +15,9 @@ final class NetworkHelper {
 
     /// Beside the daemon's own program; `nil`: it is missing.
     static var program: String? {
-        guard let own = (try? Folder("/proc/self"))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else { return nil }
+        guard let own = (try? Folder("/proc/self"))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
+            return nil
+        }
         let path = "\(own[..<slash])/conclave-net"
         return unsafe access(path, X_OK) == 0 ? path : nil
     }
@@ -37,7 +39,9 @@ final class NetworkHelper {
             try found.signal(SIGKILL)
             return
         }
-        guard let program = Self.program else { throw SystemError("start", "conclave-net", detail: "it is not installed") }
+        guard let program = Self.program else {
+            throw SystemError("start", "conclave-net", detail: "it is not installed")
+        }
         var request = SpawnRequest(program: program, arguments: ["conclave-net"] + arguments, environment: [])
         let nothing = try host.processes.openFile("/dev/null", append: true)
         defer { host.processes.closeDescriptor(nothing) }

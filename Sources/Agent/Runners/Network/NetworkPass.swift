@@ -77,7 +77,9 @@ final class NetworkPass {
 
     /// For the node's description, whose size is bounded.
     var problems: [String] {
-        let taken = plan.ports.compactMap { published in refusal(of: published.port).map { "\($0), so service \(published.service) does not answer there" } }
+        let taken = plan.ports.compactMap { published in
+            refusal(of: published.port).map { "\($0), so service \(published.service) does not answer there" }
+        }
         let failed = failures.map { "\($0.subject) can't be set up: \($0.reason)" }
         return Array(failed.prefix(4)) + Array(taken.prefix(12))
     }
@@ -95,7 +97,8 @@ final class NetworkPass {
     private func refusal(of port: HeldPort) -> String? {
         guard let code = refused[port], code != EADDRNOTAVAIL else { return nil }
         let name = "port \(PortConfig(port).publishedText)"
-        return code == EADDRINUSE ? "\(name) is taken by a program of the host" : "\(RunnerError.system("open \(name)", code))"
+        return code == EADDRINUSE
+            ? "\(name) is taken by a program of the host" : "\(RunnerError.system("open \(name)", code))"
     }
 
     // MARK: - The helpers
@@ -103,7 +106,8 @@ final class NetworkPass {
     private func instructHelpers(done: @escaping () -> Void) {
         let folder = networks.sharedFolder
         do throws(SystemError) {
-            for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)] where try host.files.status(path) == nil {
+            for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)]
+            where try host.files.status(path) == nil {
                 try host.files.makeDirectory(path, mode: mode)
             }
             if plan.names != networks.toldNames { try write(plan.names.text, to: "names") }
@@ -156,7 +160,8 @@ final class NetworkPass {
     /// Calls `next` with the host's state, or ends the pass.
     private func look(_ next: @escaping (ObservedHost) -> Void) {
         let queries = [
-            ObservedHost.listing(for: plan), ObservedHost.tableQuery, ObservedHost.firewallQuery, ObservedHost.peersQuery(for: plan),
+            ObservedHost.listing(for: plan), ObservedHost.tableQuery, ObservedHost.firewallQuery,
+            ObservedHost.peersQuery(for: plan),
         ]
         var answers: [Int: HostPrograms.Outcome] = [:]
         for (place, query) in queries.enumerated() {
@@ -201,9 +206,12 @@ final class NetworkPass {
                 perform(rest, done: done)
             }
         case .runAny(let commands, let subject)?:
-            guard commands.count > 1 else { return perform((commands.map { .run($0, subject: subject) } + rest)[...], done: done) }
+            guard commands.count > 1 else {
+                return perform((commands.map { .run($0, subject: subject) } + rest)[...], done: done)
+            }
             programs.run(commands[0]) { [self, rest] outcome in
-                let others: [HostStep] = outcome.failure == nil ? [] : [.runAny(Array(commands.dropFirst()), subject: subject)]
+                let others: [HostStep] =
+                    outcome.failure == nil ? [] : [.runAny(Array(commands.dropFirst()), subject: subject)]
                 perform((others + rest)[...], done: done)
             }
         case .set?, nil: done()

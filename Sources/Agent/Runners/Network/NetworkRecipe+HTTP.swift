@@ -27,7 +27,9 @@ extension NetworkRecipe {
     }
 
     private func dockerBody(_ labels: JSONObject) -> JSON {
-        var body: JSONObject = ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": .object(labels)]
+        var body: JSONObject = [
+            "Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": .object(labels),
+        ]
         guard let network else { return .object(body) }
         guard !network.isLocal, let subnet = network.subnet else {
             if network.spec?.isInternal == true { body["Internal"] = true }
@@ -36,7 +38,10 @@ extension NetworkRecipe {
         }
         body["IPAM"] = [
             "Config": [
-                ["Subnet": JSON("\(subnet)"), "IPRange": JSON("\(subnet.guests)"), "Gateway": JSON("\(subnet.gateway)")]
+                [
+                    "Subnet": JSON("\(subnet)"), "IPRange": JSON("\(subnet.guests)"),
+                    "Gateway": JSON("\(subnet.gateway)"),
+                ]
             ]
         ]
         // Never `Internal`: our own table decides what leaves, for all nodes alike.
@@ -45,7 +50,9 @@ extension NetworkRecipe {
             "com.docker.network.bridge.enable_ip_masquerade": "false",
             "com.docker.network.driver.mtu": JSON("\(HostNames.taskMTU)"),
         ]
-        if dialect == .dockerWithGatewayModes { options["com.docker.network.bridge.gateway_mode_ipv4"] = "nat-unprotected" }
+        if dialect == .dockerWithGatewayModes {
+            options["com.docker.network.bridge.gateway_mode_ipv4"] = "nat-unprotected"
+        }
         body["Options"] = .object(options)
         return .object(body)
     }

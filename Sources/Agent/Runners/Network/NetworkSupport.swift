@@ -48,7 +48,9 @@ package struct NetworkSupport {
         let modules = "/lib/modules/" + (SmallFile.text("/proc/sys/kernel/osrelease") ?? "").filter { $0 != "\n" }
         let hasModule =
             unsafe access("/sys/module/wireguard", F_OK) == 0
-            || ["modules.builtin", "modules.dep"].contains { SmallFile.text("\(modules)/\($0)")?.contains("/wireguard.ko") == true }
+            || ["modules.builtin", "modules.dep"].contains {
+                SmallFile.text("\(modules)/\($0)")?.contains("/wireguard.ko") == true
+            }
         guard !hasModule else { return nil }
         guard HostPrograms.find("wireguard-go") != nil else {
             return "the kernel has no WireGuard, and wireguard-go is not installed"

@@ -207,7 +207,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
         }
         let joined = launch.networks.filter { $0.address != 0 }.compactMap(\.network?.name) + ["host"]
         if let other = launch.spec.networks.first(where: { !joined.contains($0.network) }) {
-            throw SystemError("start a task", detail: "a host program can't have a network of the engine: \(other.network)")
+            throw SystemError(
+                "start a task", detail: "a host program can't have a network of the engine: \(other.network)")
         }
         let mounts = launch.spec.program?.mounts ?? []
         try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch)).checkSpec(launch.spec)

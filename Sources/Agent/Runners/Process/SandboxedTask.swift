@@ -420,7 +420,9 @@ final class SandboxedTask: KeptTask {
         group = nil
         watchdog?.killIfUnmounted()
         for path in [statusPath, reportPath, recordPath, environmentPath] { _ = unsafe unlink(path) }
-        for name in ["hosts", "passwd", "group", "resolv.conf"] { _ = unsafe unlink("\(launch.stateDirectory)/\(name)") }
+        for name in ["hosts", "passwd", "group", "resolv.conf"] {
+            _ = unsafe unlink("\(launch.stateDirectory)/\(name)")
+        }
         atEndOfTurn { _ in done(.success(())) }
     }
 

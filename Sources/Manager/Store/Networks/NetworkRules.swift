@@ -45,7 +45,8 @@ enum NetworkRules {
         guard let task = spec.task, !task.ports.isEmpty else { return }
         guard task.ports.count <= StoreLimits.ports else {
             throw Failure(
-                .invalid, "service \(spec.name) has \(task.ports.count) ports; at most \(StoreLimits.ports) are allowed",
+                .invalid,
+                "service \(spec.name) has \(task.ports.count) ports; at most \(StoreLimits.ports) are allowed",
                 try: "the network host, in which a task opens its ports itself")
         }
         guard !task.networks.contains(where: { $0.network == "none" }) else {

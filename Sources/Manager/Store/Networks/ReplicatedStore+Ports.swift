@@ -47,7 +47,8 @@ extension ReplicatedStore {
         guard port.published != 0 else { return nil }
         for id in indexes.networks.publishers.secondKeys(of: port.indexKey, from: ServiceID.none) where id != own {
             guard let other = services[id],
-                let theirs = other.ports.first(where: { $0.collides(with: port) && !($0.isHostMode && port.isHostMode) })
+                let theirs = other.ports.first(where: { $0.collides(with: port) && !($0.isHostMode && port.isHostMode) }
+                )
             else { continue }
             return (other, theirs)
         }

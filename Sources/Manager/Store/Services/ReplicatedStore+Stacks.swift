@@ -82,7 +82,8 @@ extension ReplicatedStore {
                 update = try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
                     try publishConfig(config, command, at)
                 }
-            case .service where command.set, .network where command.set: throw Failure(.invalid, "a set has only secrets and configs")
+            case .service where command.set, .network where command.set:
+                throw Failure(.invalid, "a set has only secrets and configs")
             case .service: break
             case .network(let network):
                 try naming(piece: "network \(network.spec?.name ?? "")") { () throws(Failure) in

@@ -23,7 +23,8 @@ enum EventsCommand {
             .text("until", nil, "string", "Stop at this time"),
             Flags.filter([
                 "type": [.words(EventFilter.kinds)], "event": [], "id": [], "name": [], "config": [.configs],
-                "network": [.networks], "node": [.nodes], "secret": [.secrets], "service": [.services], "task": [.tasks],
+                "network": [.networks], "node": [.nodes], "secret": [.secrets], "service": [.services],
+                "task": [.tasks],
             ]),
             .text("format", nil, "string", "\"json\", or a template for each event, such as '{{.Type}} {{.Name}}'")
                 .offering([.words(["json"])]),

@@ -79,7 +79,9 @@ enum NetworkCommands {
             The tasks of all services in the network are replaced, each service at the pace of its own update settings. \
             Until that is done, old and new tasks do not reach each other. Without --detach the command waits for it.
             """,
-        examples: [Example("conclave network move shop_default", "Let the stack's services find each other on any node")],
+        examples: [
+            Example("conclave network move shop_default", "Let the stack's services find each other on any node")
+        ],
         flags: [Flags.detach, .truth("quiet", "q", "Show no progress")],
         arguments: [Argument("NETWORK", offering: [.networks])]
     ) { session throws(Failure) in

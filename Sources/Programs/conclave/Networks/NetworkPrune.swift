@@ -38,7 +38,8 @@ enum NetworkPrune {
 
     private static func confirm(_ networks: [Network], _ session: Session) throws(Failure) {
         guard !session.parsed.has("force") else { return }
-        session.printNote("WARNING! This will remove these unused networks: \(networks.map(\.name).joined(separator: ", "))")
+        session.printNote(
+            "WARNING! This will remove these unused networks: \(networks.map(\.name).joined(separator: ", "))")
         Output.writeText("Are you sure you want to continue? [y/N] ", to: STDERR_FILENO)
         let answer = readLine()
         if answer == nil { session.printNote("") }

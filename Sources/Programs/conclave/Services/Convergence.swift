@@ -128,7 +128,9 @@ struct Convergence {
     /// Takes the verdict back if a node could not open one of the service's ports.
     private mutating func checkPorts(of service: Service, _ tasks: [ShownTask], _ session: Session) throws(Failure) {
         guard !service.ports.isEmpty else { return }
-        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else { throw .unexpected }
+        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
+            throw .unexpected
+        }
         let obstacles = PortObstacle.all(of: service, tasks.compactMap(\.task), on: list.nodes.compactMap(\.node))
         guard let failure = PortObstacle.failure(obstacles, service: name) else { return }
         note = ""

@@ -42,7 +42,8 @@ enum ModeFlags {
         if let replicas = parsed.number("replicas") {
             guard spec.global == nil else {
                 throw Failure(
-                    .invalid, "replicas can only be used with replicated \(spec.job == nil ? "" : "or replicated-job ")mode")
+                    .invalid,
+                    "replicas can only be used with replicated \(spec.job == nil ? "" : "or replicated-job ")mode")
             }
             var mode = spec.replicated ?? ReplicatedMode()
             mode.replicas = replicas

@@ -12,7 +12,9 @@ enum PortFlags {
     private static let endpointMode = Flag.choice(
         "endpoint-mode", nil, ["vip", "dnsrr"], "Whether its name gives one virtual address, or its tasks' addresses")
 
-    static let create: [Flag] = [.list("publish", "p", "port", "Publish a port: \(syntax)").offering([fields]), endpointMode]
+    static let create: [Flag] = [
+        .list("publish", "p", "port", "Publish a port: \(syntax)").offering([fields]), endpointMode,
+    ]
 
     static let update: [Flag] = [
         .list("publish-add", nil, "port", "Add or change a published port: \(syntax)").offering([fields]),

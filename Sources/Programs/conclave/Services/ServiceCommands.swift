@@ -51,7 +51,7 @@ enum ServiceCommands {
                     "Ports": .string(service.ports.filter { !$0.isHostMode }.dockerWords.joined(separator: ", ")),
                     "Labels": .string(Showing.line(service.spec?.labels.pairs ?? [])),
                     "RunningTasks": JSON(shown.running), "DesiredTasks": JSON(shown.desired),
-"CompletedTasks": JSON(shown.completed), "NextRunTime": shown.nextRun.dockerJSON,
+                    "CompletedTasks": JSON(shown.completed), "NextRunTime": shown.nextRun.dockerJSON,
                 ], meta: service.meta, cells: session.shortened(service.id))
         }
         try listing.showListing(session)
@@ -60,8 +60,10 @@ enum ServiceCommands {
     /// `1/3 (max 1 per node)`, or for a job `0/0 (3/3 completed)`.
     static func replicas(_ shown: ShownService) -> String {
         let maxReplicas = shown.service?.spec?.task?.placement?.maxReplicas ?? 0
-        let progress = shown.service?.spec?.job == nil ? "" : " (\(shown.completed)/\(shown.totalCompletions) completed)"
-        return "\(shown.running)/\(shown.desired)\(progress)" + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
+        let progress =
+            shown.service?.spec?.job == nil ? "" : " (\(shown.completed)/\(shown.totalCompletions) completed)"
+        return "\(shown.running)/\(shown.desired)\(progress)"
+            + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
     }
 
     private static let tasks: Verb = Verb(
@@ -112,7 +114,9 @@ enum ServiceCommands {
     }
 
     static func listServices(_ request: ListObjects, _ session: Session) throws(Failure) -> [ShownService] {
-        guard case .services(let list)? = try session.askDaemon(.listServices(request)).result else { throw .unexpected }
+        guard case .services(let list)? = try session.askDaemon(.listServices(request)).result else {
+            throw .unexpected
+        }
         return list.services
     }
 

@@ -55,7 +55,9 @@ enum ServiceCreate {
             .list("constraint", nil, "list", "Where tasks may run, such as node.labels.zone==a"),
             .list("placement-pref", nil, "pref", "Label to spread tasks over, such as spread=node.labels.zone"),
             .list("mount", nil, "mount", "Mount, such as type=bind,source=/a,target=/b,readonly").offering([.mount]),
-            .list("network", nil, "network", "Network: a name, name=,alias=, or none, host or bridge").offering([.networks, .builtInNetworks]),
+            .list("network", nil, "network", "Network: a name, name=,alias=, or none, host or bridge").offering([
+                .networks, .builtInNetworks,
+            ]),
             .list("ulimit", nil, "ulimit", "Resource limit, as nofile=SOFT:HARD"),
             .list("group", nil, "list", "Additional group for the tasks' user"),
             .list("add-host", nil, "list", "Additional entry in /etc/hosts, as HOST:ADDRESS"), Flags.detach,

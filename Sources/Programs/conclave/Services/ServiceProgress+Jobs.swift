@@ -16,7 +16,8 @@ extension ServiceProgress {
             kind = .schedule
             outcome =
                 next.map { .finished("Job \(service.name) runs next at \($0)") }
-                ?? .failed("job \(service.name) has no next run", why: "the leader can't follow its schedule or time zone")
+                ?? .failed(
+                    "job \(service.name) has no next run", why: "the leader can't follow its schedule or time zone")
             return
         }
         kind = .job
@@ -34,7 +35,8 @@ extension ServiceProgress {
             outcome = .finished("Job \(service.name) \(end)" + (next.map { "; it runs next at \($0)" } ?? ""))
         } else if let lost = current.compactMap(\.task).first(where: \.isLastFailedTry) {
             outcome = .failed(
-                "job \(service.name) failed: task \(lost.name) ended and is not restarted", why: lost.status?.error ?? "")
+                "job \(service.name) failed: task \(lost.name) ended and is not restarted",
+                why: lost.status?.error ?? "")
         } else if !isLatest || service.jobStatus?.ended != .zero {
             outcome = .failed(
                 "run \(run) of job \(service.name) ended with \(done) of \(total) tasks complete",

@@ -121,7 +121,8 @@ enum ServiceUpdate {
         _ = try session.askDaemon(.replaceService(replace))
         session.print(name)
         guard !session.parsed.has("detach") else { return 0 }
-        return try Convergence.awaitConvergence(for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"), session)
+        return try Convergence.awaitConvergence(
+            for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"), session)
     }
 
     static let scale: Verb = Verb(

@@ -21,7 +21,8 @@ struct StackNetworks {
         let demanding = networks.filter { $0.driver == "overlay" || $0.isInternal || !$0.subnet.isEmpty }
         guard session.parsed.has("ignore-unsupported") else { return demanding }
         for network in demanding {
-            session.printWarning("network \(network.name) is a plain bridge of each node until all managers are upgraded")
+            session.printWarning(
+                "network \(network.name) is a plain bridge of each node until all managers are upgraded")
         }
         return []
     }

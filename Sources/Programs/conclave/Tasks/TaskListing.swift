@@ -71,8 +71,9 @@ enum TaskListing {
                     "ID": .string(task.id.description), "Name": .string(name), "Image": .string(program),
                     "Node": .string(isBare && task.nodeID != .none ? task.nodeID.description : shown.nodeName),
                     "DesiredState": .string(task.desired.dockerWord),
-                    "CurrentState": .string(state(task, session)), "Error": .string(error), 
-"Ports": .string(task.hasEnded ? "" : task.ports.filter(\.isHostMode).dockerWords.joined(separator: ",")),
+                    "CurrentState": .string(state(task, session)), "Error": .string(error),
+                    "Ports": .string(
+                        task.hasEnded ? "" : task.ports.filter(\.isHostMode).dockerWords.joined(separator: ",")),
                     "Pid": status.pid == 0 ? "" : JSON(status.pid), "Service": .string(task.serviceName),
                     "ContainerID": .string(status.containerID), "ImageDigest": .string(status.imageDigest),
                     "Slot": JSON(task.slot), "ExitCode": status.exitCode.map { JSON($0) } ?? "",

@@ -25,7 +25,9 @@ extension ClusterSimulation {
         for _ in 0..<seconds {
             for _ in 0..<3 { changeNetworks() }
             try advanceSeconds(1)
-            if let fault = managers.lazy.compactMap({ $0.daemon?.store?.brokenInvariant() }).first { throw failure(fault) }
+            if let fault = managers.lazy.compactMap({ $0.daemon?.store?.brokenInvariant() }).first {
+                throw failure(fault)
+            }
         }
         heal()
         // Requests may still be under way, and replacements wait for their delay.
@@ -97,7 +99,8 @@ extension ClusterSimulation {
         guard let store = managers.first(where: { $0.daemon?.consensus?.isLeader == true })?.daemon?.store else {
             return "there is no leader"
         }
-        let alive = Set(nodes.flatMap { $0.host.programs.values.filter { $0.isAlive && $0.isStarted }.map(\.launch.task) })
+        let alive = Set(
+            nodes.flatMap { $0.host.programs.values.filter { $0.isAlive && $0.isStarted }.map(\.launch.task) })
         let running = store.allTasks.filter { $0.isActive && alive.contains($0.id) }
         guard running.count == alive.count else { return "programs run that should not" }
         for node in nodes {
@@ -142,7 +145,9 @@ extension ClusterSimulation {
             let peer = plan.peers.first { $0.number == store.node(task.nodeID)?.networkNumber }
             for each in task.addresses
             where joined.contains(each.networkID) && store.networks[each.networkID]?.name != Network.ingressName {
-                guard peer?.addresses.contains(IPv4Address(each.address)) == true else { return "\(task.name) is out of reach" }
+                guard peer?.addresses.contains(IPv4Address(each.address)) == true else {
+                    return "\(task.name) is out of reach"
+                }
             }
         }
         return nil
