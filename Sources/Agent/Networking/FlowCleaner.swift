@@ -1,4 +1,5 @@
 import Model
+import NameService
 
 /// Decides which entries of connection tracking must go, since they would keep clients on a task that has left.
 ///

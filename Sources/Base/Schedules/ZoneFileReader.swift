@@ -34,7 +34,7 @@ struct ZoneFileReader {
             offsets.append(try readNumber(bytes: 4))
             _ = try take(2)
         }
-        guard let first = offsets.first, offsets.allSatisfy((-89_999...93_599).contains),
+        guard let first = offsets.first, offsets.allSatisfy({ (-89_999...93_599).contains($0) }),
             chosen.allSatisfy({ $0 < types })
         else { throw .invalid("an offset is missing or out of range") }
         _ = try take(letters + indicators)

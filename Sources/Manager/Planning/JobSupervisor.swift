@@ -51,7 +51,7 @@ struct JobSupervisor {
     /// The positions of a run, in order.
     func wantedPositions(_ positions: [Position: Occupied]) -> [Position] {
         guard service.spec?.global == nil else { return view.suitingNodes(spec, positions) }
-        return (0..<service.spec?.replicated?.replicas ?? 0).map { Position(slot: $0 + 1) }
+        return (0..<(service.spec?.replicated?.replicas ?? 0)).map { Position(slot: $0 + 1) }
     }
 
     /// The task that a position needs once it is vacant.

@@ -1,3 +1,4 @@
+import CSockets
 import NameService
 
 /// Carries the datagrams of IPv6 clients on over IPv4, and the replies back.

@@ -1,5 +1,6 @@
 import DockerJSON
 import Model
+import Platform
 import Text
 import Wire
 

@@ -21,7 +21,8 @@ extension ReplicatedStore {
         var isInCluster = false
         for name in task.networkNames {
             let stored = network(named: name)
-            var network = try stored ?? implicitNetwork(name, for: service.id, beside: connected.networks, at)
+            var network = stored
+            if stored == nil { network = try implicitNetwork(name, for: service.id, beside: connected.networks, at) }
             guard network?.isLocal == false, let id = network?.id else {
                 guard task.container != nil else { throw localNetworkFailure(name) }
                 if stored == nil, let network { connected.networks.append(network) }

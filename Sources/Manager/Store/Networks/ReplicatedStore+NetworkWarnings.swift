@@ -1,4 +1,5 @@
 import Model
+import Text
 import Wire
 
 // MARK: - What people are told about networks

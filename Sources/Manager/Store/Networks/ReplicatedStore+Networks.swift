@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Text
 import Wire
 
 // MARK: - Creating, moving and removing networks
