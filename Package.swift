@@ -302,8 +302,4 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     for target in package.targets where hot.contains(target.name) {
         target.swiftSettings = strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
     }
-    // File by file, the compiler expands each test's macros several times.
-    for target in package.targets where target.isTest {
-        target.swiftSettings = strict + [.unsafeFlags(["-whole-module-optimization"])]
-    }
 }

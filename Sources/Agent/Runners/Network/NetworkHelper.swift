@@ -15,7 +15,7 @@ final class NetworkHelper {
 
     /// Beside the daemon's own program; `nil`: it is missing.
     static var program: String? {
-        guard let own = (try? Folder("/proc/self"))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
+        guard let own = (try? Folder("/proc/self/."))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
             return nil
         }
         let path = "\(own[..<slash])/conclave-net"
