@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import NameService
 import Wire
 
 @testable import Networking

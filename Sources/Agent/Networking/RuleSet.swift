@@ -116,7 +116,7 @@ package struct RuleSet {
          set virtuals { type ipv4_addr; }
          map gateways { type ipv4_addr : ipv4_addr; flags interval; }
          map services { typeof ip daddr . numgen random mod \(shares) : ip daddr; flags interval; }
-         map ports { typeof ip daddr . meta l4proto . th dport . numgen random mod \(shares) : ip daddr . th dport; flags interval; }
+         map ports { typeof ip daddr . ip protocol . th dport . numgen random mod \(shares) : ip daddr . th dport; flags interval; }
          # The node of a task behind a port, and the node that a client came in by.
          map exits { type ipv4_addr : mark; }
          map entries { type ether_addr : mark; }
@@ -130,7 +130,7 @@ package struct RuleSet {
         let virtual = "dnat ip to ip daddr . numgen random mod \(Self.shares) map @services"
         let port =
             "meta l4proto { tcp, udp } fib daddr type local dnat ip to "
-            + "ip daddr . meta l4proto . th dport . numgen random mod \(Self.shares) map @ports"
+            + "ip daddr . ip protocol . th dport . numgen random mod \(Self.shares) map @ports"
         return """
              chain prerouting { type nat hook prerouting priority -110;
               iifname { \(tunnel), \(ingress) } return
@@ -189,6 +189,10 @@ package struct RuleSet {
               iifname @ours ip saddr 127.0.0.0/8 drop
               iifname @links ip saddr != 0.0.0.0 iifname . ip saddr != @sources drop
              }
+             # While the responder restarts, a query is lost and asked again; a refusal would fail the lookup at once.
+             chain quiet { type filter hook output priority -10;
+              icmp type destination-unreachable ct reply ip saddr \(HostNames.ownAddress) ct reply proto-src \(HostNames.responderPort) drop
+             }
              chain input { type filter hook input priority -10;
               iifname != \(tunnel) udp dport \(HostNames.ingressPort) drop
               iifname @ours goto inbound
@@ -215,7 +219,7 @@ package struct RuleSet {
               iifname != @ours \(Self.setting(Mark.foreign))
               oifname != @ours \(Self.setting(Mark.foreign))
               ct state established,related goto allow
-              iifname \(ingress) ip daddr . meta l4proto . th dport @targets goto allow
+              iifname \(ingress) ip daddr . ip protocol . th dport @targets goto allow
               iifname \(ingress) drop
               iifname \(tunnel) oifname . ip saddr @reach goto allow
               iifname \(tunnel) ip saddr \(transit) oifname @links goto allow

@@ -11,7 +11,7 @@ package struct HTTPRequest {
 
     var method: Method
     /// The path without the query. Each component is percent-encoded, so that no name can end the path.
-    var target: String
+    package let target: String
     /// Names and values; written in this order.
     var query: [(name: String, value: String)] = []
     var body: Bytes?

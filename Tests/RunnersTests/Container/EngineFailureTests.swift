@@ -126,7 +126,7 @@ import Wire
                 isThere = true
                 return .status(200, #"{"status":"Pull complete"}"#)
             }
-            if request.line.hasPrefix("GET /v1.41/libpod/images/") { return .status(200, #"{"Digest":"sha256:9"}"#) }
+            if request.line.hasPrefix("GET /v4.0.0/libpod/images/") { return .status(200, #"{"Digest":"sha256:9"}"#) }
             guard request.line.hasPrefix("GET /v1.41/images/") else { return nil }
             let image = #"{"Id":"sha256:12","RepoDigests":["h/app@sha256:8","h/app@sha256:9"]}"#
             return isThere ? .status(200, image) : .status(404, "")

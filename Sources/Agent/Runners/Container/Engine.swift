@@ -19,7 +19,6 @@ package final class Engine {
     let isPodman: Bool
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
     private(set) var sharesKernel = true
-    private let prefix: String
     private let sockets: any Sockets
     private let time: any Time
 
@@ -40,22 +39,26 @@ package final class Engine {
         self.isPodman = isPodman
         self.sockets = sockets
         self.time = time
-        prefix = "/v\(version)"
     }
 
     // MARK: - Requests
+
+    /// Podman numbers its own routes by its releases, and refuses Docker's numbers on some of them.
+    private func prefix(of request: HTTPRequest) -> String {
+        request.target.hasPrefix("/libpod/") ? "/v4.0.0" : "/v\(version)"
+    }
 
     /// Sends a request and reads the whole response; an empty body is `null`.
     package func requestJSON(
         _ request: HTTPRequest, silence: Duration = Engine.silence, done: @escaping Answer<JSON>
     ) {
-        Self.performRequest(request, at: socket, prefix: prefix, sockets, time, silence: silence, done: done)
+        Self.performRequest(request, at: socket, prefix: prefix(of: request), sockets, time, silence: silence, done: done)
     }
 
     /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
     private func requestAction(_ request: HTTPRequest, done: @escaping Answer<JSON>) {
         Self.performRequest(
-            request, at: socket, prefix: prefix, sockets, time, silence: Self.silence, readsBody: false, done: done)
+            request, at: socket, prefix: prefix(of: request), sockets, time, silence: Self.silence, readsBody: false, done: done)
     }
 
     /// Sends a request whose response is a stream.
@@ -63,7 +66,7 @@ package final class Engine {
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
         EngineCall(
-            request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: silence, events: events)
+            request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: silence, events: events)
     }
 
     /// Probes `socket` and returns the engine behind it, or the reason why there is none.
@@ -158,7 +161,7 @@ extension Engine {
         var progress = PullProgress()
         var call: EngineCall?
         call = EngineCall(
-            request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: Self.pullSilence,
+            request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: Self.pullSilence,
             credentials: credentials
         ) { event in
             switch event {
