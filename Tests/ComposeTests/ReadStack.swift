@@ -1,5 +1,6 @@
-import Compose
 import Model
+
+@testable import Compose
 
 /// Stack files, read as the stack `shop` in `/srv`.
 struct ReadStack {

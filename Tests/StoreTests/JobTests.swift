@@ -146,18 +146,20 @@ extension Hand {
     }
 
     @Test(arguments: [
-        ["enable": "yes"], ["schedule": ""], ["schedule": "daily"], ["replicas": "0"], ["skip-running": "2"],
+        ("enable", "yes", "invalid value"), ("schedule", "", "is missing"), ("schedule", "daily", "invalid schedule"),
+        ("replicas", "0", "invalid value"), ("skip-running", "2", "invalid value"),
+        ("schedule", "0 0 30 2 *", "never due"),
     ])
-    func `a wrong label is refused, unless the service has it from an earlier release`(labels: [String: String]) throws
+    func `a wrong label gets a warning, and is refused for a job that runs`(key: String, value: String, why: String)
+        throws
     {
         var hand = Hand()
-        let spec = hand.labelled(labels)
+        let spec = hand.labelled([key: value])
+        let warning = try hand.put(spec)
+        #expect(warning.contains("are not followed, so it never runs") && warning.contains(why))
+        #expect(hand.held == spec)
+        try hand.put(hand.labelled())
         #expect(#expect(throws: Failure.self) { try hand.put(spec) }?.code == .invalid)
-        _ = hand.service(spec)
-        var changed = spec
-        changed.labels["a"] = "b"
-        #expect(try hand.put(changed).contains("are not followed: they are not valid"))
-        #expect(hand.held == changed)
     }
 
     @Test func `a spec of an earlier level stays as it is until it is put again`() throws {

@@ -1,9 +1,10 @@
 import Model
+import Schedules
 import Text
 import Wire
 
 /// The labels by which the program swarm-cronjob runs a service on a schedule.
-struct CronLabels: Equatable {
+struct CronLabels {
     static let prefix = "swarm.cronjob."
 
     private let enable: String?
@@ -41,6 +42,17 @@ struct CronLabels: Equatable {
             spec.replicated?.replicas = count
         }
         spec.job = job
+    }
+
+    /// Why labels that are in use have made no job of `spec`.
+    func fault(in spec: ServiceSpec) -> String {
+        var spec = spec
+        do throws(Failure) { try applySettings(to: &spec) } catch { return error.message }
+        let text = schedule ?? ""
+        do throws(TextError) { _ = try Schedule(text) } catch {
+            return "invalid schedule \(text.quoted): \(error.description)"
+        }
+        return "the schedule \(text.quoted) is never due, or the leader does not know its time zone"
     }
 
     /// Takes the words that Go's `ParseBool` takes; an absent label is false.

@@ -55,8 +55,8 @@ package struct JobAdmission {
             try checkJob(of: admitted)
             return admitted
         } catch {
-            // An earlier release took any labels, and a stack that it deployed must still deploy.
-            if let held, held.job == nil, spec.job == nil, CronLabels(held) == CronLabels(spec) { return spec }
+            // Swarm takes any labels, so an ordinary service only gets a caveat for wrong ones.
+            if held?.job == nil, spec.job == nil { return spec }
             var failure = error
             failure.message = "service \(spec.name): \(failure.message)"
             throw failure

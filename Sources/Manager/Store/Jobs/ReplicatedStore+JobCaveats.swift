@@ -30,7 +30,7 @@ extension ReplicatedStore {
         guard let job = spec.job else {
             return spec.keepsTasksRunning
                 ? "\(ignored), since it keeps tasks running; give it 0 replicas, or the restart condition none"
-                : "\(ignored): they are not valid, or the service has not been deployed or updated since the upgrade"
+                : "\(ignored), so it never runs: \(labels.fault(in: spec))"
         }
         guard job.schedule == labels.schedule else { return "\(ignored), since the job has a schedule of its own" }
         guard job.isFromLabels else { return nil }

@@ -2,6 +2,8 @@ import Model
 import NameService
 import Networking
 import Node
+import Platform
+import Raft
 import Store
 import Wire
 
