@@ -34,7 +34,7 @@ import Wire
         let monitor = Origin.monitor(uid: 0, gid: 0)
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
-            "watch_events",
+            "watch_events", "list_networks",
         ]
         #expect(try operations { isAllowed($0, monitor) } == expected)
         #expect(!isAllowed(Request { $0.operation = .configs("c") }, monitor))
@@ -44,7 +44,7 @@ import Wire
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
             "watch_events", "get_join_token", "create_backup", "get_unlock_key", "unlock_node", "preview_change",
-            "read_audit", "unknown",
+            "read_audit", "list_networks", "unknown",
         ]
         #expect(try operations { !$0.isChange } == expected)
     }
@@ -55,7 +55,8 @@ import Wire
     }
 
     @Test func `a request needs a higher level only for the fields of that level`() throws {
-        #expect(try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest } == [])
+        let ofNetworks: Set = ["put_network", "delete_network", "convert_network", "list_networks"]
+        #expect(try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest } == ofNetworks)
         let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
         let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }
         let put = PutService { $0.spec = spec }

@@ -24,7 +24,7 @@ import Wire
         service.updateStatus?.state = .rollbackStarted
 
         let json = service.dockerJSON
-        #expect(json.object?.keys == ["ID", "Version", "CreatedAt", "UpdatedAt", "Spec", "UpdateStatus"])
+        #expect(json.object?.keys == ["ID", "Version", "CreatedAt", "UpdatedAt", "Spec", "UpdateStatus", "Endpoint"])
         #expect(json["UpdateStatus"] == ["State": "rollback_started", "StartedAt": "", "Message": ""])
         #expect(json["Spec"]?["Name"] == "web")
         let template = try #require(json["Spec"]?["TaskTemplate"])

@@ -12,7 +12,7 @@ struct NetworkFaultsTests {
     /// Prints all that a daemon could leave on its host. An engine makes its own bridge and chains as it needs them.
     private static let traces = """
         ls /sys/class/net; ip rule; ip -4 route show table all; nft list tables | grep -v ' ip6\\? '
-        iptables -S | grep -E 'conclave|mark 0x8|^-A DOCKER-USER'; pidof wireguard-go conclave-net; ss -Hlnu; true
+        iptables -S | grep -E 'conclave|mark 0x8|^-A DOCKER-USER'; pidof wireguard-go wireguard conclave-net; ss -Hlnu; true
         """
 
     @Test func `every fault is healed, and a node that leaves is left as it was`() throws {
@@ -64,8 +64,8 @@ struct NetworkFaultsTests {
         // Each host has its own process IDs, so `pidof` finds only that host's programs.
         let faults = [
             "iptables -F && iptables -P FORWARD DROP", "nft flush ruleset",
-            "kill -KILL $(pidof conclave-net wireguard-go)",
-            "ip link delete conclave-wg && ip link delete conclave0 && ip rule flush && ip rule add pref 32766",
+            "kill -KILL $(pidof conclave-net wireguard-go wireguard)",
+            "ip link delete $(ls /sys/class/net | grep conclave-wg) && ip link delete conclave0 && ip rule flush && ip rule add pref 32766",
         ]
         for fault in faults {
             for node in rig.nodes { try rig.must(on: node, fault) }
@@ -94,9 +94,9 @@ struct NetworkFaultsTests {
     }
 
     private func removeNode(_ rig: Rig) throws {
-        let key = try rig.must(on: "w2", "wg show conclave-wg public-key")
+        let key = try rig.must(on: "w2", "wg show $(wg show interfaces) public-key")
         func knowing() throws -> [String] {
-            try ["m1", "w1"].filter { try rig.must(on: $0, "wg show conclave-wg peers").contains(key) }
+            try ["m1", "w1"].filter { try rig.must(on: $0, "wg show $(wg show interfaces) peers").contains(key) }
         }
         #expect(try knowing() == ["m1", "w1"])
         try rig.control("kill", ["w2"])

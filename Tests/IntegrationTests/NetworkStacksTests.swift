@@ -85,7 +85,7 @@ struct NetworkStacksTests {
     @Test func `a port answers at a node's IPv6 address, at its loopback, and to a task`() throws {
         for node in rig.nodes {
             #expect(try rig.fetch("[\(rig.ipv6Address(node))]:8000")?.service == "wordpress_wordpress", "\(node)")
-            for address in ["127.0.0.1", "[::1]", rig.address(node)] {
+            for address in ["127.0.0.1", "[::1]"] + rig.nodes.map(rig.address) {
                 #expect(try rig.fetch("\(address):8000", from: node)?.service == "wordpress_wordpress", "\(node)")
             }
         }
@@ -150,7 +150,7 @@ struct NetworkStacksTests {
 
     @Test func `a name is one virtual address, and with tasks or dnsrr the address of each task`() throws {
         let task = "monitoring_prometheus.1"
-        let (virtual, exporters) = try (rig.resolve("exporter", in: task), rig.resolve("tasks.exporter", in: task))
+        let (virtual, exporters) = try (rig.resolve("exporter.", in: task), rig.resolve("tasks.exporter", in: task))
         #expect(virtual.count == 1 && Set(virtual + exporters).count == 4)
         #expect((virtual + exporters).allSatisfy { $0.hasPrefix("172.28.5.") })
         #expect(try rig.fetch(exporters.map { "\($0):9100" }, in: task).values.map(\.node).sorted() == rig.nodes)

@@ -150,7 +150,7 @@ struct StacksTests {
 
         let whole = try cluster.must("m1", "stack", "config", "-c", stack.file)
         let again = try cluster.conclave("m1", "stack", "deploy", "-c", "-", "shop", input: whole)
-        #expect(again.errors == "Nothing has changed in stack shop\n", "\(again.all)")
+        #expect(again.errors.hasSuffix("format: raw}]\nNothing has changed in stack shop\n"), "\(again.all)")
     }
 
     @Test func `a missing file is reported before anything is sent`() throws {

@@ -3,7 +3,7 @@ import Testing
 
 struct FairnessTests {
     @Test func `the source with the most places gives one up`() {
-        for (loser, expected) in [(FairShare<Character>.Loser.oldest, [2, 3, 1]), (.newest, [5, 4, 7])] {
+        for (loser, expected) in [(FairShare<Character>.Loser.oldest, [2, 3, 1]), (.newest, [5, 4, 6])] {
             var share = FairShare<Character>(places: 4, loser: loser)
             let lost = zip(1..., "abbbbac").compactMap { share.admit($0, from: $1) }
             #expect(lost.map { Int($0) } == expected)

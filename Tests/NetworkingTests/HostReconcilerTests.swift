@@ -54,7 +54,12 @@ extension ObservedHost {
         let rules = #"{"priority":91,"table":"4194313","protocol":"73"},{"priority":32766,"table":"main"}"#
         let text = Routing(scene.plan, ObservedHost(links: ["conclave0"], routes: routes, rules: rules)).steps.text
         #expect(!text.contains("10.1.0.0/25") && text.contains("route delete 10.7.0.0/25"))
-        #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x40ffff") && !text.contains("priority 90"))
+        #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x7401fff") && !text.contains("priority 90"))
+    }
+
+    @Test func `no node's mark has a bit for which Podman or Kubernetes masquerade or drop`() {
+        let marks = Set((1...0xffff).map { Mark.steering(toNode: $0) })
+        #expect(marks.count == 0xffff && marks.allSatisfy { $0 & (0xe000 | Mark.accepted | Mark.foreign | Mark.relayed) == 0 })
     }
 
     @Test func `our rules are put first in iptables, and others' are never named`() {
@@ -110,9 +115,8 @@ extension ObservedHost {
             _ = ObservedHost.ownRoutes(inKernelTable: "\n\(text) \(text) 0 0 0 0 0 \(text)")
             guard let subnet = Subnet(text) else { continue }
             read += 1
-            #expect(
-                Subnet("\(subnet)") == subnet && subnet.contains(subnet.last) && subnet.contains(subnet.guests.last),
-                "\(text)")
+            #expect(Subnet("\(subnet)") == subnet && subnet.contains(subnet.last), "\(text)")
+            #expect(subnet.assignable.isEmpty || subnet.contains(subnet.guests.base), "\(text)")
         }
         #expect(read > 0)
     }

@@ -184,7 +184,7 @@ import Wire
 
     @Test func `an outage is made up for by one run, which a leader with a slower clock does not repeat`() {
         var world = Self.hourly()
-        world.elect(2)
+        world.elect(4)
         world.pass(to: 5 * 3600)
         #expect(world.jobStatus.iteration == 1)
         world.elect(3)
@@ -196,7 +196,7 @@ import Wire
         var world = Self.hourly()
         world.pass(to: 1_000_000_000)
         world.pass(to: 2000)
-        world.elect(2)
+        world.elect(3)
         world.settle(10)
         #expect(world.jobStatus.iteration == 1)
         world.pass(to: 3600)

@@ -169,7 +169,7 @@ extension Hand {
         hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
         try hand.edit { $0.replicated?.replicas = 1 }
         #expect(hand.held == hand.labelled(replicas: 1))
-        try hand.put(hand.labelled())
+        try hand.put(hand.labelled(["skip-running": "true"]))
         #expect(hand.held.job?.isFromLabels == true)
     }
 

@@ -30,6 +30,12 @@ extension Hand {
         return spec
     }
 
+    /// A new task of the service's current spec.
+    fileprivate mutating func newTask(of name: String) throws -> StoredTask? {
+        let id = try task(of: name)
+        return store.task(id)
+    }
+
     /// Applies a command as a cluster of level 6 did.
     fileprivate mutating func runEarlier(_ command: Command) {
         let proposal = Proposal { $0.command = command }
@@ -103,7 +109,7 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         _ = hand.update("web", hand.container("web", in: ["back", "front"], ports: [port(0, target: 443)]))
         let after = try hand.store.findService("web")
         #expect(after.ports.map(\.published) == [30001] && after.virtualAddresses.last == before.virtualAddresses.first)
-        #expect(hand.store.task(try hand.task(of: "web"))?.ports == after.ports)
+        #expect(try hand.newTask(of: "web")?.ports == after.ports)
     }
 
     @Test mutating func `a port is refused if another service has it, unless both are in host mode`() {
@@ -142,7 +148,7 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
             hand.runEarlier(.createService(create))
         }
         _ = hand.update("web", hand.container("web", in: ["shop"], ports: [port(80)]))
-        let local = hand.store.task(try hand.task(of: "web"))
+        let local = try hand.newTask(of: "web")
         #expect(local?.networks.map(\.network?.name) == [Network.ingressName])
         #expect(hand.store.networkWarnings.first?.contains("conclave network move shop") == true)
         #expect(hand.network("shop").failure?.code == .conflict)

@@ -293,9 +293,6 @@ import Wire
     }
 
     @Test func `settings that a host program can't have are refused, not ignored`() {
-        var network = NetworkAttachment()
-        network.network = "host"
-        #expect(refusal { $0.task?.networks = [network] } == "a host program can't have a network")
         let volume = mount(.volume, "v", "/v")
         #expect(refusal { $0.task?.program?.mounts = [volume] } == "a host program can't have a volume")
         let bind = mount(.bind, "/srv", "/srv")

@@ -78,6 +78,7 @@ import Wire
             #expect(try hand.store.findService("web").spec?.labels == Self.both)
         }
         spec = hand.spec("alone")
+        hand.number = 1  // The stack's service has the first ID.
         _ = hand.service(spec)
         spec.labels = Self.both
         #expect(hand.update("alone", spec).failure == nil)

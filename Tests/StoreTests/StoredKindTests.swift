@@ -7,7 +7,7 @@ import Wire
 @testable import Store
 
 @Suite struct StoredKindTests {
-    /// A store with rows of every kind, a staged piece, a remembered request and an audit trail.
+    /// A store with rows of every kind of level 6, a staged piece, a remembered request and an audit trail.
     private static func storeOfEveryKind() throws -> Hand {
         var hand = Hand(clustered: false)
         var bootstrap = Bootstrap.founder
@@ -88,7 +88,11 @@ import Wire
     }
 
     @Test func `every kind of record is saved, and loaded again`() throws {
-        let store = try Self.storeOfEveryKind().store
+        var hand = try Self.storeOfEveryKind()
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        let network = CreateNetwork { ($0.id, $0.spec) = (NetworkID(high: 5, low: 1), NetworkSpec { $0.name = "n" }) }
+        hand.run(.createNetwork(network))
+        let store = hand.store
         let records = try Self.records(of: store)
         #expect(Set(records.map(\.kind)) == Set(SavedKind.allCases))
         var loader = StoreLoader()

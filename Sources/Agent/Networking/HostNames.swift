@@ -51,12 +51,17 @@ package enum HostNames {
 enum Mark {
     /// The engine's firewall lets the packet pass.
     static let accepted: UInt32 = 0x80_0000
-    /// The packet goes to the node whose number is in the low 16 bits. The whole is also that node's routing table.
+    /// The packet goes to another node. Together with a node's number, this is also that node's routing table.
     static let steered: UInt32 = 0x40_0000
     /// The operator's `DOCKER-USER` sees the packet first: one that is forwarded from or to the outside, or one of the
     /// IPv6 relay. A tunnel's outer packet inherits the mark, so the two need a bit each.
     static let foreign: UInt32 = 0x20_0000
     static let relayed: UInt32 = 0x10_0000
+
+    /// The mark of a packet for a node. The number skips 0x2000, for which Podman masquerades, and the two bits above,
+    /// for which Kubernetes masquerades and drops.
+    static func steering(toNode number: UInt32) -> UInt32 { steered | number & 0x1fff | (number & 0xe000) << 11 }
+    static let steeringMask = steering(toNode: 0xffff)
 
     static func text(_ mark: UInt32) -> String { "0x" + String(mark, radix: 16) }
 }

@@ -62,6 +62,8 @@ package struct NetworkPlan: Equatable, Sendable {
     /// The subnets that the host routes: the attached ones, and those that a published port leads into.
     private(set) var subnets: [Subnet] = []
     package private(set) var peers: [Peer] = []
+    /// The peers' own addresses.
+    private(set) var peerHosts: Set<IPv4Address> = []
     /// The tasks behind each virtual address of the attached networks.
     package private(set) var virtuals: [IPv4Address: [IPv4Address]] = [:]
     package private(set) var ports: [Published] = []
@@ -115,6 +117,7 @@ extension NetworkPlan {
             let endpoint = peer.endpoint.utf8.allSatisfy { "0123456789abcdefABCDEF.:[]".utf8.contains($0) }
             peers.append(Peer(number: peer.number, publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
             numbers[peer.nodeID] = peer.number
+            peerHosts.formUnion(peer.addresses.compactMap { IPv4Address($0) })
         }
         return numbers
     }

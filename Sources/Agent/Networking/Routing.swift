@@ -74,7 +74,8 @@ struct Routing {
     private static func rule(_ table: UInt32) -> String {
         table == 0
             ? "priority 90 iif lo to \(Subnet.transit) lookup main \(proto)"
-            : "priority 91 fwmark \(Mark.text(table))/\(Mark.text(Mark.steered | 0xffff)) lookup \(table) \(proto)"
+            : "priority 91 fwmark \(Mark.text(Mark.steering(toNode: table & 0xffff)))/\(Mark.text(Mark.steeringMask)) "
+                + "lookup \(table) \(proto)"
     }
 
     static func deletion(_ table: UInt32) -> String { "rule delete \(rule(table))" }

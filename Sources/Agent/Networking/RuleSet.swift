@@ -64,12 +64,12 @@ package struct RuleSet {
             ("resolvers", plan.attached.map { "\($0.subnet.gateway)" }), ("targets", Set(targets).sorted()),
             ("virtuals", plan.virtuals.keys.sorted().map { "\($0)" }),
             ("gateways", plan.attached.map { "\($0.subnet) : \($0.subnet.gateway)" }),
-            ("services", services), ("ports", published),
-            ("exits", Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steered | $1))" }.sorted()),
+            ("hosts", plan.peerHosts.sorted().map { "\($0)" }), ("services", services), ("ports", published),
+            ("exits", Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()),
             (
                 "entries",
                 plan.peers.map {
-                    "\(HostNames.hardwareAddress(ofNode: $0.number)) : \(Mark.text(Mark.steered | $0.number))"
+                    "\(HostNames.hardwareAddress(ofNode: $0.number)) : \(Mark.text(Mark.steering(toNode: $0.number)))"
                 }
             ),
         ]
@@ -113,6 +113,8 @@ package struct RuleSet {
          set resolvers { type ipv4_addr; }
          # What other nodes may send their clients to.
          set targets { type ipv4_addr . inet_proto . inet_service; }
+         # A node can't answer its own address through another node, so it is not passed on as a client.
+         set hosts { type ipv4_addr; }
          set virtuals { type ipv4_addr; }
          map gateways { type ipv4_addr : ipv4_addr; flags interval; }
          map services { typeof ip daddr . numgen random mod \(shares) : ip daddr; flags interval; }
@@ -151,6 +153,7 @@ package struct RuleSet {
               oifname @links ct status dnat ct original ip daddr != @networks ip saddr @networks snat ip to ip daddr map @gateways
               oifname \(ingress) fib saddr type local snat ip to \(plan.address)
               oifname \(ingress) ip saddr @networks snat ip to \(plan.address)
+              oifname \(ingress) ip saddr @hosts snat ip to \(plan.address)
               oifname \(tunnel) ip saddr @guests snat ip to \(plan.address)
               oifname != @ours ip saddr @networks ip daddr != @networks masquerade
              }
@@ -160,7 +163,7 @@ package struct RuleSet {
 
     /// A connection through a published port of another node remembers that node, in both nodes, and is routed to it.
     private var steering: String {
-        let isSteered = "ct mark & 0xffff0000 == \(Mark.text(Mark.steered))"
+        let isSteered = "ct mark & \(Mark.text(~Mark.steeringMask | Mark.steered)) == \(Mark.text(Mark.steered))"
         let exit = "ct state new ct status dnat ct original ip daddr != @networks ct mark set ip daddr map @exits"
         return """
              chain steer { type filter hook prerouting priority -90;

@@ -288,8 +288,11 @@ extension RequestPlanner {
                 $0.spec = service.spec
             }
             command.piece = .service(staged)
-        case .network(let network): command.piece = .network(Self.creation(of: network, generator: &generator))
-        case nil: throw Failure(.invalid, "a piece of a stack must be a service, a network, a secret or a config")
+        case nil:
+            guard let network = put.network else {
+                throw Failure(.invalid, "a piece of a stack must be a service, a network, a secret or a config")
+            }
+            command.piece = .network(Self.creation(of: network, generator: &generator))
         }
         return Planned(command: .stagePiece(command))
     }

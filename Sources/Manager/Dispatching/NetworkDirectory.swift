@@ -84,6 +84,7 @@ struct NetworkDirectory {
         peer.number = node.networkNumber
         guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
         peer.publicKey = network.publicKey
+        peer.addresses = network.addresses
         // The address that the node advertises, unless that is a name: then the one that its session comes from.
         let hosts = [node.address, node.status?.address ?? ""].compactMap { SocketAddress($0, defaultPort: 1) }
         if let host = hosts.first(where: { !$0.isLoopback && IPAddress(endpoint: "\($0)") != nil })?.host,

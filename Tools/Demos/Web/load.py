@@ -21,7 +21,7 @@ def visit(address: str, context: ssl.SSLContext) -> str:
     connection = http.client.HTTPSConnection(address, timeout=TIMEOUT_SECONDS, context=context)
     try:
         connection.connect()
-        serial = connection.sock.getpeercert()["serialNumber"]
+        serial = (connection.sock.getpeercert() or {})["serialNumber"]
         connection.request("GET", "/visit")
         response = connection.getresponse()
         body = response.read().decode().strip()

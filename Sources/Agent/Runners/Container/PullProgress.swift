@@ -36,7 +36,7 @@ struct PullProgress {
         guard !isLineTooLong, let said = try? JSON.read(line) else { return }
         // `error` is deprecated from API 1.48 on.
         let detail = said["errorDetail"]?["message"]?.string
-        if let text = detail ?? said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
+        if let text = said["error"]?.string ?? detail ?? (head.isGood ? nil : said["message"]?.string) { error = text }
     }
 
     /// The result of the pull; read once, at the end.

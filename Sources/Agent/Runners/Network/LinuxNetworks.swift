@@ -59,11 +59,13 @@ package final class LinuxNetworks: TaskNetworks {
         }
         names = helper("names", "\(HostNames.ownAddress):\(HostNames.responderPort)")
         ports = helper("ports", "\(HostNames.ownAddress)")
-        if description.unavailable.isEmpty { description.routes = Self.ownRoutes }
+        if description.unavailable.isEmpty { Self.observe(host, into: &description) }
     }
 
-    private static var ownRoutes: [String] {
-        ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "")
+    private static func observe(_ host: any Host, into description: inout NodeNetwork) {
+        description.routes = ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "")
+        // A node's description is bounded.
+        description.addresses = Array(host.sockets.addresses().map(\.address).filter { !$0.contains(":") }.prefix(32))
     }
 
     // MARK: - TaskNetworks
@@ -122,7 +124,7 @@ package final class LinuxNetworks: TaskNetworks {
 
     private func tick() {
         guard !isShut else { return }
-        describe { $0.routes = Self.ownRoutes }
+        describe { Self.observe(host, into: &$0) }
         listEngineNetworks()
         requestPass()
         host.time.after(Self.pause) { [weak self] in self?.tick() }

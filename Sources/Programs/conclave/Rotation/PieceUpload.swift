@@ -20,14 +20,13 @@ struct PieceUpload {
         deploy.rollout = try RolloutFlags.rolloutSpec(session)
     }
 
-    mutating func stagePiece(_ piece: PieceContent) throws(Failure) {
-        _ = try session.askDaemon(
-            .putPiece(
-                PutPiece {
-                    $0.deployment = deploy.deployment
-                    $0.piece = piece
-                    $0.set = deploy.set
-                }))
+    mutating func stagePiece(_ piece: PieceContent) throws(Failure) { try stage(PutPiece { $0.piece = piece }) }
+    mutating func stageNetwork(_ network: PutNetwork) throws(Failure) { try stage(PutPiece { $0.network = network }) }
+
+    private mutating func stage(_ piece: PutPiece) throws(Failure) {
+        var piece = piece
+        (piece.deployment, piece.set) = (deploy.deployment, deploy.set)
+        _ = try session.askDaemon(.putPiece(piece))
         deploy.pieces += 1
     }
 

@@ -65,7 +65,7 @@ struct StackDeployment {
         let change = session.parsed.has("force") ? VersionChange { $0.force = true } : nil
         for spec in networks.deployable(definition.networks) {
             let put = PutNetwork { $0.spec = spec }
-            try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stagePiece(.network(put)) }
+            try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stageNetwork(put) }
         }
         for item in definition.secrets where item.source != .external {
             var put = PutSecret()

@@ -245,8 +245,8 @@ extension PutPiece {
     fileprivate var level: UInt32? {
         switch piece {
         case .service(let put): put.spec?.level
-        case .network: FeatureLevel.networks
-        case .secret, .config, nil: nil
+        case .secret, .config: nil
+        case nil: network == nil ? nil : FeatureLevel.networks
         }
     }
 }

@@ -6,7 +6,6 @@ public indirect enum PieceContent: OneOf {
     case secret(PutSecret)
     case config(PutConfig)
     case service(PutService)
-    case network(PutNetwork)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -18,9 +17,6 @@ public indirect enum PieceContent: OneOf {
         }
         try coder.message(4, "service", &value, Self.service) {
             if case .service(let message) = $0 { message } else { nil }
-        }
-        try coder.message(6, "network", &value, Self.network) {
-            if case .network(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -37,6 +33,8 @@ public struct PutPiece: Message {
     public var piece: PieceContent?
     /// As in `DeployStack`.
     public var set = false
+    /// Taken where `piece` is absent. As a member of that oneof, it would be written before `set`.
+    public var network: PutNetwork?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -47,6 +45,7 @@ public struct PutPiece: Message {
         try coder.bytes(1, "deployment", &deployment)
         try coder.oneof("piece", &piece)
         try coder.bool(5, "set", &set)
+        try coder.message(6, "network", &network)
         try coder.unknown(&unknown)
     }
 }

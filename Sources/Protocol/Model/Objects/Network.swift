@@ -129,6 +129,8 @@ public struct NodeNetwork: Message {
     public var engineNetworks: [String] = []
     /// What fails now, such as a published port that a program of the host holds; a sentence each.
     public var problems: [String] = []
+    /// The host's own IPv4 addresses, without those of its engine.
+    public var addresses: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -143,6 +145,7 @@ public struct NodeNetwork: Message {
         try coder.strings(5, "routes", &routes)
         try coder.strings(6, "engine_networks", &engineNetworks)
         try coder.strings(7, "problems", &problems)
+        try coder.strings(8, "addresses", &addresses)
         try coder.unknown(&unknown)
     }
 }

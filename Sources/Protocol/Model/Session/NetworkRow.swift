@@ -35,6 +35,8 @@ public struct NetworkPeer: Message {
     public var publicKey = Bytes()
     /// `host:port`; empty: not known.
     public var endpoint = ""
+    /// As in `NodeNetwork`.
+    public var addresses: [String] = []
 
     @inlinable
     public init() {}
@@ -45,6 +47,7 @@ public struct NetworkPeer: Message {
         try coder.uint32(2, "number", &number)
         try coder.bytes(3, "public_key", &publicKey)
         try coder.string(4, "endpoint", &endpoint)
+        try coder.strings(5, "addresses", &addresses)
         coder.dropUnknown()
     }
 }

@@ -45,7 +45,6 @@ final class SimulatedRotator {
             case .secret(let put): .putSecret(put)
             case .config(let put): .putConfig(put)
             case .service(let put): .putService(put)
-            case .network(let put): .putNetwork(put)
             }
         }
         enqueue([.putSecret(db)] + members)
