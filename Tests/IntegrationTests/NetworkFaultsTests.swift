@@ -65,7 +65,7 @@ struct NetworkFaultsTests {
         let faults = [
             "iptables -F && iptables -P FORWARD DROP", "nft flush ruleset",
             "kill -KILL $(pidof conclave-net wireguard-go wireguard)",
-            "ip link delete $(ls /sys/class/net | grep conclave-wg) && ip link delete conclave0 && ip rule flush && ip rule add pref 32766",
+            "ip link delete $(ls /sys/class/net | grep conclave-wg) && ip link delete conclave0 && ip rule flush protocol 73",
         ]
         for fault in faults {
             for node in rig.nodes { try rig.must(on: node, fault) }

@@ -59,7 +59,9 @@ extension ObservedHost {
 
     @Test func `no node's mark has a bit for which Podman or Kubernetes masquerade or drop`() {
         let marks = Set((1...0xffff).map { Mark.steering(toNode: $0) })
-        #expect(marks.count == 0xffff && marks.allSatisfy { $0 & (0xe000 | Mark.accepted | Mark.foreign | Mark.relayed) == 0 })
+        #expect(
+            marks.count == 0xffff
+                && marks.allSatisfy { $0 & (0xe000 | Mark.accepted | Mark.foreign | Mark.relayed) == 0 })
     }
 
     @Test func `our rules are put first in iptables, and others' are never named`() {

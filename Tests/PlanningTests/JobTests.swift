@@ -187,8 +187,9 @@ import Wire
         world.elect(4)
         world.pass(to: 5 * 3600)
         #expect(world.jobStatus.iteration == 1)
+        world.setClock(Timestamp(seconds: 5 * 3600 - 2))
         world.elect(3)
-        world.pass(to: 5 * 3600 - 2)
+        world.settle(30)
         #expect(world.jobStatus.iteration == 1 && world.wakeAt == Timestamp(seconds: 6 * 3600))
     }
 

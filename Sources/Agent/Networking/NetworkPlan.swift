@@ -37,6 +37,8 @@ package struct NetworkPlan: Equatable, Sendable {
         package var number: UInt32
         var publicKey: Bytes
         var endpoint: String
+        /// Its host's own addresses.
+        var hosts: [IPv4Address] = []
         /// Its tasks' addresses in the attached networks.
         package var addresses: [IPv4Address] = []
     }
@@ -62,8 +64,6 @@ package struct NetworkPlan: Equatable, Sendable {
     /// The subnets that the host routes: the attached ones, and those that a published port leads into.
     private(set) var subnets: [Subnet] = []
     package private(set) var peers: [Peer] = []
-    /// The peers' own addresses.
-    private(set) var peerHosts: Set<IPv4Address> = []
     /// The tasks behind each virtual address of the attached networks.
     package private(set) var virtuals: [IPv4Address: [IPv4Address]] = [:]
     package private(set) var ports: [Published] = []
@@ -116,8 +116,8 @@ extension NetworkPlan {
         for peer in all where peer.publicKey.count == 32 && keys.insert(peer.publicKey).inserted {
             let endpoint = peer.endpoint.utf8.allSatisfy { "0123456789abcdefABCDEF.:[]".utf8.contains($0) }
             peers.append(Peer(number: peer.number, publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
+            peers[peers.count - 1].hosts = Set(peer.addresses.compactMap { IPv4Address($0) }).sorted()
             numbers[peer.nodeID] = peer.number
-            peerHosts.formUnion(peer.addresses.compactMap { IPv4Address($0) })
         }
         return numbers
     }

@@ -64,8 +64,11 @@ package struct RuleSet {
             ("resolvers", plan.attached.map { "\($0.subnet.gateway)" }), ("targets", Set(targets).sorted()),
             ("virtuals", plan.virtuals.keys.sorted().map { "\($0)" }),
             ("gateways", plan.attached.map { "\($0.subnet) : \($0.subnet.gateway)" }),
-            ("hosts", plan.peerHosts.sorted().map { "\($0)" }), ("services", services), ("ports", published),
-            ("exits", Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()),
+            ("hosts", hosts), ("services", services), ("ports", published),
+            (
+                "exits",
+                Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()
+            ),
             (
                 "entries",
                 plan.peers.map {
@@ -73,6 +76,10 @@ package struct RuleSet {
                 }
             ),
         ]
+    }
+
+    private var hosts: [String] {
+        plan.peers.flatMap { peer in peer.hosts.map { "\(Mark.text(Mark.steering(toNode: peer.number))) . \($0)" } }
     }
 
     private var services: [String] {
@@ -113,8 +120,8 @@ package struct RuleSet {
          set resolvers { type ipv4_addr; }
          # What other nodes may send their clients to.
          set targets { type ipv4_addr . inet_proto . inet_service; }
-         # A node can't answer its own address through another node, so it is not passed on as a client.
-         set hosts { type ipv4_addr; }
+         # A node can't answer its own address through another node, so it is not named to itself as a client.
+         set hosts { type mark . ipv4_addr; }
          set virtuals { type ipv4_addr; }
          map gateways { type ipv4_addr : ipv4_addr; flags interval; }
          map services { typeof ip daddr . numgen random mod \(shares) : ip daddr; flags interval; }
@@ -153,7 +160,7 @@ package struct RuleSet {
               oifname @links ct status dnat ct original ip daddr != @networks ip saddr @networks snat ip to ip daddr map @gateways
               oifname \(ingress) fib saddr type local snat ip to \(plan.address)
               oifname \(ingress) ip saddr @networks snat ip to \(plan.address)
-              oifname \(ingress) ip saddr @hosts snat ip to \(plan.address)
+              oifname \(ingress) ct mark . ip saddr @hosts snat ip to \(plan.address)
               oifname \(tunnel) ip saddr @guests snat ip to \(plan.address)
               oifname != @ours ip saddr @networks ip daddr != @networks masquerade
              }

@@ -137,7 +137,8 @@ extension GoldenVectors {
         }
     }
 
-    /// Handmade messages that chance misses: consecutive entries, and positions in a message that allows them.
+    /// Handmade messages that chance misses: consecutive entries, positions in a message that allows them, and a
+    /// short program with its last fields.
     private static var made: [any Message] {
         var append = RaftMessage()
         append.kind = .append
@@ -159,7 +160,11 @@ extension GoldenVectors {
             $0.index = Index(7)
         }
         heartbeat.positions = [position]
-        return [append, heartbeat]
+        var program = ProgramSpec { ($0.shmBytes, $0.oomScoreAdjustment) = (1 << 26, -500) }
+        program.sysctls["net.core.somaxconn"] = "1024"
+        program.dns = DNSConfig { $0.servers = ["192.0.2.53"] }
+        program.devices = [Device { $0.source = "/dev/fuse" }]
+        return [append, heartbeat, program]
     }
 
     private func write(_ name: String, _ vectors: [Vector]) throws(Failure) {

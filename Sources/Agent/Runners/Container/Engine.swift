@@ -52,13 +52,15 @@ package final class Engine {
     package func requestJSON(
         _ request: HTTPRequest, silence: Duration = Engine.silence, done: @escaping Answer<JSON>
     ) {
-        Self.performRequest(request, at: socket, prefix: prefix(of: request), sockets, time, silence: silence, done: done)
+        Self.performRequest(
+            request, at: socket, prefix: prefix(of: request), sockets, time, silence: silence, done: done)
     }
 
     /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
     private func requestAction(_ request: HTTPRequest, done: @escaping Answer<JSON>) {
         Self.performRequest(
-            request, at: socket, prefix: prefix(of: request), sockets, time, silence: Self.silence, readsBody: false, done: done)
+            request, at: socket, prefix: prefix(of: request), sockets, time, silence: Self.silence, readsBody: false,
+            done: done)
     }
 
     /// Sends a request whose response is a stream.
@@ -66,7 +68,8 @@ package final class Engine {
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
         EngineCall(
-            request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: silence, events: events)
+            request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: silence,
+            events: events)
     }
 
     /// Probes `socket` and returns the engine behind it, or the reason why there is none.
