@@ -14,12 +14,6 @@ extension ContainerPlan {
             var attachment = attachment
             let given = launch.networks.first { $0.network?.name == attachment.network }
             attachment.network = given?.network?.engineName ?? attachment.network
-            // On a local network, the engine answers the service's name.
-            if !Network.builtInNames.contains(attachment.network), !launch.serviceName.isEmpty,
-                !attachment.aliases.contains(launch.serviceName)
-            {
-                attachment.aliases.append(launch.serviceName)
-            }
             return attachment
         }
         let others = launch.networks.compactMap(\.network?.engineName).filter { !named.map(\.network).contains($0) }
