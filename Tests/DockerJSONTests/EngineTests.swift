@@ -37,6 +37,9 @@ import Wire
         #expect(state.error == "no memory" && state.stopSignal == "2")
         #expect(state.environment == ["A=b"] && state.directory == "/srv" && state.hostname == "web")
         #expect(state.hasRun && !state.isRunning && !state.isPassing)
+        let stopping = ContainerState(dockerJSON: ["State": ["Status": "running", "Running": false, "ExitCode": 0]])
+        #expect(stopping.isPassing)
+        #expect((String(repeating: "step: ", count: 200) + "the cause\n").asReason.hasSuffix("step: the cause"))
     }
 
     @Test func `networks sort by age, and a label marks those that a daemon created`() {

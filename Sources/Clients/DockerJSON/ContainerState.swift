@@ -38,7 +38,9 @@ package struct ContainerState: Equatable {
     }
 
     /// Whether the container is in transition: its program's exit status is not known yet, and may never be.
-    package var isPassing: Bool { status == "removing" || status == "stopping" }
+    ///
+    /// Podman 5 calls a container that it is stopping `running`, with the exit code 0.
+    package var isPassing: Bool { status == "removing" || status == "stopping" || status == "running" && !isRunning }
 
     /// Whether the container's program was ever started.
     package var hasRun: Bool { status != "created" && status != "initialized" && status != "configured" }

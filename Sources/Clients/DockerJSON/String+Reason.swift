@@ -4,6 +4,9 @@ extension String {
     /// An engine's message, cleaned up for display on one line.
     package var asReason: String {
         let end = lastIndex { !$0.isWhitespace }
-        return String(end.map { self[...$0] } ?? "").printable.truncated(to: 500)
+        let line = String(end.map { self[...$0] } ?? "").printable
+        // An engine names the step first, and the cause last.
+        guard line.unicodeScalars.count > 500 else { return line }
+        return line.truncated(to: 400) + String(line.unicodeScalars.suffix(100))
     }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import Foundation
 import Glibc
 import HTTP
 import Linux
@@ -361,7 +362,10 @@ struct EngineTests {
         node.runner.stopTask(killed.task, grace: .zero)
         #expect(node.events[long.task]?.count == 1)
         RealEngines.again(kind)
-        #expect(node.end(short) == .ended(code: 7, reason: ""))
+        // Today's containerd discards the exit of a container that has ended without it, and Docker then says 255.
+        let isCurrent = ProcessInfo.processInfo.environment["CONCLAVE_CURRENT_ENGINES"]?.contains("docker") == true
+        let codes: [Int32] = isCurrent && kind == "docker" ? [7, 255] : [7]
+        #expect(codes.map { .ended(code: $0, reason: "") }.contains(node.end(short)))
         guard case .ended = node.end(killed) else {
             Issue.record("\(node.events[killed.task] ?? [])")
             return
