@@ -24,7 +24,7 @@ extension HostFacts {
             say links "$(unshare --net env \#(perlCommand(knownLinks, ["wireguard", "vxlan"])) 2>/dev/null)"
             say tun "$([ -c /dev/net/tun ] && (: <>/dev/net/tun) 2>/dev/null && echo yes)"
             say wireguard-go "$({ has wireguard-go || has wireguard; } && echo yes)"
-            say tunnel "$(grep -q '^ *conclave-wg:' /proc/net/dev && echo yes)"
+            say tunnel "$(grep -q '^ *conclave-wg' /proc/net/dev && echo yes)"
             say udp-holders "$(cat /proc/net/udp /proc/net/udp6 2>/dev/null | grep -c "$(printf ':%04X [0:]* 07 ' \#(port))")"
             """#
     }
@@ -81,7 +81,8 @@ extension HostFacts {
     /// node's own tunnel, which a datagram into the tunnel brings about.
     package static func probeScript(_ addresses: [String]) -> String {
         let perl = #"""
-            sub peers { map { split " ", $_, 2 } `wg show conclave-wg $_[0] 2>/dev/null` }
+            my ($tunnel) = `cat /proc/net/dev` =~ /^ *(conclave-wg\w*):/m;
+            sub peers { $tunnel ? map { split " ", $_, 2 } `wg show $tunnel $_[0] 2>/dev/null` : () }
             sub outcome {
                 my $out = IO::Socket::IP->new(PeerAddr => shift, Proto => "udp") or return $@;
                 my $endpoint = IO::Socket::IP->join_addr($out->peerhost, $out->peerport);

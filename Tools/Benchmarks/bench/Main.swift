@@ -23,6 +23,7 @@ struct Bench {
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           codec       the codec alone against libprotobuf; has options of its own
+          network     ports, names and networks beside Docker and Swarm; has options of its own
 
           --seconds N     of each row of secrets (default 3)
           --clients N     in each row of secrets (default 1, 16 and 64 in turn)
