@@ -141,7 +141,7 @@ extension ReplicatedStore {
         network.engineName = spec.name
         let isTaken = isNamedByServices(spec.name) || nodeWithEngineNetwork(spec.name) != nil
         let mayStayLocal = spec.driver.isEmpty && spec.name != Network.ingressName
-        network.isLocal = spec.driver == "bridge" || isTaken || mayStayLocal && nodeWithoutNetworks != nil
+        network.isLocal = spec.driver == "bridge" || isTaken || mayStayLocal && obstacleToSpanning != nil
         if !network.isLocal || !spec.subnet.isEmpty && !isTaken { try allocateSubnet(of: &network, beside: others) }
         return network
     }
@@ -152,20 +152,27 @@ extension ReplicatedStore {
         if let node = nodeWithEngineNetwork(spec.name) {
             return "it belongs to the container engine of node \(shownName(node))"
         }
-        return nodeWithoutNetworks.map { "node \(shownName($0.node)) has no networks between hosts: \($0.why)" }
+        return obstacleToSpanning
     }
 
     private func nodeWithEngineNetwork(_ name: String) -> Node? {
         nodes.first { $0.value.description?.network?.engineNetworks.contains(name) == true }?.value
     }
 
-    /// A node that may get tasks, and can't be part of a network of the cluster.
-    private var nodeWithoutNetworks: (node: Node, why: String)? {
-        for (_, node) in nodes where node.hasRegistered && node.spec?.availability != .drain {
-            if let why = node.lackOfNetworks(needsTunnel: nodes.count > 1) { return (node, why) }
-        }
-        return nil
+    /// Names a node that may get tasks, and can't be part of a network of the cluster.
+    private var obstacleToSpanning: String? {
+        let needsTunnel = nodes.count > 1
+        return allNodes.lazy.filter(\.mayGetTasks).compactMap { node in
+            node.lackOfNetworks(needsTunnel: needsTunnel).map {
+                "node \(shownName(node)) has no networks between hosts: \($0)"
+            }
+        }.first
     }
+}
+
+extension Node {
+    /// Not inlined: Swift 6.3's optimiser crashes on it in a loop.
+    fileprivate var mayGetTasks: Bool { @inline(never) get { hasRegistered && spec?.availability != .drain } }
 }
 
 // MARK: - Reading
