@@ -95,6 +95,18 @@ struct NetworkStacksTests {
         }
     }
 
+    @Test func `a long answer arrives by every way to a port`() throws {
+        for node in rig.nodes {
+            let own = ["127.0.0.1", "[::1]"] + rig.nodes.map(rig.address)
+            let ways =
+                own.map { (node, $0) } + [rig.address(node), "[\(rig.ipv6Address(node))]"].map { ("outside", $0) }
+            for (host, address) in ways {
+                let fetch = "curl -sg --noproxy '*' -m \(scaled(5)) '\(address):8000/?long' | wc -c"
+                #expect(try rig.must(on: host, fetch) == "200000", "from \(host) to \(address)")
+            }
+        }
+    }
+
     @Test func `a node prefers its own task, and only a task's node answers in host mode`() throws {
         for node in ["w1", "w2"] {
             for _ in 1...8 { #expect(try rig.fetch("\(rig.address(node)):5000")?.node == node) }
@@ -172,6 +184,20 @@ struct NetworkStacksTests {
         let task = "monitoring_prometheus.1"
         #expect(try rig.resolve("mail", in: task) == ["192.0.2.25"])
         #expect(try rig.exec(in: task, "awk '$2 == \"pager\" {print $1}' /etc/hosts") == ["192.0.2.9"])
+    }
+
+    @Test(arguments: ["wordpress_wordpress.1", "wordpress_db.1"])
+    func `both engines answer at Docker's address for names`(_ task: String) throws {
+        #expect(try rig.resolve("db 127.0.0.11", in: task) == rig.resolve("db", in: task))
+        #expect(try rig.resolve("db", in: task).count == 1)
+    }
+
+    @Test(arguments: ["w1", "w2"])
+    func `a container that is no task finds the services of an attachable network`(_ node: String) throws {
+        let limits = "--ulimit nproc=1000 --ulimit nofile=1000"
+        let docker = "docker --host unix://\(try #require(rig.engines[node]).folder)/engine.sock"
+        let line = "\(docker) run --rm \(limits) --network monitoring_net standin wget -Y off -qO- exporter:9100"
+        #expect(StandInAnswer(try rig.must(on: node, line))?.service == "monitoring_exporter")
     }
 
     @Test func `the migration has run once`() throws {

@@ -7,6 +7,7 @@ import NameService
 package struct RuleSet {
     private let plan: NetworkPlan
     private let ports: [NetworkPlan.Published]
+    private let upstreams: Set<IPv4Address>
     private var tunnel: String { "\"\(HostNames.tunnel(of: plan.node))\"" }
     private var ingress: String { "\"\(HostNames.ingress)\"" }
 
@@ -15,8 +16,11 @@ package struct RuleSet {
     /// nft fails if one command has more than a few hundred elements.
     private static let elementsAtOnce = 200
 
-    /// - Parameter held: the ports that no program of the host has.
-    package init(_ plan: NetworkPlan, held: Set<HeldPort>) {
+    /// - Parameters:
+    ///   - held: the ports that no program of the host has.
+    ///   - upstreams: the host's resolvers, which an engine gives to containers that are no tasks.
+    package init(_ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = []) {
+        self.upstreams = upstreams
         self.plan = plan
         ports = plan.ports.filter { held.contains($0.port) }
     }
@@ -64,7 +68,8 @@ package struct RuleSet {
             ("resolvers", plan.attached.map { "\($0.subnet.gateway)" }), ("targets", Set(targets).sorted()),
             ("virtuals", plan.virtuals.keys.sorted().map { "\($0)" }),
             ("gateways", plan.attached.map { "\($0.subnet) : \($0.subnet.gateway)" }),
-            ("hosts", hosts), ("services", services), ("ports", published),
+            ("hosts", hosts), ("upstreams", upstreams.sorted().map { "\($0)" }), ("services", services),
+            ("ports", published),
             (
                 "exits",
                 Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()
@@ -118,6 +123,7 @@ package struct RuleSet {
          set guests { type ipv4_addr; flags interval; }
          set outward { type ipv4_addr; flags interval; }
          set resolvers { type ipv4_addr; }
+         set upstreams { type ipv4_addr; }
          # What other nodes may send their clients to.
          set targets { type ipv4_addr . inet_proto . inet_service; }
          # A node can't answer its own address through another node, so it is not named to itself as a client.
@@ -136,6 +142,7 @@ package struct RuleSet {
 
     private var translation: String {
         let (own, transit) = (HostNames.ownAddress, Subnet.transit)
+        let query = "meta l4proto { tcp, udp } th dport 53 dnat ip to \(own):\(HostNames.responderPort)"
         let virtual = "dnat ip to ip daddr . numgen random mod \(Self.shares) map @services"
         let port =
             "meta l4proto { tcp, udp } fib daddr type local dnat ip to "
@@ -144,7 +151,8 @@ package struct RuleSet {
              chain prerouting { type nat hook prerouting priority -110;
               iifname { \(tunnel), \(ingress) } return
               ip daddr { 127.0.0.0/8, \(transit) } return
-              iifname @links ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 dnat ip to \(own):\(HostNames.responderPort)
+              iifname @links ip daddr @resolvers \(query)
+              iifname @links ip saddr @guests ip daddr @upstreams \(query)
               iifname @links \(virtual)
               \(port)
              }
@@ -180,6 +188,8 @@ package struct RuleSet {
               \(isSteered) meta mark set ct mark
              }
              chain steer_own { type route hook output priority -90;
+              # An error for a task of this node, such as "fragmentation needed", has its connection's mark too.
+              oifname @links return
               \(exit)
               \(isSteered) ct direction original meta mark set ct mark
               ct status dnat ct direction original ct original ip daddr \(HostNames.ownAddress) \(Self.setting(Mark.relayed))
@@ -203,6 +213,9 @@ package struct RuleSet {
              chain quiet { type filter hook output priority -10;
               icmp type destination-unreachable ct reply ip saddr \(HostNames.ownAddress) ct reply proto-src \(HostNames.responderPort) drop
              }
+             chain segments { type filter hook postrouting priority 0;
+              tcp flags & (syn | rst) == syn oifname { \(tunnel), \(ingress) } tcp option maxseg size set rt mtu
+             }
              chain input { type filter hook input priority -10;
               iifname != \(tunnel) udp dport \(HostNames.ingressPort) drop
               iifname @ours goto inbound
@@ -225,7 +238,6 @@ package struct RuleSet {
               oifname @ours goto check
              }
              chain check {
-              tcp flags & (syn | rst) == syn oifname { \(tunnel), \(ingress) } tcp option maxseg size set rt mtu
               iifname != @ours \(Self.setting(Mark.foreign))
               oifname != @ours \(Self.setting(Mark.foreign))
               ct state established,related goto allow

@@ -15,6 +15,7 @@ extension ShownNetwork {
             "IPAM": ["Driver": "default", "Options": [:], "Config": .array(pools)],
             "Internal": .bool(spec.isInternal), "Attachable": .bool(spec.isAttachable),
             "Ingress": .bool(spec.name == Network.ingressName), "ConfigFrom": ["Network": ""], "ConfigOnly": false,
+            "Containers": .null,
             "Options": spec.options.dockerJSON, "Labels": spec.labels.dockerJSON,
             "EngineName": .string(network.engineName), "Services": services.dockerJSON, "Tasks": JSON(tasks),
         ]

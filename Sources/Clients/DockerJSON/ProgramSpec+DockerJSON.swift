@@ -50,9 +50,9 @@ extension ProgramSpec {
     /// `hosts` as an engine's `ExtraHosts`: each `address name` becomes `name:address`, and other lines are left out.
     package var engineHostsJSON: JSON {
         .array(
-            hosts.compactMap { line -> JSON? in
+            hosts.flatMap { line -> [JSON] in
                 let words = line.split(separator: " ")
-                return words.count == 2 ? .string("\(words[1]):\(words[0])") : nil
+                return words.dropFirst().map { .string("\($0):\(words[0])") }
             })
     }
 

@@ -1,6 +1,7 @@
 import Containers
 import DockerJSON
 import Model
+import Networking
 import Platform
 import Text
 import Wire
@@ -47,6 +48,23 @@ extension ContainerPlan {
     var hasOwnResolver: Bool {
         let targets = program.mounts.map(\.target) + ContainerLayout(launch).files.map(\.target)
         return !addresses.isEmpty && networks.count == addresses.count && !targets.contains(TaskResolver.path)
+    }
+
+    /// `nil`: the engine answers at Docker's address, or the container has no network of the cluster.
+    func loopbackResolver(pid: Int32) -> HostCommand? {
+        guard isForPodman, let server = TaskResolver.server(of: launch), let own = addresses.values.min() else {
+            return nil
+        }
+        return LoopbackResolver.command(pid: pid, own: own, server: server)
+    }
+
+    /// Podman 4 does not know the word `host-gateway`; the host also has each network's gateway address.
+    var extraHosts: JSON {
+        var program = program
+        guard isForPodman, let gateway = TaskResolver.server(of: launch) else { return program.engineHostsJSON }
+        let word = "host-gateway "
+        program.hosts = program.hosts.map { $0.hasPrefix(word) ? "\(gateway) \($0.dropFirst(word.count))" : $0 }
+        return program.engineHostsJSON
     }
 
     var resolverPath: String { "\(launch.stateDirectory)/resolv.conf" }

@@ -93,7 +93,7 @@ struct ContainerPlan {
         if !program.groups.isEmpty { host["GroupAdd"] = program.groups.dockerJSON }
         if !program.capabilitiesAdded.isEmpty { host["CapAdd"] = program.capabilitiesAdded.dockerJSON }
         if !program.capabilitiesDropped.isEmpty { host["CapDrop"] = program.capabilitiesDropped.dockerJSON }
-        if !program.hosts.isEmpty { host["ExtraHosts"] = program.engineHostsJSON }
+        if !program.hosts.isEmpty { host["ExtraHosts"] = extraHosts }
         addResolver(to: &host)
         addRuntimeOptions(to: &host)
         return host

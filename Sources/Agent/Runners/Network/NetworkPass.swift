@@ -34,11 +34,17 @@ final class NetworkPass {
         instructHelpers { [self] in
             let (plan, held) = (plan, networks.heldPorts)
             host.work.job {
-                RuleSet(plan, held: held).text
+                RuleSet(plan, held: held, upstreams: Self.hostResolvers).text
             } done: { [self] rules in
                 look { [self] in makeLinks(rules, $0) }
             }
         }
+    }
+
+    /// An engine takes the second file's servers if the first names only systemd's stub.
+    private static var hostResolvers: Set<IPv4Address> {
+        let files = [TaskResolver.path, "/run/systemd/resolve/resolv.conf"].compactMap { SmallFile.bytes($0) }
+        return Set(files.flatMap(HostResolvers.servers).compactMap { IPv4Address($0) })
     }
 
     private func makeLinks(_ rules: String, _ state: ObservedHost) {

@@ -22,6 +22,8 @@ enum NetworkCreate {
         flags: [
             .text("driver", "d", "string", "One network for all nodes (overlay), or one on each node (bridge)")
                 .offering([.words(["overlay", "bridge"])]),
+            .text("scope", nil, "string", "As in Docker; without effect, since every network is the cluster's")
+                .offering([.words(["swarm", "local"])]),
             .truth("internal", nil, "Let its tasks reach nothing outside the network"),
             .truth("attachable", nil, "Let containers that are no tasks join the network"),
             .list("subnet", nil, "string", "Its addresses, such as 10.9.0.0/24; by default the cluster chooses"),

@@ -24,7 +24,6 @@ enum RefusedFlags {
         "config-only": template, "ingress": "the cluster creates conclave_ingress by itself when a port needs it",
         "ipv4": "every network has IPv4 addresses",
         "ipv6": "networks have only IPv4 addresses; published ports answer on IPv6 too",
-        "scope": "it follows from the driver: swarm for overlay, local for bridge",
     ]
 
     static let networkInspect = ["verbose": verbose, "v": verbose]

@@ -38,7 +38,8 @@ enum StackCommands {
         ],
         flags: [
             files, ignore, .truth("prune", nil, "Remove services that are no longer in the compose files"),
-            .truth("wait", nil, "Wait until the tasks run"), .truth("detach", "d", "Do not wait (the default)"),
+            .truth("wait", nil, "Wait until the tasks run"),
+            .truth("detach", "d", "Do not wait (the default); --detach=false is --wait"),
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
             .truth("force", nil, "Allow an older value of a secret, an ended certificate or an exposed value"),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
@@ -52,7 +53,7 @@ enum StackCommands {
         let deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
         guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
         let rollout = try deployment.deployStack()
-        guard session.parsed.has("wait") else {
+        guard session.parsed.has("wait") || session.parsed.isGiven("detach") && !session.parsed.has("detach") else {
             if rollout != .none {
                 session.printNote("follow it with: conclave secret rollout inspect --wait \(rollout.short)")
             }
