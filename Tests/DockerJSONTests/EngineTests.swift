@@ -85,7 +85,7 @@ import Wire
 
     @Test func `extra hosts are given to the engine with the name first`() {
         var program = ProgramSpec()
-        program.hosts = ["10.0.0.1 db", "malformed"]
-        #expect(program.engineHostsJSON == ["db:10.0.0.1"])
+        program.hosts = ["10.0.0.1 db", "malformed", "10.0.0.2 a b"]
+        #expect(program.engineHostsJSON == ["db:10.0.0.1", "a:10.0.0.2", "b:10.0.0.2"])
     }
 }

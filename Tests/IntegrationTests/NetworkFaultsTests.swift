@@ -63,6 +63,7 @@ struct NetworkFaultsTests {
     private func breakHosts(_ rig: Rig) throws {
         // Each host has its own process IDs, so `pidof` finds only that host's programs.
         let faults = [
+            "sysctl -qw net.ipv4.conf.all.rp_filter=1",
             "iptables -F && iptables -P FORWARD DROP", "nft flush ruleset",
             "kill -KILL $(pidof conclave-net wireguard-go wireguard)",
             "ip link delete $(ls /sys/class/net | grep conclave-wg) && ip link delete conclave0 && ip rule flush protocol 73",
@@ -148,7 +149,10 @@ struct NetworkFaultsTests {
         try expectRefusal(rig, "\(Self.create) --name big -p 70000:80 --process -- true", naming: "70000")
         try expectRefusal(rig, "\(Self.create) --name twin -p 80:80 --process -- true", naming: "80", "web")
         try expectRefusal(rig, "conclave network rm net", naming: "net", "web")
+        let diagnosis = try rig.run(on: "w1", "conclaved diagnose --config /dev/null --state-dir /srv 10.0.0.11").output
+        #expect(diagnosis.contains(/udp +open/), "\(diagnosis)")
         try fillSubnet(rig)
+        try fillRunFolder(rig)
         try holdPort(rig, program: program)
         #expect(try rig.taskIDs() == tasks)
         for node in rig.nodes { #expect(try rig.fetch(rig.address(node))?.service == "web") }
@@ -167,6 +171,15 @@ struct NetworkFaultsTests {
         try rig.must(on: "m1", "\(Self.create) --name many --network small --replicas 14 --process -- sleep 1000000")
         try expectReport(rig, "conclave service ps --no-trunc many", naming: "small (192.168.9.0/28) has no free")
         try rig.must(on: "m1", "conclave service rm many")
+    }
+
+    /// A node that can write nothing keeps its ports open, also when its daemon restarts.
+    private func fillRunFolder(_ rig: Rig) throws {
+        try rig.must(on: "w1", "mount -o remount,size=8m /run; cat /dev/zero >/run/fill; true")
+        try rig.control("daemon", ["w1"])
+        try expectReport(rig, "conclave status", naming: "w1", "space")
+        #expect(try rig.fetch(rig.address("w1"))?.service == "web")
+        try rig.must(on: "w1", "rm /run/fill")
     }
 
     /// The host's program keeps its port, and the service gets the port once the program has ended.

@@ -196,7 +196,7 @@ struct NetworkStacksTests {
     func `a container that is no task finds the services of an attachable network`(_ node: String) throws {
         let limits = "--ulimit nproc=1000 --ulimit nofile=1000"
         let docker = "docker --host unix://\(try #require(rig.engines[node]).folder)/engine.sock"
-        let line = "\(docker) run --rm \(limits) --network monitoring_net standin wget -Y off -qO- exporter:9100"
+        let line = "\(docker) run \(limits) --network monitoring_net standin wget -Y off -qO- exporter:9100"
         #expect(StandInAnswer(try rig.must(on: node, line))?.service == "monitoring_exporter")
     }
 

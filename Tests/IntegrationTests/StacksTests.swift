@@ -192,7 +192,7 @@ struct StacksTests {
         defer { cluster.tearDown() }
         let nowhere = "    deploy: {placement: {constraints: [node.labels.x == y]}}\n"
         try stack.write("shop.yml", Self.processes.replacing("secrets:\n  key:", with: nowhere + "secrets:\n  key:"))
-        let late = try stack.deploy("--wait", "--timeout", "1s")
+        let late = try stack.deploy("--detach=false", "--timeout", "1s")
         #expect(late.code == 8, "\(late.all)")
         #expect(late.errors.contains("service shop_agent has 0 of 1 tasks after 1s"), "\(late.all)")
         #expect(late.errors.contains("no suitable node"), "\(late.all)")

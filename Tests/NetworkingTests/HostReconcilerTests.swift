@@ -2,6 +2,7 @@ import Bytes
 import Model
 import TestSupport
 import Testing
+import Text
 import Wire
 
 @testable import Networking
@@ -62,6 +63,17 @@ extension ObservedHost {
         #expect(
             marks.count == 0xffff
                 && marks.allSatisfy { $0 & (0xe000 | Mark.accepted | Mark.foreign | Mark.relayed) == 0 })
+    }
+
+    @Test func `a needed peer without a session is reported after a while, and no longer once it answers`() throws {
+        var (scene, watch, host) = (Scene(), TunnelWatch(), ObservedHost(links: []))
+        scene.addService(2, ["web"], ports: [Scene.web])
+        scene.setTask(20, of: 2, on: 2)
+        let peer = try #require(scene.plan.peers.first { $0.number == 2 })
+        #expect(watch.problems(scene.plan, host, at: 1000) == [])
+        #expect(watch.problems(scene.plan, host, at: 1020).map { $0.contains(peer.endpoint) } == [true])
+        host.readPeers("\(Base64.text(peer.publicKey))\t1021\n")
+        #expect([1025, 1200, 1205, 1225].map { watch.problems(scene.plan, host, at: $0).count } == [0, 0, 0, 1])
     }
 
     @Test func `our rules are put first in iptables, and others' are never named`() {

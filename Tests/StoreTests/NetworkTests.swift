@@ -159,6 +159,15 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         #expect(try !hand.store.findService("web").isRun(by: #require(local), nil))
     }
 
+    @Test(arguments: [1, 2] as [UInt64])
+    mutating func `the manager of a recreated cluster has a number in the tunnel`(_ id: UInt64) {
+        let manager = Node { ($0.id, $0.name, $0.role) = (NodeID(high: id, low: 0), "m", .manager) }
+        var (row, generator) = (manager, SplitMix(seed: 1))
+        row.member = hand.store.drawFounder(from: &generator)
+        hand.store.forceNewCluster(with: row, at: Timestamp(seconds: 2000))
+        #expect(hand.store.node(manager.id)?.networkNumber == 1)
+    }
+
     @Test mutating func `a network stays local if an engine has it, or if a node can't do more`() {
         _ = hand.service(hand.container("early", in: ["late"]))
         hand.describeNode { $0.engineNetworks = ["own", "late"] }

@@ -105,12 +105,16 @@ extension HostReconciler {
         for (name, link) in host.links.sorted(by: { $0.key < $1.key }) {
             let isShared = name == HostNames.anchor || sizes[name] != nil
             if let size = sizes[name], size != link.mtu { shared.append("link set \(name) mtu \(size)") }
-            guard !configured.contains(link.index) || !link.isUp else { continue }
+            let isNew = !configured.contains(link.index) || !link.isUp
+            // Replies come by other links than the routes say. Of this value and the host's, the higher one counts, and
+            // an operator may set either at any time.
+            if isShared || taskLinks.contains(name) && (isNew || host.filtersStrictly != filteredStrictly) {
+                steps.append(.set("ipv4/conf/\(name)/rp_filter", to: host.filtersStrictly ? "2" : "0"))
+            }
+            guard isNew else { continue }
             // A task that its own service leads back to is answered through the port that it asked by.
             if taskLinks.contains(link.master) { passing.append("link set \(name) type bridge_slave hairpin on") }
             guard isShared || taskLinks.contains(name) else { continue }
-            // Replies come by other links than the routes say. Of this value and the host's, the higher one counts.
-            steps.append(.set("ipv4/conf/\(name)/rp_filter", to: host.filtersStrictly ? "2" : "0"))
             steps += ["route_localnet", "forwarding"].map { .set("ipv4/conf/\(name)/\($0)", to: "1") }
             let lines = ["address replace \(plan.address)/32 dev \(name)", "link set \(name) up"]
             if name == HostNames.anchor { shared.append("address replace \(HostNames.ownAddress)/32 dev \(name)") }
@@ -123,6 +127,7 @@ extension HostReconciler {
             steps += [.set("ipv4/conf/\(name)/proxy_arp", to: "1"), .set("ipv4/neigh/\(name)/proxy_delay", to: "0")]
             steps.append(.set("ipv4/conf/\(name)/send_redirects", to: "0"))
         }
+        filteredStrictly = host.filtersStrictly
         configured = Set(
             host.links.filter {
                 $0.key.hasPrefix("conclave") || taskLinks.contains($0.key) || taskLinks.contains($0.value.master)

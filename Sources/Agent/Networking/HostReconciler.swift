@@ -13,6 +13,7 @@ package struct HostReconciler: Sendable {
     var tunnelText = ""
     /// The links that have their settings, by the kernel's index, which a link that is made again does not keep.
     var configured: Set<Int64> = []
+    var filteredStrictly = false
     private var flows = FlowCleaner()
 
     /// The private key in base64. It goes to `wg` through a pipe.
@@ -74,7 +75,7 @@ package struct HostReconciler: Sendable {
             if !peer.endpoint.isEmpty { text += "Endpoint = \(peer.endpoint)\nPersistentKeepalive = 25\n" }
             text += "AllowedIPs = \(addresses.joined(separator: ","))\n"
         }
-        guard text != tunnelText || host.tunnelPeers != plan.peers.count || !configured.contains(link.index) else {
+        guard text != tunnelText || host.handshakes.count != plan.peers.count || !configured.contains(link.index) else {
             return []
         }
         tunnelText = text

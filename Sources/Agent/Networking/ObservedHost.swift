@@ -38,7 +38,8 @@ package struct ObservedHost: Sendable {
     package var hasTable = false
     /// The output of `iptables -S`; `nil`: the host has no such program.
     package var firewall: String?
-    package var tunnelPeers = 0
+    /// The time of each peer's latest handshake by its key in base64, in seconds since 1970; 0: there was none.
+    private(set) var handshakes: [String: UInt64] = [:]
     /// Whether the host checks reverse paths strictly on all links.
     package var filtersStrictly = false
     package var forwards = false
@@ -56,7 +57,14 @@ package struct ObservedHost: Sendable {
     package static let firewallQuery = HostCommand(["iptables", "--wait", "5", "--list-rules"])
 
     package static func peersQuery(for plan: NetworkPlan) -> HostCommand {
-        HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "peers"])
+        HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "latest-handshakes"])
+    }
+
+    /// Reads the output of `peersQuery`.
+    package mutating func readPeers(_ output: String) {
+        for words in output.split(separator: "\n").map({ $0.split(separator: "\t") }) where words.count == 2 {
+            handshakes[String(words[0])] = UInt64(words[1]) ?? 0
+        }
     }
 
     /// Reads one JSON array a line; `nil`: the first three are not all there.

@@ -85,6 +85,8 @@ struct NetworkDirectory {
         guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
         peer.publicKey = network.publicKey
         peer.addresses = network.addresses
+        // Peers keep the endpoint that they have, but expect no answer.
+        guard node.status?.state != .down else { return peer }
         // The address that the node advertises, unless that is a name: then the one that its session comes from.
         let hosts = [node.address, node.status?.address ?? ""].compactMap { SocketAddress($0, defaultPort: 1) }
         if let host = hosts.first(where: { !$0.isLoopback && IPAddress(endpoint: "\($0)") != nil })?.host,

@@ -165,7 +165,7 @@ extension ReplicatedStore {
         if level < FeatureLevel.networks, command.level >= FeatureLevel.networks { fillStackFields() }
         cluster.level = command.level
         put(cluster, at)
-        if command.level >= FeatureLevel.networks { numberAllNodes(at) }
+        if command.level >= FeatureLevel.networks { numberAllNodes() }
         return Self.successOutcome(cluster.id, at)
     }
 

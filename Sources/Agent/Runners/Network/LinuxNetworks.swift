@@ -16,6 +16,7 @@ package final class LinuxNetworks: TaskNetworks {
     let names: NetworkHelper
     let ports: NetworkHelper
     var reconciler: HostReconciler
+    var tunnelWatch = TunnelWatch()
     /// What the helpers were last told, and the ports that are known to be ours.
     var toldNames: NameTable?
     var toldPorts: PortRequest?
@@ -78,6 +79,7 @@ package final class LinuxNetworks: TaskNetworks {
         if let saved = try? host.files.read(viewPath, limit: 1 << 28) {
             view = (try? NetworkView(encoded: saved)) ?? NetworkView()
         }
+        toldPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
         for helper in [names, ports] {
             // The pause keeps a helper that can't run from taking the processor.
             helper.ended = { [weak self] in self?.host.time.after(.milliseconds(200)) { self?.requestPass() } }

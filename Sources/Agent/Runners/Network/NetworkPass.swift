@@ -14,6 +14,7 @@ final class NetworkPass {
     private let networks: LinuxNetworks
     private var done: ((NetworkPass) -> Void)?
     private var failures: [(subject: String, reason: String)] = []
+    private var silentPeers: [String] = []
     /// The ports that could not be opened, with the kernel's error.
     private var refused: [HeldPort: Int32] = [:]
 
@@ -58,6 +59,7 @@ final class NetworkPass {
     }
 
     private func configure(_ state: ObservedHost) {
+        silentPeers = networks.tunnelWatch.problems(plan, state, at: host.time.wallClock.seconds)
         perform(networks.reconciler.settings(plan, state)[...]) { [self] in finishPass() }
     }
 
@@ -87,7 +89,7 @@ final class NetworkPass {
             refusal(of: published.port).map { "\($0), so service \(published.service) does not answer there" }
         }
         let failed = failures.map { "\($0.subject) can't be set up: \($0.reason)" }
-        return Array(failed.prefix(4)) + Array(taken.prefix(12))
+        return Array(failed.prefix(4) + silentPeers.prefix(3) + taken.prefix(9))
     }
 
     /// Why a task's program can't start; `nil`: it can.
@@ -111,26 +113,32 @@ final class NetworkPass {
 
     private func instructHelpers(done: @escaping () -> Void) {
         let folder = networks.sharedFolder
-        do throws(SystemError) {
+        let wanted = plan.ports.map(\.port).sorted()
+        // Each step is tried by itself: while the folder's disk is full, the helpers go on with what they were told.
+        attempt { () throws(SystemError) in
             for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)]
             where try host.files.status(path) == nil {
                 try host.files.makeDirectory(path, mode: mode)
+                (networks.toldNames, networks.toldPorts) = (nil, nil)
             }
             if plan.names != networks.toldNames { try write(plan.names.text, to: "names") }
             networks.toldNames = plan.names
-            let wanted = plan.ports.map(\.port).sorted()
-            if wanted != networks.toldPorts?.ports {
-                let request = PortRequest(serial: host.time.random() >> 1, ports: wanted)
-                try write(request.text, to: "ports")
-                networks.toldPorts = request
-            }
+        }
+        attempt { () throws(SystemError) in
+            guard wanted != networks.toldPorts?.ports else { return }
+            let request = PortRequest(serial: host.time.random() >> 1, ports: wanted)
+            try write(request.text, to: "ports")
+            networks.toldPorts = request
+        }
+        attempt { () throws(SystemError) in
             try networks.names.ensureRunning()
             if !wanted.isEmpty || !networks.heldPorts.isEmpty { try networks.ports.ensureRunning() }
-        } catch {
-            failures.append((Self.helperSubject, "\(error)"))
-            return done()
         }
         awaitPorts(tries: Self.polls.count, done)
+    }
+
+    private func attempt(_ step: () throws(SystemError) -> Void) {
+        do { try step() } catch { failures.append((Self.helperSubject, "\(error)")) }
     }
 
     private func write(_ text: String, to name: String) throws(SystemError) {
@@ -193,7 +201,7 @@ final class NetworkPass {
             }
             state.hasTable = answers[1].output.contains("meta mark")
             state.firewall = answers[2].failure == nil ? answers[2].output : nil
-            state.tunnelPeers = answers[3].output.utf8.count { $0 == UInt8(ascii: "\n") }
+            state.readPeers(answers[3].output)
             next(state)
         }
     }

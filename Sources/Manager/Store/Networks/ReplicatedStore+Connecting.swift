@@ -112,17 +112,19 @@ extension ReplicatedStore {
 
     /// Gives a node the number from which its address in the tunnel follows.
     func numberNode(_ node: inout Node, _ at: ApplyContext) {
-        node.networkNumber = 0
-        guard at.level >= FeatureLevel.networks else { return }
-        var number = UInt32(node.id.low % UInt64(Self.lastNodeNumber)) + 1
+        node.networkNumber = at.level >= FeatureLevel.networks ? freeNetworkNumber(for: node.id) : 0
+    }
+
+    func freeNetworkNumber(for node: NodeID) -> UInt32 {
+        var number = UInt32(node.low % UInt64(Self.lastNodeNumber)) + 1
         while indexes.nodes.numbers.contains(number) { number = number % Self.lastNodeNumber + 1 }
-        node.networkNumber = number
+        return number
     }
 
     /// Numbers the nodes of a cluster that reaches level 7.
-    mutating func numberAllNodes(_ at: ApplyContext) {
+    mutating func numberAllNodes() {
         for var node in nodes.values where node.networkNumber == 0 {
-            numberNode(&node, at)
+            node.networkNumber = freeNetworkNumber(for: node.id)
             putSilently(node)
         }
     }

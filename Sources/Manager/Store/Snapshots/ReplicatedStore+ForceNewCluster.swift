@@ -101,7 +101,9 @@ extension ReplicatedStore {
             row.description = old.description
             row.accepted = old.accepted
             row.meta = old.meta
+            row.networkNumber = old.networkNumber
         }
+        if row.networkNumber == 0, level >= FeatureLevel.networks { row.networkNumber = freeNetworkNumber(for: row.id) }
         put(row, at, spec: true)
         appendToAudit([AuditRecord("cluster.recreate", at, detail: "on \(manager.name)")])
         var hash = RollingHash(stateHash)
