@@ -32,7 +32,8 @@ class Rig:
 
     def run(self, host: str, line: str) -> str:
         line = f"export DOCKER_HOST=unix://{self.folder}/{host}/engine/engine.sock; set -e; {line}"
-        done = subprocess.run([RIG, "on", self.folder, host, "bash", "-c", line], capture_output=True, text=True)
+        command = [RIG, "on", self.folder, host, "bash", "-c", line]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             sys.exit(f"bench: on {host}: {line}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
         return done.stdout.strip()

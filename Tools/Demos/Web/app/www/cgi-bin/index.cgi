@@ -1,6 +1,7 @@
 #!/bin/sh
 # Stores the client's address, which is the query, as a visit. Without a query, only checks the database.
-if visit=$(PGPASSWORD=$(cat /run/secrets/password) /usr/lib/postgresql/*/bin/psql -XqAtw -h db -U postgres \
+cd /usr/lib/postgresql/*/bin || exit
+if visit=$(PGPASSWORD=$(cat /run/secrets/password) ./psql -XqAtw -h db -U postgres \
     -v ON_ERROR_STOP=1 -v "client=${QUERY_STRING:-}" 2>&1 <<'END'
 INSERT INTO visits (client) SELECT :'client' WHERE :'client' <> '' RETURNING id, client;
 END
