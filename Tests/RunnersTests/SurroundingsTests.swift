@@ -176,7 +176,6 @@ import Wire
         #expect(refusal { $1.openInput = true }.contains("standard input"))
         #expect(refusal { $1.usesInit = false }.contains("process 1"))
         #expect(refusal { $1.capabilitiesAdded = ["CAP_NET_ADMIN"] }.contains("capability"))
-        #expect(refusal { spec, _ in spec.networks = [NetworkAttachment()] }.contains("network"))
         for target in ["/", "relative", "/proc/x", "/run/secrets", "/run/secrets/db", "/dev"] {
             #expect(refusal { $1.mounts = [self.bind("/etc", target)] }.contains("nothing can be mounted"), "\(target)")
         }

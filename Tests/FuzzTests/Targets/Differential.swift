@@ -36,7 +36,7 @@ struct Oracle {
 }
 
 extension FuzzTarget {
-    /// A message of any kind, decoded by Conclave and by libprotobuf: the first byte selects the kind.
+    /// A message of any kind, decoded by Conclave and by libprotobuf: the first two bytes select the kind.
     ///
     /// Both give the same verdict, value and canonical bytes; `Oracle.cpp` lists the exceptions. An input that a
     /// message's own `check` or a limit refuses is skipped, since libprotobuf knows neither.
@@ -47,14 +47,13 @@ extension FuzzTarget {
             MessageKind.all.indices.flatMap { kind in
                 (UInt64(0)..<3).compactMap { seed in
                     var generator = Generator(seed: seed)
-                    return try? Bytes([UInt8(kind)] + MessageKind.all[kind].draw(&generator).array)
+                    return try? Bytes(MessageKind.selector(of: kind) + MessageKind.all[kind].draw(&generator).array)
                 }
             }
         },
         run: { (input) throws(Broken) in
-            guard let first = unsafe input.first, let oracle = Oracle.shared else { return }
-            let kind = MessageKind.all[Int(first) % MessageKind.all.count]
-            let message = unsafe UnsafeRawBufferPointer(rebasing: input.dropFirst())
+            guard let kind = unsafe MessageKind.selected(by: input), let oracle = Oracle.shared else { return }
+            let message = unsafe UnsafeRawBufferPointer(rebasing: input.dropFirst(2))
             var encoded: Bytes?
             do throws(WireError) {
                 encoded = try unsafe kind.canonical(message)

@@ -15,6 +15,13 @@ struct MessageKind: Sendable {
     /// The canonical encoding of the input.
     let canonical: @Sendable (UnsafeRawBufferPointer) throws(WireError) -> Bytes
 
+    /// The two bytes with which an input selects the kind at `place` of `all`.
+    static func selector(of place: Int) -> [UInt8] { [UInt8(place & 255), UInt8(place >> 8)] }
+
+    static func selected(by input: UnsafeRawBufferPointer) -> MessageKind? {
+        unsafe input.count < 2 ? nil : all[(Int(input[0]) | Int(input[1]) << 8) % all.count]
+    }
+
     static func of<M: Message>(_ type: M.Type) -> MessageKind {
         unsafe MessageKind(
             name: M.messageName,
@@ -71,14 +78,18 @@ extension FuzzTarget {
     /// The message of protobuf's public conformance suite, which has fields of every kind.
     static let conformance = MessageKind.of(TestAllTypesProto3.self).target("TestAllTypesProto3")
 
-    /// Messages of all kinds, generated from the input: the first byte selects the kind, and the rest the content.
+    /// Messages of all kinds, generated from the input: the first two bytes select the kind, and the rest the content.
     static let generator = FuzzTarget(
         name: "generator",
         variants: 7,
-        seeds: { (0..<UInt8(MessageKind.all.count)).map { kind in Bytes((0..<96).map { kind &+ $0 &* 37 }) } },
+        seeds: {
+            MessageKind.all.indices.map { kind in
+                Bytes(MessageKind.selector(of: kind) + (1..<96).map { UInt8(truncatingIfNeeded: kind + $0 * 37) })
+            }
+        },
         run: { (input) throws(Broken) in
-            guard let first = unsafe input.first else { return }
-            var generator = unsafe Generator(bytes: [UInt8](input.dropFirst()))
-            _ = try MessageKind.all[Int(first) % MessageKind.all.count].draw(&generator)
+            guard let kind = unsafe MessageKind.selected(by: input) else { return }
+            var generator = unsafe Generator(bytes: [UInt8](input.dropFirst(2)))
+            _ = try kind.draw(&generator)
         })
 }
