@@ -184,8 +184,9 @@ def measure_changes(rig: Rig, rounds: int, services: int) -> None:
     rig.run("m1", "while conclave service ls | grep -q ' 0/1 '; do [ $SECONDS -lt 900 ]; sleep 2; done")
     print(f"{services} more services, with a port and a task each, ran after {time.monotonic() - began:.0f} s")
     compare(title, rounds, {"Conclave": lambda: time_new_task(rig)})
-    peak = rig.run("m1", "awk '/VmHWM/ {print $2}' /proc/$(pgrep -f '^conclave-net names')/status")
-    print(f"the responder's peak memory: {int(peak) * 1024 / 1e6:.1f} MB", flush=True)
+    sizes = rig.run("m1", "awk '/VmHWM|RssFile/ {print $2}' /proc/$(pgrep -f '^conclave-net names')/status")
+    peak, code = (int(size) * 1024 / 1e6 for size in sizes.split())
+    print(f"the responder's peak memory: {peak:.1f} MB, of which {code:.1f} MB are mapped code", flush=True)
 
 
 def main() -> None:

@@ -62,7 +62,8 @@ package struct RuleSet {
         let reach = members.filter { open.contains($0.subnet) }.map { "\"\($0.link)\" . \($0.subnet)" }
         return [
             ("links", links), ("ours", links + [tunnel, ingress]), ("networks", plan.subnets.map { "\($0)" }),
-            ("sources", Set(sources).sorted() + guests.map { "\"\($0.bridge ?? "")\" . \($0.subnet.guests)" }),
+            ("sources", Set(sources).sorted()),
+            ("visitors", guests.map { "\"\($0.bridge ?? "")\" . \($0.subnet.guests)" }),
             ("reach", Set(reach).sorted()), ("guests", guests.map { "\($0.subnet.guests)" }),
             ("outward", Set(outward).sorted() + guests.filter { !$0.isInternal }.map { "\($0.subnet.guests)" }),
             ("resolvers", plan.attached.map { "\($0.subnet.gateway)" }), ("targets", Set(targets).sorted()),
@@ -117,7 +118,9 @@ package struct RuleSet {
          set ours { type ifname; }
          set networks { type ipv4_addr; flags interval; }
          # The addresses that may send on a link, and the subnet that it may open connections with.
-         set sources { type ifname . ipv4_addr; flags interval; }
+         # Each packet is looked up in `sources`, so it has no ranges; those of guests are in `visitors`.
+         set sources { type ifname . ipv4_addr; }
+         set visitors { type ifname . ipv4_addr; flags interval; }
          set reach { type ifname . ipv4_addr; flags interval; }
          # Containers that are no tasks; and whatever may leave its networks.
          set guests { type ipv4_addr; flags interval; }
@@ -165,6 +168,7 @@ package struct RuleSet {
              chain postrouting { type nat hook postrouting priority 90;
               oifname @links fib saddr type local snat ip to ip daddr map @gateways
               ct status dnat oifname . ip saddr @sources snat ip to ip daddr map @gateways
+              ct status dnat oifname . ip saddr @visitors snat ip to ip daddr map @gateways
               oifname @links ct status dnat ct original ip daddr != @networks ip saddr @networks snat ip to ip daddr map @gateways
               oifname \(ingress) fib saddr type local snat ip to \(plan.address)
               oifname \(ingress) ip saddr @networks snat ip to \(plan.address)
@@ -205,9 +209,11 @@ package struct RuleSet {
         return """
              # Our links route loopback addresses, for the host's own connections to a port.
              chain early { type filter hook prerouting priority -300;
-              iifname @ours ip daddr 127.0.0.0/8 drop
-              iifname @ours ip saddr 127.0.0.0/8 drop
-              iifname @links ip saddr != 0.0.0.0 iifname . ip saddr != @sources drop
+              ip daddr 127.0.0.0/8 iifname @ours drop
+              iifname . ip saddr @sources return
+              iifname != @ours return
+              ip saddr 127.0.0.0/8 drop
+              iifname @links ip saddr != 0.0.0.0 iifname . ip saddr != @visitors drop
              }
              # While the responder restarts, a query is lost and asked again; a refusal would fail the lookup at once.
              chain quiet { type filter hook output priority -10;
@@ -234,6 +240,9 @@ package struct RuleSet {
              }
              chain forward { type filter hook forward priority -10;
               meta nfproto ipv6 return
+              # Most packets: those of a connection with the outside.
+              ct state established iifname @ours oifname != @ours \(Self.setting(Mark.foreign | Mark.accepted)) return
+              ct state established oifname @ours iifname != @ours \(Self.setting(Mark.foreign | Mark.accepted)) return
               iifname @ours goto check
               oifname @ours goto check
              }
