@@ -116,12 +116,15 @@ def compare(title: str, rounds: int, ways: dict[str, Callable[[], float]]) -> No
 def measure_node(rig: Rig, rounds: int) -> None:
     rig.run("m1", f"docker run -d -p 5202:5201 iperf {SERVER}; docker network create plain")
     rig.run("m1", "docker run -d --name named --network plain iperf sleep 1000000")
+    rig.run("m1", "docker network create -o com.docker.network.driver.mtu=1420 small")
+    rig.run("m1", f"docker run -d --network small -p 5203:5201 iperf {SERVER}")
     compare(
         "a published port to a task of the same node, Gbit/s",
         3 * rounds,
         {
             "Conclave": lambda: rig.throughput("outside", "", FIRST),
             "docker run -p": lambda: rig.throughput("outside", "", FIRST, 5202),
+            "the same, at our MTU": lambda: rig.throughput("outside", "", FIRST, 5203),
         },
     )
     task, container = rig.inside("m1", "near"), rig.inside("m1", "named")
