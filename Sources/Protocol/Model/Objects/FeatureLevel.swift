@@ -1,11 +1,11 @@
 /// The levels of what managers store. A cluster works at one level, which rises once every manager has a higher one.
 ///
 /// Level 2 renews certificates and rotates keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
-/// user IDs of the first release's services, level 6 keeps sets together, and level 7 has networks, ports and
-/// jobs. `proto/README.md`, "Levels".
+/// user IDs of the first release's services, level 6 keeps sets together, level 7 has networks, ports and jobs,
+/// and level 8 has the rules for nodes that go and return. `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 7
+    package static let own: UInt32 = 8
     /// The lowest level at which this version works together with earlier ones during an upgrade.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
@@ -13,4 +13,6 @@ package enum FeatureLevel {
     package static let sets: UInt32 = 6
     /// Networks, published ports, jobs, and the stack as a field.
     package static let networks: UInt32 = 7
+    /// Tasks are taken back, a node's limits are checked at the request, and former members inherit nothing.
+    package static let returns: UInt32 = 8
 }
