@@ -50,6 +50,7 @@ import Wire
         ("{{.Node.Platform.OS}}/{{.Node.Platform.Architecture}}", "linux/x86_64"),
         ("{{index .Service.Labels \"tier\"}}{{index .Service.Labels \"none\"}}", "front"),
         ("{{.Service.Labels.tier | upper}}", "FRONT"), ("{{join \"-\" .Service.Name .Task.Slot}}", "web-2"),
+        ("{{print 1 2}}", "12"), (#"{{"\x41\r"}}"#, "x41r"),
         ("a{{\"{{\"}}b", "a{{b"), ("{\"a\":{\"b\":1}}", "{\"a\":{\"b\":1}}"),
     ])
     func `placeholders are replaced with the task's own facts`(text: String, expected: String) throws {
@@ -75,6 +76,12 @@ import Wire
         ("{{.Node.Name}}", "there is no field .Name; there are: .ID .Hostname .Platform"),
         ("{{.Nod.ID}}", "there is no field .Nod; there are: .Service .Node .Task"),
         ("{{.Node.ID", "\"}}\" is missing"), ("{{secret \"db\"}}", "function \"secret\" not defined"),
+        ("{{$x := 1}}", "variables are not supported"), ("{{1, 2}}", "\",\" is not understood"),
+        (
+            "{{printf `a`}}",
+            "there are: and eq ge gt index join json le len lower lt ne not or print split truncate upper"
+        ),
+        ("{{split `a` `bc`}}", "one character"), ("{{or 1 .Nod}}", "there is no field .Nod"),
         ("{{if .Node.ID}}{{range .}}x{{end}}{{end}}", "can't be used here"),
         ("{{range .Service.Labels}}x{{end}}", "can't be used here"),
         ("{{.Service.Labels.none}}", "there is no field .none; there are: .long .tier"),

@@ -32,12 +32,20 @@ extension FuzzTarget {
                 "{{.Name}} {{.Spec.Labels}} {{$.ID}}", "{{range .List}}{{.}}{{else}}none{{end}}",
                 "{{if eq .Count 3}}a{{else if .Name}}b{{end}}", "{{json . | upper}} {{- index .List 0 -}} x",
                 "{{with (index .Spec.Labels \"a\")}}{{truncate . 2}}{{join (split . \",\") \";\"}}{{end}}",
+                "{{$n := 0}}{{range $k, $v := .Spec.Labels}}{{$n = pad (title $k) 1 2}}{{break}}{{end}}{{println $n}}",
+                #"{{printf "%-8.2s %+05d %#x %[4]*[5]g %q\x1b" .Name .Count .ID 9 .Ratio (slice .List 1 2)}}"#,
             ]
             .map { Bytes(utf8: $0) }
         },
         run: { (input) throws(Broken) in
-            guard let text = unsafe Bytes(input).text, let template = try? Template(text) else { return }
-            _ = try? template.fill(value)
+            guard let text = unsafe Bytes(input).text else { return }
+            for dialect in [Template.Dialect.format, .placeholders] {
+                var left = 1 << 16
+                guard let template = try? Template(text, dialect), let filled = try? template.fill(value, within: &left)
+                else { continue }
+                try Broken.unless(filled.utf8.count <= 1 << 16, "the output exceeds its budget")
+                _ = try? template.fill(value)
+            }
         })
 
     private static let value: JSON = [

@@ -1,20 +1,34 @@
 /// The functions of templates, and how Go prints a value.
 enum TemplateFunctions {
-    private static let arities: [(String, ClosedRange<Int>)] = [
+    private static let commonArities: [(String, ClosedRange<Int>)] = [
         ("and", 1...16), ("eq", 2...16), ("ge", 2...2), ("gt", 2...2), ("index", 2...16), ("join", 2...16),
         ("json", 1...1), ("le", 2...2), ("len", 1...1), ("lower", 1...1), ("lt", 2...2), ("ne", 2...2),
         ("not", 1...1), ("or", 1...16), ("print", 0...16), ("split", 2...2), ("truncate", 2...2), ("upper", 1...1),
     ]
 
+    private static let formatArities: [(String, ClosedRange<Int>)] = [
+        ("pad", 3...3), ("printf", 1...256), ("println", 0...256), ("slice", 1...4), ("title", 1...1),
+    ]
+
     /// How many arguments a function takes.
-    static func arity(_ name: String) throws(TextError) -> ClosedRange<Int> {
+    static func arity(_ name: String, _ dialect: Template.Dialect) throws(TextError) -> ClosedRange<Int> {
+        let arities = dialect == .format ? commonArities + formatArities : commonArities
         if let known = arities.first(where: { $0.0 == name }) { return known.1 }
-        let names = arities.map(\.0).joined(separator: " ")
+        let names = arities.map(\.0).sorted().joined(separator: " ")
         throw .template("function \"\(name)\" not defined; there are: \(names)")
     }
 
-    static func callFunction(_ name: String, _ arguments: [JSON]) throws(TextError) -> JSON {
+    /// Any function but `printf`, whose cost is known only while it runs.
+    static func callFunction(_ name: String, _ arguments: [JSON], _ dialect: Template.Dialect) throws(TextError) -> JSON
+    {
         switch name {
+        case "print" where dialect == .format: return .string(spaced(arguments))
+        case "println": return .string(arguments.map(operandText).joined(separator: " ") + "\n")
+        case "title": return .string(title(try string(name, arguments[0])))
+        case "pad": return .string(try pad(try string(name, arguments[0]), arguments[1], arguments[2]))
+        case "slice": return try slice(arguments[0], Array(arguments.dropFirst()))
+        case "split" where dialect == .format:
+            return .array(parts(of: try string(name, arguments[0]), between: try string(name, arguments[1])))
         case "and": return arguments.first { !isTrue($0) } ?? arguments[arguments.count - 1]
         case "or": return arguments.first(where: isTrue) ?? arguments[arguments.count - 1]
         case "not": return .bool(!isTrue(arguments[0]))
@@ -41,14 +55,17 @@ enum TemplateFunctions {
     }
 
     /// The maximum number of bytes that a function produces from its arguments, or reads.
-    static func maxBytes(_ name: String, _ arguments: [JSON]) -> Int {
+    static func maxBytes(_ name: String, _ arguments: [JSON], _ dialect: Template.Dialect) -> Int {
         // `index` scans only keys.
         if name == "index" { return arguments.reduce(0) { $0 + ($1.object?.count ?? 1) } }
         let bytes = arguments.reduce(0) { $0 + self.estimatedBytes($1) }
         switch name {
         // `json` can turn one byte into six; a change of case can turn one letter into three.
         case "json": return 6 * bytes
-        case "upper", "lower": return 3 * bytes
+        case "upper", "lower", "title": return 3 * bytes
+        case "pad": return arguments.reduce(bytes) { $0 + Int(UInt32(clamping: $1.integer ?? 0)) }
+        // Each byte may become an element, and be compared with the whole separator.
+        case "split" where dialect == .format: return bytes * (MemoryLayout<JSON>.stride + estimatedBytes(arguments[1]))
         case "join":
             let list = arguments[0].array
             let separator = list == nil ? arguments[0] : arguments[1]
@@ -91,15 +108,13 @@ enum TemplateFunctions {
         case .string(let value): value
         case .array(let values): "[" + values.map(goText).joined(separator: " ") + "]"
         case .object(let object):
-            "map["
-                + zip(object.keys, object.values).sorted { $0.0.utf8.lexicographicallyPrecedes($1.0.utf8) }
-                .map { "\($0):\(goText($1))" }.joined(separator: " ") + "]"
+            "map[" + object.sortedMembers.map { "\($0):\(goText($1))" }.joined(separator: " ") + "]"
         }
     }
 
     // MARK: - Parts
 
-    private static func string(_ function: String, _ value: JSON) throws(TextError) -> String {
+    static func string(_ function: String, _ value: JSON) throws(TextError) -> String {
         guard let text = value.string else { throw .template("\(function) needs a string, not \(goText(value))") }
         return text
     }
@@ -163,4 +178,9 @@ enum TemplateFunctions {
         default: throw .template("\(goText(left)) and \(goText(right)) can't be compared")
         }
     }
+}
+
+extension JSONObject {
+    /// The members in the order in which Go prints a map and ranges over it.
+    var sortedMembers: [(String, JSON)] { zip(keys, values).sorted { $0.0.utf8.lexicographicallyPrecedes($1.0.utf8) } }
 }

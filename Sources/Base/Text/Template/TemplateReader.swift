@@ -4,14 +4,6 @@ struct TemplateReader {
         case text(String)
         case action(String)
     }
-    private enum Word: Equatable {
-        case name(String)
-        case field(root: Bool, [String])
-        case literal(JSON)
-        case open, bar
-        /// Closes a parenthesis; names may follow it, as in `(index .List 0).Name`.
-        case close([String])
-    }
     /// The token that ended a list of nodes.
     private enum End {
         case text, end
@@ -19,9 +11,15 @@ struct TemplateReader {
     }
 
     private let pieces: [Piece]
+    private let dialect: Template.Dialect
     private var cursor = 0
+    /// The variables that are known at `cursor`.
+    private var scope: [String: Template.Variable] = [:]
+    private var declarations = 0
+    private var isInLoop = false
 
-    init(_ text: String) throws(TextError) {
+    init(_ text: String, _ dialect: Template.Dialect) throws(TextError) {
+        self.dialect = dialect
         pieces = try Self.splitIntoPieces(text)
     }
 
@@ -88,6 +86,8 @@ struct TemplateReader {
     private mutating func readNodes(depth: Int) throws(TextError) -> ([Template.Node], End) {
         guard depth <= Template.Limits.depth else { throw .template("blocks are nested too deeply") }
         var nodes: [Template.Node] = []
+        let outerScope = scope
+        defer { scope = outerScope }
         while cursor < pieces.count {
             defer { cursor += 1 }
             switch pieces[cursor] {
@@ -95,6 +95,11 @@ struct TemplateReader {
             case .action(let action):
                 let trimmed = action.trimmed
                 if trimmed.hasPrefix("/*"), trimmed.hasSuffix("*/") { continue }
+                if dialect == .format, let jump = Template.Jump(rawValue: trimmed) {
+                    guard isInLoop else { throw .template("{{\(trimmed)}} is outside {{range}}") }
+                    nodes.append(.jump(jump))
+                    continue
+                }
                 let keyword = trimmed.prefix { $0.isLetter }
                 let rest = String(trimmed.dropFirst(keyword.count)).trimmed
                 switch keyword {
@@ -106,7 +111,7 @@ struct TemplateReader {
                     cursor -= 1
                 case "define", "template", "block", "break", "continue":
                     throw .template("{{\(keyword)}} is not supported")
-                default: nodes.append(.output(try Self.pipeline(trimmed)))
+                default: nodes.append(.output(try readAction(trimmed, maxVariables: 1)))
                 }
             }
         }
@@ -117,8 +122,12 @@ struct TemplateReader {
     private mutating func readBlock(
         _ keyword: String, _ condition: String, depth: Int
     ) throws(TextError) -> Template.Node {
-        let condition = try Self.pipeline(condition)
+        let (outerScope, wasInLoop) = (scope, isInLoop)
+        defer { scope = outerScope }
+        let condition = try readAction(condition, maxVariables: keyword == "range" ? 2 : 1)
+        isInLoop = wasInLoop || keyword == "range"
         let (first, end) = try readNodes(depth: depth)
+        isInLoop = wasInLoop
         var otherwise: [Template.Node] = []
         switch end {
         case .end: break
@@ -140,15 +149,40 @@ struct TemplateReader {
 
     // MARK: - Pipelines
 
-    private static func pipeline(_ text: String) throws(TextError) -> Template.Pipeline {
-        var words = try words(text)[...]
-        let result = try pipeline(&words, depth: 0)
+    private mutating func readAction(_ text: String, maxVariables: Int) throws(TextError) -> Template.Pipeline {
+        var words = try TemplateWord.words(in: text, dialect)[...]
+        var (names, declares) = ([String](), false)
+        if let sign = words.firstIndex(where: { $0 == .declare || $0 == .assign }) {
+            for case .variable(let name, _) in words[..<sign] { names.append(name) }
+            let wellFormed = names.map { [TemplateWord.variable($0, [])] }.joined(separator: [TemplateWord.comma])
+            guard (1...maxVariables).contains(names.count), words[..<sign].elementsEqual(wellFormed) else {
+                throw Self.malformedAssignment
+            }
+            declares = words[sign] == .declare
+            words = words[(sign + 1)...]
+        }
+        var result = try pipeline(&words, depth: 0)
         guard words.isEmpty else { throw .template("{{\(text)}}: a \")\" too many") }
+        for name in names {
+            if declares {
+                scope[name] = declarations
+                declarations += 1
+            }
+            result.variables.append(try variable(named: name))
+        }
         return result
     }
 
-    private static func pipeline(
-        _ words: inout ArraySlice<Word>, depth: Int
+    private static let malformedAssignment = TextError.template(
+        "\",\" and \"=\" only set variables, as in {{$name := .Name}} or {{range $key, $value := .Labels}}")
+
+    private func variable(named name: String) throws(TextError) -> Template.Variable {
+        guard let variable = scope[name] else { throw .template("undefined variable \"$\(name)\"") }
+        return variable
+    }
+
+    private func pipeline(
+        _ words: inout ArraySlice<TemplateWord>, depth: Int
     ) throws(TextError) -> Template.Pipeline {
         guard depth <= Template.Limits.depth else { throw .template("parentheses are nested too deeply") }
         var calls = [Template.Call(function: nil, operands: [])]
@@ -162,13 +196,15 @@ struct TemplateReader {
                 guard !isFirst else { throw .template("there is nothing before \"|\"") }
                 calls.append(Template.Call(function: nil, operands: []))
             case .name(let name):
-                let arity = try TemplateFunctions.arity(name)
+                let arity = try TemplateFunctions.arity(name, dialect)
                 if isFirst {
                     calls[last].function = name
                 } else {
                     throw .template("the function \(name) (\(arity.lowerBound) arguments) needs parentheses here")
                 }
             case .field(let isRoot, let path): calls[last].operands.append(.field(root: isRoot, path))
+            case .variable(let name, let path): calls[last].operands.append(.variable(try variable(named: name), path))
+            case .comma, .declare, .assign: throw Self.malformedAssignment
             case .literal(let literal): calls[last].operands.append(.literal(literal))
             case .open:
                 let inner = try pipeline(&words, depth: depth + 1)
@@ -180,7 +216,7 @@ struct TemplateReader {
         for (number, call) in calls.enumerated() {
             let count = call.operands.count + (number > 0 ? 1 : 0)
             if let function = call.function {
-                let arity = try TemplateFunctions.arity(function)
+                let arity = try TemplateFunctions.arity(function, dialect)
                 guard arity.contains(count) else {
                     throw .template("\(function) was given \(count) arguments")
                 }
@@ -192,90 +228,6 @@ struct TemplateReader {
         }
         return Template.Pipeline(calls: calls)
     }
-
-    // MARK: - Words
-
-    private static func words(_ text: String) throws(TextError) -> [Word] {
-        var words: [Word] = []
-        var rest = text[...]
-        while let first = rest.first {
-            switch first {
-            case _ where first.isWhitespace: rest.removeFirst()
-            case "|":
-                words.append(.bar)
-                rest.removeFirst()
-            case "(":
-                words.append(.open)
-                rest.removeFirst()
-            case ")":
-                rest.removeFirst()
-                words.append(.close(rest.first == "." ? path(&rest) : []))
-            case ".": words.append(.field(root: false, path(&rest)))
-            case "$":
-                rest.removeFirst()
-                guard rest.first?.isNameCharacter != true else { throw .template("variables are not supported") }
-                words.append(.field(root: true, rest.first == "." ? path(&rest) : []))
-            case "\"", "`": words.append(.literal(.string(try string(&rest))))
-            case "-", "0"..."9":
-                let digits = rest.prefix { $0 == "-" || $0 == "." || $0.isNumber }
-                rest = rest.dropFirst(digits.count)
-                if let integer = Int64(digits) {
-                    words.append(.literal(.integer(integer)))
-                } else if let number = Double(digits), number.isFinite {
-                    words.append(.literal(.number(number)))
-                } else {
-                    throw .template("\(digits) is not a number")
-                }
-            case _ where first.isNameCharacter:
-                let name = String(rest.prefix(while: \.isNameCharacter))
-                rest = rest.dropFirst(name.count)
-                switch name {
-                case "true": words.append(.literal(.bool(true)))
-                case "false": words.append(.literal(.bool(false)))
-                case "nil": words.append(.literal(.null))
-                default: words.append(.name(name))
-                }
-            default: throw .template("\"\(String(first).printable)\" is not understood in {{\(text.printable)}}")
-            }
-        }
-        return words
-    }
-
-    /// Names after dots; none for a lone dot.
-    private static func path(_ rest: inout Substring) -> [String] {
-        var names: [String] = []
-        while rest.first == "." {
-            rest.removeFirst()
-            let name = rest.prefix(while: \.isNameCharacter)
-            guard !name.isEmpty else { break }
-            names.append(String(name))
-            rest = rest.dropFirst(name.count)
-        }
-        return names
-    }
-
-    private static func string(_ rest: inout Substring) throws(TextError) -> String {
-        let quote = rest.removeFirst()
-        var text = ""
-        while let character = rest.popFirst() {
-            if character == quote { return text }
-            guard character == "\\", quote == "\"" else {
-                text.append(character)
-                continue
-            }
-            switch rest.popFirst() {
-            case "n": text.append("\n")
-            case "t": text.append("\t")
-            case let escaped?: text.append(escaped)
-            case nil: break
-            }
-        }
-        throw .template("a string is not closed")
-    }
-}
-
-extension Character {
-    fileprivate var isNameCharacter: Bool { isLetter || isNumber || self == "_" }
 }
 
 extension String {

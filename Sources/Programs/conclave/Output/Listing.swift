@@ -83,9 +83,9 @@ struct Listing {
                 for line in lines { session.print(line) }
                 return
             }
-            let headings = template.fields.map(heading)
+            lines.insert(try template.headingLine(heading), at: 0)
             let cells = lines.map { $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init) }
-            session.printText(Table.layOut([headings] + cells))
+            session.printText(Table.layOut(cells))
         } catch {
             throw Failure(.invalid, "\(error)")
         }
