@@ -99,7 +99,7 @@ extension AgentDriver {
         let isContained = launches[open.start.taskID]?.spec.container != nil
         guard !open.start.user.isEmpty, !isContained else { return launchExec(open, as: nil) }
         let (name, users, files) = (open.start.user, plan.options.users, environment.files)
-        environment.work.job {
+        environment.work.diskJob {
             Result { () throws(SystemError) in try users.allowedUser(UserTable.resolveUser(name, in: files), in: files)
             }
         } done: { [self] result in

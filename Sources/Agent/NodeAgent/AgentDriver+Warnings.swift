@@ -27,7 +27,7 @@ extension AgentDriver {
             return (task, note.uid)
         }
         let (plan, files) = (plan, environment.files)
-        environment.work.job {
+        environment.work.diskJob {
             users.flatMap { plan.warnings(about: $0.task, runningAs: $0.uid, in: files) }.sorted()
         } done: { [self] all in
             isReviewingUsers = false

@@ -6,14 +6,16 @@ import Wire
 /// The folders of this node's tasks: `tasks/<id>/task` is the record, next to the runner's own files; the output is in
 /// `logs/`, where it outlives the task for a while.
 ///
-/// Operations on one task run in order; different tasks do not wait for each other.
+/// Operations on one task run in order; those of different tasks run together, and so share their syncs.
 final class TaskRecords {
     private typealias Step = (work: @Sendable () -> SystemError?, done: (SystemError?) -> Void)
 
     private let environment: any Environment
     private let options: AgentDriver.Options
-    /// The first step of each queue is running.
+    /// The first step of each queue is running, or its task is in `turns`.
     private var queues: [TaskID: [Step]] = [:]
+    private var turns: [TaskID] = []
+    private var running = 0
     /// Removed tasks whose output is kept, oldest first.
     private var ended: [TaskID] = []
     private var isTrimming = false
@@ -29,6 +31,8 @@ final class TaskRecords {
     /// Whether all requested operations have finished.
     var isIdle: Bool { queues.isEmpty }
 
+    /// Fewer than the host has threads for its disk, so that a node's keys never wait behind a thousand records.
+    private static let maxRunning = 32
     /// The largest record; a task with its secrets and environment is far smaller.
     private static let maxBytes = 4 << 20
     /// The limits on the number of removed tasks' logs and on their total size: sixteen logs of the largest size.
@@ -42,7 +46,7 @@ final class TaskRecords {
         let files = environment.files
         let folder = options.tasksFolder
         let logs = options.logsFolder
-        environment.work.job {
+        environment.work.diskJob {
             for path in [folder, logs] { try? Self.makeFolder(path, files) }
             var found: [(id: TaskID, note: TaskNote?)] = []
             for name in (try? files.list(folder)) ?? [] {
@@ -119,7 +123,7 @@ final class TaskRecords {
         let files = environment.files
         let folder = options.logsFolder
         let logs = ended.map { options.logPath(of: $0) }
-        environment.work.job {
+        environment.work.diskJob {
             Self.trimLogFiles(logs, in: folder, files)
         } done: { [self] gone in
             ended.removeAll { gone.contains(options.logPath(of: $0)) }
@@ -164,14 +168,19 @@ final class TaskRecords {
 
     private func enqueueStep(_ id: TaskID, _ step: Step) {
         queues[id, default: []].append(step)
-        if queues[id]?.count == 1 { runNextStep(id) }
+        if queues[id]?.count == 1 { turns.append(id) }
+        runNextStep()
     }
 
-    private func runNextStep(_ id: TaskID) {
-        guard let step = queues[id]?.first else { return }
-        environment.work.job(step.work) { error in
-            self.queues[id]?.removeFirst()
-            if self.queues[id]?.isEmpty ?? false { self.queues[id] = nil } else { self.runNextStep(id) }
+    private func runNextStep() {
+        guard running < Self.maxRunning, let id = turns.first, let step = queues[id]?.first else { return }
+        turns.removeFirst()
+        running += 1
+        environment.work.diskJob(step.work) { [self] error in
+            running -= 1
+            queues[id]?.removeFirst()
+            if queues[id]?.isEmpty == true { queues[id] = nil } else { turns.append(id) }
+            runNextStep()
             step.done(error)
         }
     }

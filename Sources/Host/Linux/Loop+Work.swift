@@ -51,6 +51,10 @@ extension Loop: Work {
         precondition(code == 0, "no job could be queued: \(code)")
     }
 
+    package func diskJob<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) {
+        diskThreads.submit(work, done: done)
+    }
+
     package func makeSerial(_ name: String, bound: Int) -> any SerialWorker {
         SerialThread(self, name, bound)
     }

@@ -19,6 +19,7 @@ package final class Loop {
     private let wake: UnsafeMutablePointer<uv_async_t>
     private let posted = Mutex<[Posted]>([])
     private var isStopping = false
+    private(set) lazy var diskThreads = DiskThreads(self)
     private(set) lazy var names = NameLookup(self)
     private(set) lazy var background = BackgroundPolls(self)
     /// The one buffer that all streams of the loop use for sending and reading.

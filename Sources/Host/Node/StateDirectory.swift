@@ -116,7 +116,7 @@ final class StateDirectory {
             // Files that were copied into place may exist only in the page cache. A worker makes no promise that relies
             // on these files, and on a slow disk the wait would cost it its lease and its tasks.
             if identity.member == .none {
-                environment.work.job({ [path, files] in _ = try? Self.synchronise(in: path, files) }, done: {})
+                environment.work.diskJob({ [path, files] in _ = try? Self.synchronise(in: path, files) }, done: {})
             } else {
                 try Self.synchronise(in: path, files)
             }

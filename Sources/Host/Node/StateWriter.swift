@@ -119,7 +119,7 @@ final class StateWriter {
         _ name: String, _ work: @escaping @Sendable () throws(SystemError) -> Void,
         done: @escaping (SystemError?) -> Void
     ) {
-        environment.work.job { () -> SystemError? in
+        environment.work.diskJob { () -> SystemError? in
             do throws(SystemError) { try work() } catch { return error }
             return nil
         } done: { [self] error in

@@ -1,12 +1,21 @@
 /// Work off the loop's thread: anything that can take longer than a millisecond.
 package protocol Work: AnyObject {
-    /// Runs `work` on some thread, in any order, then `done` with its result on the loop.
+    /// Runs `work`, which only computes, on some thread, in any order, then `done` with its result on the loop.
     func job<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void)
+    /// Like `job`, for work that may wait for a disk. It never holds up a `job`.
+    func diskJob<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void)
     /// A dedicated thread that runs its work in order, such as the log's writer.
     ///
     /// - Parameter bound: how many pieces of work may wait; exceeding it is a bug of the caller, which must check
     ///   `pending`.
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker
+}
+
+extension Work {
+    /// For hosts without real threads, where no job waits for another.
+    package func diskJob<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) {
+        job(work, done: done)
+    }
 }
 
 /// One thread, first in, first out. Ends when `finishThread` is called; a worker dropped without it is a leak.

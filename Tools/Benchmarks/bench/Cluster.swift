@@ -42,6 +42,8 @@ final class Cluster {
     var engine: EngineHost?
     /// The level of the daemons that start from now on.
     var logLevel = "warning"
+    /// Further variables of the daemons that start from now on.
+    var variables: [String] = []
     /// The daemon to start, which lies beside this program.
     private let program: String
 
@@ -77,7 +79,7 @@ final class Cluster {
                 "conclaved", "--name", name, "--listen", node.address, "--advertise", node.address, "--state-dir",
                 "\(node.folder)/state", "--run-dir", "\(node.folder)/run", "--socket", node.socket, "--log-level",
                 logLevel, "--engine", name.hasPrefix("w") ? engine?.address ?? "none" : "none",
-            ], environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
+            ], environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"] + variables)
         if let host = node.host, let hosts {
             let words = ["nsenter", "--net=/run/netns/\(hosts.namespace(host))", program]
             request = SpawnRequest(

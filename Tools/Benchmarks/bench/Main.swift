@@ -15,6 +15,7 @@ struct Bench {
           rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
                       Swarm and its rotators, on thousands of light workers, and on simulated sessions
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
+          burst       a write beside 200 starting tasks, on a disk that takes 100 ms for a sync
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
           size        what a large state costs clients, and how long a start takes
@@ -46,7 +47,7 @@ struct Bench {
         """
 
     private static let all = [
-        "secrets", "rotate", "services", "raft", "log", "size", "planner", "failover", "reconnect",
+        "secrets", "rotate", "services", "burst", "raft", "log", "size", "planner", "failover", "reconnect",
     ]
     private(set) var seconds = 3
     private(set) var clients = [1, 16, 64]
@@ -151,6 +152,7 @@ struct Bench {
             case "secrets": try Secrets(bench: self).run()
             case "rotate": try Rotate(bench: self).run()
             case "services": try Services(bench: self).run()
+            case "burst": try Burst(bench: self).run()
             case "age": try Age.run(self)
             case "planner": PlannerRate.run()
             case "size": try Size(bench: self).run()

@@ -39,7 +39,7 @@ final class ContainerLogSaver {
         source?.pause()
         let isFirst = !isBegun
         isBegun = true
-        host.work.job { [file] in
+        host.work.diskJob { [file] in
             if isFirst { file.clear() }
             file.append(lines)
         } done: { [self] in

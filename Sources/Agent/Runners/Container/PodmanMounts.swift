@@ -18,7 +18,7 @@ enum PodmanMounts {
     static func check(_ mounts: [Mount], on host: any Host, done: @escaping (EngineAnswer) -> Void) {
         let files = host.files
         // A source may be on a file system that is slow to answer.
-        host.work.job {
+        host.work.diskJob {
             mounts.lazy.compactMap { Self.refusal(of: $0, files) }.first
         } done: { refusal in
             done(refusal.map { .failure(.refused(status: 400, $0)) } ?? .done)

@@ -31,7 +31,7 @@ final class LogReader: LogReading {
     }
 
     func startReading() {
-        environment.work.job { [file, query] in
+        environment.work.diskJob { [file, query] in
             file.range(query)
         } done: { [self] range in
             (position, end) = range
@@ -57,7 +57,7 @@ final class LogReader: LogReading {
         isBusy = true
         // Checked before the read, so that output written in between gets one more read.
         let isLast = !query.follow || isOver()
-        environment.work.job { [file, position] in
+        environment.work.diskJob { [file, position] in
             file.read(from: position, isOver: isLast)
         } done: { [self] piece in
             isBusy = false

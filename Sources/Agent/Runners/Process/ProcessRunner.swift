@@ -244,7 +244,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         logTimer = host.time.after(pause) { [weak self] in
             guard let self else { return }
             let files = tasks.values.compactMap { logFile($0.launch) }
-            host.work.job {
+            host.work.diskJob {
                 files.reduce(false) { $1.stampAndTrim() || $0 }
             } done: { [weak self] isFlooded in
                 self?.logTimer = nil
