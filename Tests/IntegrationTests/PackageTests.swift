@@ -23,7 +23,10 @@ struct PackageTests {
         defer { hosts.tearDown() }
         try hosts.must(1, "\(install) && conclave swarm init && \(service)")
         try hosts.waitFor(1, reads)
-        #expect(try hosts.must(1, "systemd-analyze verify --man=no conclaved.service conclave-web.service") == "")
+        #expect(
+            try hosts.must(
+                1, "systemd-analyze verify --man=no conclaved.service conclave-tasks.service conclave-web.service")
+                == "")
         try hosts.must(
             1,
             "systemd-analyze security --threshold 76 conclaved && systemd-analyze security --threshold 15 conclave-web")
@@ -85,6 +88,30 @@ struct PackageTests {
         try hosts.waitFor(1, restarts + " && journalctl --unit conclaved | grep 'interface eth0 has no address yet'")
         try hosts.must(1, "ip address add 10.0.0.11/24 dev eth0")
         try hosts.waitFor(1, reads + " && conclave status | grep 10.0.0.11:7377")
+    }
+
+    @Test func `a shutdown stops tasks in their own way, and they return unless their condition is none`() throws {
+        let hosts = try BootedHosts(1)
+        defer { hosts.tearDown() }
+        try hosts.must(
+            1,
+            """
+            set -e; \(install); conclave swarm init; mkdir -m 777 /srv/out
+            for condition in on-failure none; do
+                conclave service create -d --name $condition --restart-condition $condition --stop-signal SIGUSR1 \\
+                    --mount type=bind,src=/srv/out,dst=/mnt --process -- sh -c \\
+                    'trap "" TERM; trap "sleep 1; echo stop >>/mnt/$0; exit 0" USR1; echo start >>/mnt/$0; sleep 999 & wait' $condition
+            done
+            """)
+        let story = "cat /srv/out/none /srv/out/on-failure | xargs"
+        try hosts.waitFor(1, "\(story) | grep -x 'start start'")
+        try hosts.must(1, "systemctl restart conclave-tasks conclaved")
+        try hosts.control("reboot", "1")
+        try hosts.waitFor(1, "conclave service ps on-failure | grep 'Running.*Running'")
+        try hosts.waitFor(1, "\(story) | grep -x 'start stop start stop start'")
+        #expect(
+            try hosts.must(1, "conclave service ps --no-trunc --format '{{.Error}}' none").contains(
+                "host was shut down"))
     }
 
     @Test func `a credential unlocks the manager, and the journal has the events' fields`() throws {

@@ -130,7 +130,7 @@ func `when the faults end, the state converges and a tick asks for nothing`(seed
     #expect(manager.store.node(cluster.replaced.id) == nil)
     for node in cluster.joiners + cluster.workers {
         let row = manager.store.node(node.id)
-        if case .registered(let address, let description) = manager.presence(of: node.id) {
+        if case .registered(let address, let description, _) = manager.presence(of: node.id) {
             #expect(row?.status?.state == .ready && row?.status?.address == address)
             #expect(row?.description == description)
         } else {

@@ -49,19 +49,18 @@ extension AgentDriver {
             taskFiles.discardStagedFiles(id)
         case .notify(let id, let generation, let action): performAction(action, in: id, generation)
         case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
-        case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(min(grace, Self.longestGrace)))
+        case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(grace))
         case .cleanUp(let id):
             // The task's outcome is recorded before the runner forgets it.
             recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
         case .forget(let id): forgetTask(id)
         case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
         case .remember(let managers): link.rememberManagers(managers)
+        case .releaseHost: if let done = hostReleased.take() { environment.time.atEndOfTurn(done) }
         case .wakeAt: break  // `rearmTimer` handles it.
         }
     }
 
-    /// One day, in milliseconds; a longer grace period is surely a mistake.
-    private static let longestGrace: UInt64 = 86_400_000
     /// How many tries, one a second, a generation that lacks space may wait for an older one to be removed.
     static let quickTries = 8
 
@@ -110,7 +109,7 @@ extension AgentDriver {
             case .failure(let error): rejectTask(task.id, error)
             }
         }
-        if plan.readsUserTable(task) { environment.work.job(find, done: found) } else { found(find()) }
+        if plan.readsUserTable(task) { environment.work.diskJob(find, done: found) } else { found(find()) }
     }
 
     /// Records a task before any part of it exists, so that a crash leaves no orphans.
@@ -222,7 +221,8 @@ extension AgentDriver {
                 taskFiles.wipeFiles(id)
                 stepAgent(.runner(id, .cleaned))
             case .failure(let error):
-                notice("task \(id) is not cleaned up yet: \(error)")
+                // An engine that is away, as it is early in a boot, is logged once for all tasks.
+                if runner(of: id).unavailable == nil { notice("task \(id) is not cleaned up yet: \(error)") }
                 environment.time.after(pause) { [weak self] in
                     self?.cleanUpTask(id, pause: min(pause * 2, .seconds(60)))
                 }
@@ -273,7 +273,7 @@ extension AgentDriver {
         noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateRecords() }
     }
 
-    /// Writes the records one at a time: all at once would keep the pool's threads from urgent work.
+    /// Writes the records one at a time: all at once would keep urgent ones waiting.
     private func writeLateRecords() {
         guard !isShut, let id = lateNotes.min() else {
             noteTimer = nil

@@ -107,6 +107,7 @@ package final class AgentDriver {
     // Leaving.
     var isLeaving = false
     var leaveDone: (() -> Void)?
+    var hostReleased: (() -> Void)?
 
     /// - Parameters:
     ///   - runners: the ways to run tasks, at least one; each refuses tasks that are not meant for it.
@@ -181,6 +182,12 @@ package final class AgentDriver {
         isLeaving = true
         leaveDone = done
         stepAgent(.leave)
+    }
+
+    /// Stops every task because the host shuts down, and tells the leader; then calls `done`, once.
+    package func stopTasksWithHost(done: @escaping () -> Void) {
+        hostReleased = done
+        stepAgent(.hostShutsDown)
     }
 
     /// Stops the driver when the daemon ends: the tasks keep running, and the next agent adopts them. Nothing is called

@@ -81,7 +81,7 @@ extension Agent {
     }
 
     mutating func descriptionChanged(_ description: NodeDescription) {
-        guard description != self.description else { return }
+        guard description != self.description, !isShuttingDown else { return }
         self.description = description
         owesDescription = true
     }
@@ -154,8 +154,10 @@ extension Agent {
 
     func nextWake() -> [Effect] {
         let checks = watched.compactMap { tasks[$0]?.health?.due }
-        return ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop].compactMap(\.self) + checks).min().map {
-            [.wakeAt($0)]
-        } ?? []
+        return
+            ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop, shutdown.deadline].compactMap(\.self)
+            + checks).min().map {
+                [.wakeAt($0)]
+            } ?? []
     }
 }

@@ -16,9 +16,13 @@ extension Agent {
         var held = HeldTask(adopted.task)
         held.files.recall(adopted.shown, unnotified: adopted.unnotified)
         held.needsWrite = !held.files.sources.isEmpty
-        held.isOfEarlierBoot = adopted.isOfEarlierBoot
         order.append(id)
         switch adopted.found {
+        case .unknown where adopted.isOfEarlierBoot, .program where adopted.isOfEarlierBoot:
+            // No runner can tell a program that finished from one that exited on the shutdown's signal.
+            tasks[id] = held
+            setTaskState(id, .shutdown, held.status.state >= .starting ? TaskStatus.hostRestartedMessage : "shutdown")
+            cleanUpTask(id, &effects)
         case .unknown:
             held.phase = .starting
             held.wasHealthy = adopted.isHealthy
@@ -73,7 +77,7 @@ extension Agent {
 
     /// Moves a task to its next phase if that phase's prerequisites are met.
     mutating func advanceTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
-        guard let held = tasks[id], !held.isStopping else { return }
+        guard let held = tasks[id], !held.isStopping, !isShuttingDown else { return }
         switch held.phase {
         case .accepted:
             let credentials = held.registry.flatMap {
@@ -123,7 +127,7 @@ extension Agent {
     mutating func stopProgram(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id] else { return }
         guard held.status.state == .running, !held.task.addresses.isEmpty else {
-            return effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+            return effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
         }
         guard held.status.message != TaskStatus.leavingMessage else { return }
         setTaskState(id, .running, TaskStatus.leavingMessage)
@@ -134,7 +138,7 @@ extension Agent {
         while let (id, stop) = leaving.first, stop <= now {
             leaving.removeFirst()
             if let held = tasks[id], held.isLive {
-                effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+                effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
             }
         }
     }
@@ -181,10 +185,7 @@ extension Agent {
         guard let held = tasks[id], held.isLive else { return }
         tasks[id]?.status.exitCode = code
         if held.isStopping {
-            setTaskState(id, .shutdown, "shutdown")
-        } else if held.isOfEarlierBoot, !(0..<128).contains(code) {
-            // The program did not exit by itself. As after a lost node, its successor starts without a delay.
-            setTaskState(id, .shutdown, "the node's host was restarted")
+            setTaskState(id, .shutdown, held.endsWithHost ? TaskStatus.hostShutDownMessage : "shutdown")
         } else if let complaint = held.complaint {
             tasks[id]?.status.error = complaint
             setTaskState(id, .failed, "started")
@@ -234,6 +235,8 @@ extension Agent {
     /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
     mutating func sendReport(_ effects: inout [Effect]) {
         guard case .active(let session) = session, reporting == 0, !dirty.isEmpty || !dirtyHeld.isEmpty else { return }
+        // The leader hears of the shutdown first, or it might place a successor here.
+        guard !(isShuttingDown && owesDescription) else { return }
         reportNumber += 1
         reporting = reportNumber
         var report = ReportTasks()

@@ -41,6 +41,8 @@ package struct Agent {
         case wake
         /// The node leaves the cluster: every task is stopped.
         case leave
+        /// The host shuts down: the leader is told, and every task is stopped.
+        case hostShutsDown
 
         /// The one task that the event is about.
         package var task: TaskID? {
@@ -98,6 +100,8 @@ package struct Agent {
         case view([NetworkRow], beginsSession: Bool)
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
+        /// The answer to `hostShutsDown`: the daemon may end.
+        case releaseHost
         case wakeAt(Moment)
 
         /// The task whose spec the effect acts on.
@@ -160,6 +164,8 @@ package struct Agent {
     /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.
     var leaving: [(task: TaskID, stop: Moment)] = []
 
+    var shutdown = HostShutdown.notBegun
+
     // Reports.
     var dirty: [TaskID] = []
     var dirtyHeld: [HeldVersion] = []
@@ -201,9 +207,11 @@ package struct Agent {
         case .described(let description): descriptionChanged(description)
         case .wake: handleDeadlines(at: now, &effects)
         case .leave: for id in order { endTask(id, at: now, &effects) }
+        case .hostShutsDown: beginShutdown(at: now, &effects)
         }
         sendDescription(at: now, &effects)
         sendReport(&effects)
+        advanceShutdown(at: now, &effects)
         effects.append(contentsOf: nextWake())
         checkInvariants(of: event.task.map { [$0] } ?? order)
         return effects

@@ -26,8 +26,8 @@ package struct HeldTask: Sendable {
     /// The last values that were replaced, if commands run in the task: a program may quote the one that it still uses.
     package private(set) var formerValues: [SecretBox] = []
     package internal(set) var files: TaskLedger
-    /// Whether the host has booted since the task was begun.
-    var isOfEarlierBoot = false
+    /// Whether the host's shutdown is what stops the program.
+    var endsWithHost = false
     /// The number of the last change of the files.
     var generation: UInt64 = 0
     /// The change of the files that is under way.
@@ -65,6 +65,9 @@ package struct HeldTask: Sendable {
         case .accepted, .preparing, .ready, .cleaning, .cleaned: false
         }
     }
+
+    /// At most a day: a longer grace period is surely a mistake.
+    var graceMilliseconds: UInt64 { min(task.graceMilliseconds, 86_400_000) }
 
     /// Whether the task's program runs, and has passed its health check if it has one.
     var isReady: Bool { phase == .running && health?.isHealthy != false }

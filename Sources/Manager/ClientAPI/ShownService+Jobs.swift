@@ -16,7 +16,7 @@ extension ShownService {
         let succeeded = Set(tasks.filter { $0.state == .complete }.map(\.position))
         completed = UInt64(succeeded.count)
         if service.openRun == nil {
-            let failed = tasks.filter { $0.state == .failed || $0.state == .rejected }
+            let failed = tasks.filter { $0.state == .failed || $0.state == .rejected || $0.isLostWithHost }
             desired = UInt64(Set(failed.map(\.position)).subtracting(succeeded).count)
         } else if service.spec?.global == nil {
             desired = replicas - completed

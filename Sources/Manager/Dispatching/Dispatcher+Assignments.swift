@@ -12,6 +12,7 @@ extension Dispatcher {
     /// Sends the due assignments. Nodes that had to wait go first, so that no node starves the others.
     mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
         func flushDue(_ node: NodeID) {
+            settleReturn(of: node, store, &effects)
             while sessions[node]?.isDue == true, !isDown(node, store) {
                 if sessions[node]?.outgoing == nil {
                     guard pacing.admitAssignment(of: node) else { return }

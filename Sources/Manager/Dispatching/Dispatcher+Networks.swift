@@ -36,7 +36,7 @@ extension Dispatcher {
         }
         guard !task.hasEnded else { return nil }
         guard task.desired <= .running else { return .unready }
-        guard let observed else { return isAwaited ? .unspecified : .unready }
+        guard let observed else { return isAwaited ? .unspecified : task.isTakenBack ? .lost : .unready }
         return observed.state == .running && observed.message != TaskStatus.leavingMessage ? .ready : .unready
     }
 }

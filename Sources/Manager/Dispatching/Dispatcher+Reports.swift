@@ -77,7 +77,8 @@ extension Dispatcher {
         if let known, known.state == status.state {
             status.since = known.since
         } else if !isNew, status.state >= .running, told.since != .zero {
-            status.since = min(max(told.since, task.status?.since ?? .zero), time)
+            let earliest = task.isTakenBack ? task.meta?.created : task.status?.since
+            status.since = min(max(told.since, earliest ?? .zero), time)
         }
         status.started = .zero
         guard status.state.hasEnded else { return }

@@ -27,6 +27,7 @@ extension Dispatcher {
         session.lapse = lapse(of: node, store, heardAt: now)
         session.restedAt = restedAt
         session.claims = (address, register.description)
+        if isDown(node, store) { session.kept = register.keptTasks }
         if register.description?.network?.unavailable.isEmpty == true { session.feed = NetworkFeed() }
         viewers.remove(node)
         if sessions[node] == nil {
@@ -76,6 +77,16 @@ extension Dispatcher {
     /// is sent nothing, since its tasks may be moving to other nodes. Planning must wait too, or such a move could be
     /// committed after the node was sent its tasks (D2).
     package func awaitsNode(_ store: ReplicatedStore) -> Bool { returning.contains { isDown($0, store) } }
+
+    /// Reports of orphaned tasks are dropped. So a node whose tasks were taken back must register again, and report them.
+    mutating func settleReturn(of node: NodeID, _ store: ReplicatedStore, _ effects: inout [Effect]) {
+        guard sessions[node]?.kept != nil, !isDown(node, store) else { return }
+        sessions[node]?.kept = nil
+        guard let channel = sessions[node]?.channel, store.tasks(on: node).contains(where: \.isTakenBack) else {
+            return
+        }
+        closeChannel(channel, of: node, nil, &effects)
+    }
 
     /// Closes a channel but keeps the session: the node may come back on another channel.
     mutating func closeChannel(
@@ -171,7 +182,9 @@ extension Dispatcher {
     }
 
     package func presence(of node: NodeID) -> Presence {
-        if let claims = sessions[node]?.claims { return .registered(address: claims.address, claims.description) }
+        if let claims = sessions[node]?.claims {
+            return .registered(address: claims.address, claims.description, kept: sessions[node]?.kept ?? [])
+        }
         return awaited[node] == nil ? .absent : .awaited
     }
 
@@ -197,6 +210,19 @@ extension Dispatcher {
 
     /// The channel of a node's session, for `exec` and logs.
     package func channel(of node: NodeID) -> ChannelID? { sessions[node]?.channel }
+}
+
+extension Register {
+    /// More than a node runs; a hostile one must not outgrow an entry.
+    private static let maxKept = 4096
+
+    /// The tasks whose programs run, or have ended in a way that may need no successor.
+    fileprivate var keptTasks: [TaskID] {
+        let kept = tasks.filter { report in
+            report.status.map { [.starting, .running, .complete].contains($0.state) || $0.endedWithHost } ?? false
+        }
+        return kept.prefix(Self.maxKept).map(\.taskID)
+    }
 }
 
 extension Node {

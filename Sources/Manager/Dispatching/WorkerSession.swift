@@ -30,6 +30,8 @@ struct WorkerSession: Sendable {
     let sealKey: Bytes
     /// Where the node registered from, and how it described itself.
     var claims: (address: String, description: NodeDescription?) = ("", nil)
+    /// The tasks that the node has kept while it was down; `nil`: it was not down, or its return is settled.
+    var kept: [TaskID]?
     /// The index among the sessions, by their nodes' first registration.
     var rank = 0
     var lapse = Moment.zero

@@ -136,7 +136,7 @@ extension Planner {
     /// Whether a task may have to leave a node that has changed, or be replaced because of it.
     private func isConcerned(_ task: StoredTask, by node: Node?, _ store: ReplicatedStore) -> Bool {
         guard !task.hasEnded else { return false }
-        guard let node, node.status?.state != .down, node.spec?.availability != .drain, !crowdedOut.contains(task.id),
+        guard let node, node.status?.state != .down, !node.isDrained, !crowdedOut.contains(task.id),
             let service = store.service(task.serviceID), let spec = service.spec?.task
         else { return true }
         // Whether a task of an earlier spec counts as up to date depends on its node.

@@ -2,8 +2,8 @@ import Model
 
 /// Whether and when an ended task is followed by another one: the restart policy, with delays that grow.
 ///
-/// A restart after a task's own failure is delayed; a task ended by an update, a drain or a lost node is replaced at
-/// once. The failure count is stored in the tasks, so that a new leader continues counting.
+/// A restart after a task's own failure is delayed; a task ended by an update, a drain, a lost node or a reboot is
+/// replaced at once. The failure count is stored in the tasks, so that a new leader continues counting.
 enum RestartSupervisor {
     enum Next: Equatable {
         /// The policy allows no more restarts: the position stays vacant.
@@ -13,6 +13,7 @@ enum RestartSupervisor {
 
     /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
     static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
+        guard !last.isLostWithHost else { return .never }
         guard endedByItself(last) else {
             return .create(after: .zero, failures: wasHealthy(last, policy) ? 0 : last.failures)
         }

@@ -55,7 +55,7 @@ struct Scheduler {
     private func checkPlacement(of task: StoredTask, on index: Int) {
         let node = nodes[index]
         precondition(node.status?.state == .ready, "P2: node \(node.id) is not ready for task \(task.id)")
-        precondition(node.spec?.availability == .active, "P2: node \(node.id) takes no tasks")
+        precondition(node.takesTasks, "P2: node \(node.id) takes no tasks")
         precondition(task.boundNode == .none || task.boundNode == node.id, "P2: task \(task.id) is another node's")
         precondition(taken[index].leavesRoom(for: task, on: node), "P2: node \(node.id) has no room for \(task.id)")
         precondition(taken[index].canOpen(task.hostPorts), "A2: node \(node.id) has a port of \(task.id) in use")

@@ -73,7 +73,7 @@ struct SchedulingGroup {
     }
 
     private static func refusal(_ task: StoredTask, _ node: Node, _ constraints: [Constraint]) -> Refusals.Reason? {
-        guard node.status?.state == .ready, node.spec?.availability == .active else { return .unavailable }
+        guard node.takesTasks else { return .unavailable }
         guard let spec = task.spec, node.hasRunner(for: spec) else { return .runner }
         return constraints.allSatisfy { $0.matches(node) } ? nil : .constraints
     }

@@ -148,9 +148,10 @@ struct UpdateSupervisor {
         }
     }
 
-    /// Whether a task was asked to stop, or was lost, through no fault of its own.
+    /// Whether a task was asked to stop, or was lost, through no fault of its own, and gets a successor.
     private func wasTakenAway(_ task: StoredTask) -> Bool {
         task.desired > .running && !RestartSupervisor.endedByItself(task) && task.status?.error.isEmpty != false
+            && !task.isLostWithHost
     }
 
     private func obstacle(_ occupied: Occupied) -> Obstacle? {

@@ -18,7 +18,7 @@ extension ReplicatedStore {
 
     /// Whether a node can keep its tasks; much cheaper than its row. `nil`: it was removed.
     package func condition(of node: NodeID) -> (isDown: Bool, isDrained: Bool)? {
-        nodes.read(node) { ($0.status?.state == .down, $0.spec?.availability == .drain) }
+        nodes.read(node) { ($0.status?.state == .down, $0.isDrained) }
     }
 
     /// All nodes, ordered by ID.

@@ -17,6 +17,7 @@ final class Running {
     /// The settings at the start, with which a reload compares.
     private let parsed: Parsed<Work>
     private var isStopping = false
+    private var isHostStopping = false
     private let logger: Logger
     private var daemon: Daemon?
     private let registry = DaemonRegistry()
@@ -76,6 +77,7 @@ final class Running {
             for signal in [SIGTERM, SIGINT, SIGUSR1] {
                 try environment.signals.onSignal(signal) { [self] in stopDaemon(endsTasks: signal == SIGUSR1) }
             }
+            try environment.signals.onSignal(SIGUSR2) { [self] in stopWithHost() }
             try environment.signals.onSignal(SIGHUP) { [self] in reloadSettings() }
         } catch {
             throw Failure(.unspecified, "signal handlers can't be installed", why: "\(error)")
@@ -108,13 +110,22 @@ final class Running {
         }
     }
 
+    /// systemd hears of the stop only after the tasks' grace periods, so that its watchdog applies and no time limit.
+    private func stopWithHost() {
+        guard !isStopping, !isHostStopping else { return }
+        isHostStopping = true
+        logger.info("the host is shutting down; stopping its tasks")
+        daemon?.stopTasksWithHost { [self] in stopDaemon(endsTasks: false) }
+    }
+
     private func stopDaemon(endsTasks: Bool) {
         guard !isStopping else { return }
         isStopping = true
         ServiceManager.notify("STOPPING=1")
         // Clients wait for a daemon that has stopped just now. Without the file they only fail sooner.
         try? environment.files.replace(options.socket + StopMark.suffix, with: Bytes(), mode: 0o644)
-        logger.info(endsTasks ? "stopping, with all tasks" : "stopping; tasks keep running")
+        logger.info(
+            isHostStopping ? "stopping" : endsTasks ? "stopping, with all tasks" : "stopping; tasks keep running")
         daemon?.stopDaemon(endsTasks: endsTasks) { [self] in
             // The folder stays while one of our tasks still runs, for the next daemon to find.
             TasksFolder.close("\(options.runDirectory)/tasks")

@@ -23,7 +23,8 @@ enum Tour: CaseIterable {
                 "Services/ContainerFiles", "Services/Placeholders", "Services/ScaleService")
         case .operations:
             Self.users(
-                "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Secrets/ChangeSecret",
+                "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",
+                "Secrets/ChangeSecret",
                 "Secrets/RemoveSecret", "Monitoring/Journal", "Monitoring/Audit", "Monitoring/Metrics",
                 "Cluster/JoinTokens", "Cluster/NodeClaims", "Cluster/ChangeRole", "Cluster/ChangeAddress",
                 "Failures/NodeCompromised", "Cluster/RemoveNode", "Cluster/Certificates", "Failures/DiskFull")

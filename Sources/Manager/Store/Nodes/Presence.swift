@@ -3,8 +3,9 @@ import Wire
 
 /// The leader's knowledge of whether a node is alive.
 package enum Presence: Equatable, Sendable {
-    /// The node has a session; it registered from `address`, with this description.
-    case registered(address: String, NodeDescription?)
+    /// The node has a session; it registered from `address`, with this description. If it was down then, it has `kept`
+    /// these tasks.
+    case registered(address: String, NodeDescription?, kept: [TaskID] = [])
     /// The node was ready under the last leader, and still has time to register with this one.
     case awaited
     /// The node holds no lease.
@@ -23,13 +24,16 @@ extension NodeObservation {
             guard row.status?.mayHoldLease == true else { return nil }
             corrected.state = .down
             corrected.message = row.status?.isUnheard == true ? row.status?.message ?? "" : "heartbeat failure"
-        case .registered(let address, let claimed):
+            if row.isShuttingDown { corrected.message = "its host was shut down" }
+        case .registered(let address, let claimed, let kept):
             // Apply keeps the row's description when the node gives none.
             let isDescribed = claimed == nil || claimed == row.description
             guard row.status?.state != .ready || row.status?.address != address || !isDescribed else { return nil }
             corrected.state = .ready
             corrected.address = address
+            if claimed?.isShuttingDown == true { corrected.message = "its host is shutting down" }
             description = claimed
+            if row.status?.state == .down { keptTasks = kept }
             // The description from joining is kept before a claim replaces it. A founder has none, and is believed once.
             if row.accepted == nil { accepted = row.description ?? claimed }
         }

@@ -154,6 +154,7 @@ extension ReplicatedStore {
             if node.accepted == nil { node.accepted = observation.accepted }
             if node != before { put(node, at) }
             if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }
+            if at.level >= FeatureLevel.returns { takeBackTasks(observation.keptTasks, from: node, at) }
         }
         return Outcome { $0.revision = at.index }
     }

@@ -18,6 +18,14 @@ extension ReplicatedStore {
         tasks(using: source).filter { $0.nodeID != .none && $0.frozen[source] == nil && $0.spec.isUntold(of: source) }
     }
 
+    /// Whether a task that the store took for ended may use a credential that nobody has kept valid for it.
+    func mayUseRetiredCredential(_ task: StoredTask) -> Bool {
+        task.spec.secretIDs.contains { id in
+            task.spec.isUntold(of: .secret(id))
+                && secrets[id]?.versions.contains { $0.hook != nil && $0.created > task.meta?.created ?? .zero } == true
+        }
+    }
+
     /// The old versions whose credentials stay valid, each with a task that may still use it.
     package func keptCredentials(of object: some Versioned) -> [(version: UInt64, task: StoredTask)] {
         let kept = object.oldCredentials.filter { $0.hook?.keptUntil ?? .zero != .zero }

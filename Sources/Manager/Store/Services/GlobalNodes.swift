@@ -13,7 +13,7 @@ package enum GlobalNodes {
             task?.nodeID == node.id && task?.spec?.runner == spec.runner
             || spec.container != nil && node.description?.attributes[NodeDescription.engineAttribute] != nil
         let isThere = node.status?.state == .ready || node.status?.isUnheard == true && task != nil
-        guard isThere, node.hasRunner(for: spec) || hadRunner else { return false }
+        guard isThere, !node.isShuttingDown, node.hasRunner(for: spec) || hadRunner else { return false }
         switch node.spec?.availability {
         case .drain: return false
         case .pause where task == nil: return false

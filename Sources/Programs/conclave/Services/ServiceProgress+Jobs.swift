@@ -36,7 +36,7 @@ extension ServiceProgress {
         } else if let lost = current.compactMap(\.task).first(where: \.isLastFailedTry) {
             outcome = .failed(
                 "job \(service.name) failed: task \(lost.name) ended and is not restarted",
-                why: lost.status?.error ?? "")
+                why: TaskListing.reason(lost, now: now))
         } else if !isLatest || service.jobStatus?.ended != .zero {
             outcome = .failed(
                 "run \(run) of job \(service.name) ended with \(done) of \(total) tasks complete",
@@ -66,6 +66,7 @@ extension ServiceProgress {
 extension StoredTask {
     /// Whether the task has failed, and its restart policy allows no further try.
     fileprivate var isLastFailedTry: Bool {
+        if isLostWithHost { return true }
         guard let status, [.failed, .rejected].contains(state) || state == .shutdown && !status.error.isEmpty else {
             return false
         }

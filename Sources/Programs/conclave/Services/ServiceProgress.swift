@@ -75,7 +75,7 @@ struct ServiceProgress {
         if status.state == .rollbackStarted { rollback = status.message + (cause.isEmpty ? "" : ": \(cause)") }
         if outcome == .underWay, let lost = current.first(where: { Self.hasFailedForGood($0.task, service) })?.task {
             outcome = .failed(
-                "task \(lost.name) ended and is not restarted", why: lost.status?.error ?? "")
+                "task \(lost.name) ended and is not restarted", why: TaskListing.reason(lost, now: now))
         }
         // An update ends by itself when its tasks fail.
         if outcome == .underWay {
@@ -199,7 +199,7 @@ struct ServiceProgress {
     /// Whether a task failed for good.
     private static func hasFailedForGood(_ task: StoredTask?, _ service: Service) -> Bool {
         let policy = service.spec?.task?.restart ?? RestartPolicy()
-        guard let task, let state = task.status?.state, state == .failed || state == .rejected,
+        guard let task, let state = task.status?.state, state == .failed || state == .rejected || task.isLostWithHost,
             isCurrent(task, service)
         else { return false }
         return policy.condition == .none || policy.maxAttempts > 0 && task.failures >= policy.maxAttempts

@@ -121,8 +121,10 @@ enum TaskListing {
     /// The reason why a task waits or failed; for a retry, when it will start.
     static func reason(_ task: StoredTask, now: Int64) -> String {
         let status = task.status ?? TaskStatus()
-        // A task that was orphaned with its node had no chance to report an error.
-        guard status.state != .orphaned else { return status.error.isEmpty ? status.message : status.error }
+        // A task that went with its node or host has no error of its own.
+        guard status.state != .orphaned, !status.endedWithHost else {
+            return status.error.isEmpty ? status.message : status.error
+        }
         return status.error.isEmpty ? nextTry(of: task, now: now) : status.error
     }
 

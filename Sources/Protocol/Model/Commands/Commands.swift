@@ -51,6 +51,8 @@ public struct NodeObservation: Message {
     public var description: NodeDescription?
     /// Becomes `Node.accepted` if the row has none yet.
     public var accepted: NodeDescription?
+    /// The tasks that a node which was down has kept. Those that were not replaced are taken back. Level 8.
+    public var keptTasks: [TaskID] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -62,6 +64,7 @@ public struct NodeObservation: Message {
         try coder.message(2, "status", &status)
         try coder.message(3, "description", &description)
         try coder.message(4, "accepted", &accepted)
+        try coder.bytes(5, "kept_tasks", &keptTasks)
         try coder.unknown(&unknown)
     }
 }

@@ -46,6 +46,8 @@ public struct NodeDescription: Message {
     public var showsStaged = false
     /// Absent: its version has no networks between hosts.
     public var network: NodeNetwork?
+    /// The host is shutting down: the node stops its tasks, and takes no new ones.
+    public var isShuttingDown = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -65,6 +67,7 @@ public struct NodeDescription: Message {
         try coder.strings(10, "warnings", &warnings)
         try coder.bool(11, "shows_staged", &showsStaged)
         try coder.message(12, "network", &network)
+        try coder.bool(13, "is_shutting_down", &isShuttingDown)
         try coder.unknown(&unknown)
     }
 }

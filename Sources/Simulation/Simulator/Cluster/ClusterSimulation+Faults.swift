@@ -66,11 +66,13 @@ extension ClusterSimulation {
 
     private func restart(_ node: SimulatedNode) {
         guard node.isRunning else { return }
-        noteInStory("\(node.host.name) is stopped cleanly")
-        node.stop { [self] in
+        let isReboot = world.below(2) == 0
+        noteInStory("\(node.host.name) is \(isReboot ? "shut down" : "stopped cleanly")")
+        let stopped = { [self] in
             noteInStory("\(node.host.name) has stopped")
             planRestart(of: node, within: 500_000)
         }
+        if isReboot { node.shutDownHost(stopped) } else { node.stop(stopped) }
     }
 
     private func cut(_ from: Int, _ to: Int, isBothWays: Bool) {

@@ -69,7 +69,8 @@ final class SimulatedNode: SimulatedLife {
         settings.peers = peers
         if isOutdated { settings.heldLevel = FeatureLevel.lowest }
         isOutdated = false
-        let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
+        var options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
+        options.boot = "\(host.boots)"
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
             parts: { [unowned self, host, logSizes] in
@@ -102,6 +103,14 @@ final class SimulatedNode: SimulatedLife {
 
     /// Stops the daemon cleanly.
     func stop(_ done: @escaping () -> Void) { stop(by: { [daemon] in daemon?.stopDaemon($0) }, done) }
+
+    /// Shuts the host down in good order.
+    func shutDownHost(_ done: @escaping () -> Void) {
+        stop(by: { [daemon] stopped in daemon?.stopTasksWithHost { daemon?.stopDaemon(stopped) } }) { [self] in
+            losePower()
+            done()
+        }
+    }
 
     /// Drops all references to the daemon.
     override func forget() {

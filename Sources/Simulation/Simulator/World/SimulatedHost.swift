@@ -8,6 +8,7 @@ package final class SimulatedHost {
     package let name: String
     package let files = SimulatedFiles()
     package private(set) var isUp = true
+    private(set) var boots = 1
     package private(set) var processes: [SimulatedProcess] = []
     /// Added to the time of each synchronisation, in microseconds: a slow disk.
     package var diskDelay: UInt64 = 0
@@ -119,7 +120,10 @@ package final class SimulatedHost {
         files.disk.clearFailures()
     }
 
-    package func powerOn() { isUp = true }
+    package func powerOn() {
+        isUp = true
+        boots += 1
+    }
 
     /// Makes one of the disk's next `count` syncs fail.
     func failDisk(within count: UInt64, _ fault: DiskFault) {

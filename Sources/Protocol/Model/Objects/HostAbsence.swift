@@ -1,0 +1,32 @@
+// What nodes and tasks say of a host that goes away and returns. The messages are part of the protocol.
+
+extension Node {
+    package var isShuttingDown: Bool { description?.isShuttingDown == true }
+
+    /// Whether the node's tasks must leave it.
+    package var isDrained: Bool { spec?.availability == .drain || isShuttingDown }
+
+    /// Whether new tasks may be placed on the node.
+    package var takesTasks: Bool { status?.state == .ready && spec?.availability == .active && !isShuttingDown }
+}
+
+extension TaskStatus {
+    package static let hostShutDownMessage = "the node's host was shut down"
+    package static let hostRestartedMessage = "the node's host was restarted"
+    package static let takenBackMessage = "taken back from a node that was down"
+
+    /// Whether the program had started, and its host's shutdown or crash ended it. Its exit code then means nothing.
+    package var endedWithHost: Bool {
+        state == .shutdown && (message == Self.hostShutDownMessage || message == Self.hostRestartedMessage)
+    }
+}
+
+extension StoredTask {
+    /// Whether the task ended with its host, and its restart condition forbids a successor.
+    package var isLostWithHost: Bool {
+        status?.endedWithHost == true && (spec?.restart ?? RestartPolicy()).condition == .none
+    }
+
+    /// Whether the task was orphaned once, and counts again since its node returned.
+    package var isTakenBack: Bool { state == .assigned && status?.message == TaskStatus.takenBackMessage }
+}
