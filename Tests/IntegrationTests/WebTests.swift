@@ -153,6 +153,54 @@ final class WebTests {
         #expect(try get("/healthz", withToken: false) == "locked\n200")
     }
 
+    @Test func `neither a burst of requests nor idle connections silence the server`() throws {
+        try startWeb()
+        let clients = #"""
+            import os, resource, select, signal, socket, sys, time
+            resource.setrlimit(resource.RLIMIT_NOFILE, (2048, 2048))
+            port, pid, request = int(sys.argv[1].split(":")[1]), int(sys.argv[2]), b"GET /none HTTP/1.1\r\nHost: a\r\n\r\n"
+            def connect(text):
+                each = socket.create_connection(("127.0.0.1", port))
+                each.sendall(text)
+                return each
+            def is_answered(each): return any(b"/readyz" in part for part in iter(lambda: each.recv(4096), b""))
+            def is_open(each):
+                poll = select.poll()
+                poll.register(each, select.POLLIN)
+                return not poll.poll(200)
+
+            # A stalled server goes on only when an idle connection times out.
+            witness, burst = connect(b""), [connect(request) for _ in range(128)]
+            assert all(map(is_answered, burst)) and is_open(witness)
+            os.kill(pid, signal.SIGSTOP)
+            time.sleep(0.1)
+            for each in burst: each.sendall(request)
+            os.kill(pid, signal.SIGCONT)
+            print("burst", all(map(is_answered, burst)) and is_open(witness))
+            for each in burst: each.close()
+            idle = [connect(b"GET /" * (number % 2)) for number in range(1000)]
+            print("idle", is_answered(connect(request)) and is_open(idle[300]))
+            """#
+        let result = try run("/usr/bin/python3", ["-c", clients, port, "\(programs[0].pid)"])
+        #expect(result.output == "burst True\nidle True\n", "\(result.all)")
+    }
+
+    /// Saves pictures for a phone and a desktop, and checks that the view fits both and follows the colour scheme.
+    private func photograph(_ name: String, in browser: Browser) throws {
+        var backgrounds: Set<String> = []
+        for (scheme, width) in [("dark", 360), ("light", 1200)] {
+            try browser.call(
+                "Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
+            try browser.call(
+                "Emulation.setDeviceMetricsOverride",
+                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
+            #expect(try browser.evaluate("document.documentElement.scrollWidth <= innerWidth") == "true")
+            backgrounds.insert(try browser.evaluate("getComputedStyle(document.body).backgroundColor"))
+            try browser.saveScreenshot(productsFolder.path + "/\(name)-\(scheme)-\(width).png")
+        }
+        #expect(backgrounds.count == 2)
+    }
+
     @Test func `the page is live, light and dark, fits a phone, and loads nothing from elsewhere`() throws {
         try formCluster()
         try startWeb()
@@ -171,7 +219,9 @@ final class WebTests {
 
         try cluster.must(
             "m1", "service", "create", "-d", "--name", "bad", "--process", "--", "/<img src=x onerror=alert(1)>")
-        try cluster.must("m1", "secret", "update", "--parallelism", "1", "--delay", "1h", "db", "-", input: "new")
+        try cluster.must(
+            "m1", "secret", "update", "--parallelism", "1", "--delay", "1h", "--note", "<b>yearly</b>", "db", "-",
+            input: "new")
         cluster.kill("w1")
         try waitShown(
             "w1 went down", "bad runs 0 of 1 tasks", "conclave service ps --no-trunc bad", "<img src=x", "v2 running")
@@ -182,18 +232,31 @@ final class WebTests {
             try browser.evaluate(
                 "performance.getEntriesByType('resource').every((each) => each.name.startsWith(origin))") == "true")
 
-        var backgrounds: Set<String> = []
-        for (scheme, width) in [("light", 1200), ("dark", 1200), ("light", 360), ("dark", 360)] {
-            try browser.call(
-                "Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
-            try browser.call(
-                "Emulation.setDeviceMetricsOverride",
-                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
-            #expect(try browser.evaluate("document.documentElement.scrollWidth <= innerWidth") == "true")
-            backgrounds.insert(try browser.evaluate("getComputedStyle(document.body).backgroundColor"))
-            try browser.saveScreenshot(productsFolder.path + "/page-\(scheme)-\(width).png")
+        try photograph("page", in: browser)
+
+        func click(_ text: String) throws {
+            #expect(try browser.evaluate("[...document.links].find((a) => a.text == '\(text)').click()") == "undefined")
         }
-        #expect(backgrounds.count == 2)
+        try click("db")
+        try waitShown("secret db", "History", "being replaced", "<b>yearly</b>", "v1 → v2", "Batch 1", "Stage")
+        try photograph("page-secret", in: browser)
+        try click("web")
+        try waitShown("service web", "No port is open.")
+        try click("Overview")
+        try waitShown("Managers", "Expires")
+        _ = try browser.evaluate("document.querySelector('#filter').focus()")
+        try browser.call("Input.insertText", ["text": "<IMG replicated"])
+        try cluster.waitUntil("one row is left") {
+            try browser.evaluate("document.querySelectorAll('tbody tr').length") == "1"
+        }
+        try click("bad")
+        try waitShown("service bad", "Errors", "<img src=x")
+        #expect(try browser.evaluate("document.images.length") == "0")
+        try photograph("page-service", in: browser)
+        _ = try browser.evaluate("history.back()")
+        try cluster.waitUntil("the filter is back") {
+            try browser.evaluate("document.querySelector('#filter').value") == "<IMG replicated"
+        }
         kill(programs[0].pid, SIGKILL)
         try waitShown("No connection")
     }

@@ -11,7 +11,7 @@ struct SiteTests {
         var state = DaemonState.leader
         func readState() -> DaemonState { state }
         func readCluster() -> ClusterSample { ClusterSample() }
-        func readOverview() -> String { "{}" }
+        func readOverview() -> Overview { Overview(sample: ClusterSample()) }
     }
 
     /// The status codes of `/metrics` and `/overview.json`.
@@ -59,7 +59,7 @@ struct SiteTests {
         }
         sample.sources = [SourceSummary(ShownSecret { $0.secret = secret })]
         let tasks = [ShownTask { ($0.task, $0.held) = (StoredTask(), [held]) }]
-        #expect(Overview(sample: sample, tasks: tasks).json.text.contains("db v1, refused v2"))
+        #expect(Overview(sample: sample, tasks: tasks).json().text.contains("db v1, refused v2"))
     }
 
     @Test(arguments: [[], [BackupRecord.outdatedWarning]])
@@ -68,7 +68,7 @@ struct SiteTests {
         let backups = BackupRecord { $0.stored = Timestamp(rawValue: 1) }
         sample.own = ClusterStatus { $0.role = .manager }
         sample.cluster = ClusterStatus { ($0.backups, $0.warnings) = (backups, warnings) }
-        let note = Overview(sample: sample).json["summary"]?.array?.last?["note"]?.string
+        let note = Overview(sample: sample).json()["summary"]?.array?.last?["note"]?.string
         #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
     }
 
@@ -79,7 +79,7 @@ struct SiteTests {
             ($0.name, $0.job, $0.replicated) = ("migrate", JobSpec(), ReplicatedMode { $0.replicas = 2 })
         }
         sample.services = [ShownService { ($0.service, $0.completed) = (Service { $0.spec = spec }, 2) }]
-        let row = Overview(sample: sample).json["tables"]?.array?[1]["rows"]?.array?[0].array
+        let row = Overview(sample: sample).json()["tables"]?.array?[1]["rows"]?.array?[0].array
         #expect(row?[1]["text"] == "0 running, 2/2 completed" && row?[2]["text"] == "replicated job")
         #expect(Overview(sample: sample).problems == [])
         (sample.services[0].completed, sample.services[0].desired) = (1, 1)
@@ -96,7 +96,7 @@ struct SiteTests {
                 )
             }
         }
-        let table = Overview(sample: sample).json["tables"]?.array?[1]
+        let table = Overview(sample: sample).json()["tables"]?.array?[1]
         #expect(table?["more"] == 100 && table?["rows"]?.array?[0].array?[0]["text"] == "s300")
     }
 }

@@ -2,13 +2,20 @@
 
 // Serves a listening socket from the thread that calls MHD_run_wait. Swift can't call the variadic function itself.
 static inline struct MHD_Daemon *cm_start(
-    int socket, unsigned connections, unsigned idle_seconds, MHD_AccessHandlerCallback handler, void *context) {
+    int socket, unsigned connections, unsigned idle_seconds, MHD_AccessHandlerCallback handler,
+    MHD_NotifyConnectionCallback notify, void *context) {
     return MHD_start_daemon(
         MHD_USE_EPOLL, 0, NULL, NULL, handler, context, MHD_OPTION_LISTEN_SOCKET, socket, MHD_OPTION_CONNECTION_LIMIT,
-        connections, MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds, MHD_OPTION_END);
+        connections, MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds, MHD_OPTION_NOTIFY_CONNECTION, notify, context,
+        MHD_OPTION_END);
+}
+
+static inline int cm_socket(struct MHD_Connection *connection) {
+    return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
 // The names under which Swift imports these constants differ between versions of the library.
 static const enum MHD_Result cm_yes = MHD_YES, cm_no = MHD_NO;
-static const enum MHD_ValueKind cm_header = MHD_HEADER_KIND;
+static const enum MHD_ValueKind cm_header = MHD_HEADER_KIND, cm_argument = MHD_GET_ARGUMENT_KIND;
+static const enum MHD_ConnectionNotificationCode cm_started = MHD_CONNECTION_NOTIFY_STARTED;
 static const enum MHD_ResponseMemoryMode cm_copy = MHD_RESPMEM_MUST_COPY;

@@ -23,7 +23,7 @@ final class Observer: SiteSource {
     private let client: ClusterClient
     private let statuses = Kept<ClusterSample>()
     private let lists = Kept<ClusterSample>()
-    private let overview = Kept<String>()
+    private let overview = Kept<Overview>()
     private var events = RecentEvents()
 
     init(host: String) { client = ClusterClient(undialled: host, timeout: .seconds(2)) }
@@ -32,7 +32,7 @@ final class Observer: SiteSource {
 
     func readCluster() -> ClusterSample { lists.value(fetchLists) }
 
-    func readOverview() -> String {
+    func readOverview() -> Overview {
         overview.value {
             var (sample, tasks) = (readCluster(), [ShownTask]())
             if sample.own?.role == .manager, sample.own?.locked == false {
@@ -43,7 +43,7 @@ final class Observer: SiteSource {
                     tasks = list.tasks
                 }
             }
-            return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock).json.text
+            return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock)
         }
     }
 

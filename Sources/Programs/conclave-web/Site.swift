@@ -8,8 +8,7 @@ import Text
 protocol SiteSource {
     func readState() -> DaemonState
     func readCluster() -> ClusterSample
-    /// The state of the page, as JSON.
-    func readOverview() -> String
+    func readOverview() -> Overview
 }
 
 /// Which path shows what, and to whom.
@@ -29,6 +28,7 @@ struct Site {
         var authorization = ""
         /// Whether a proxy says that it passes the request on.
         var isProxied = false
+        var query = PageQuery()
     }
 
     struct Answer {
@@ -74,7 +74,8 @@ struct Site {
             return refusal(of: request)
                 ?? Answer(type: "text/plain; version=0.0.4", source.readCluster().metrics.map(\.text).joined().utf8)
         case "/overview.json":
-            return refusal(of: request) ?? Answer(type: "application/json", source.readOverview().utf8)
+            return refusal(of: request)
+                ?? Answer(type: "application/json", source.readOverview().json(for: request.query).text.utf8)
         default: return Answer(404, "there are /, /metrics, /healthz and /readyz")
         }
     }

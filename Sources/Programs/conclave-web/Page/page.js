@@ -1,8 +1,14 @@
 // Lays out overview.json, and fetches it again every second. Text from the cluster only ever becomes text nodes.
+// The address's fragment holds the arguments of overview.json, so that every view has a link and Back works.
 "use strict";
 
-const main = document.querySelector("main");
-const [node, verdict, login, token] = ["node", "verdict", "login", "token"].map((id) => document.getElementById(id));
+const [main, nav, node, verdict, login, token, bar, filter] =
+  ["main", "nav", "#node", "#verdict", "#login", "#token", "#bar", "#filter"].map((name) => document.querySelector(name));
+const limits = { problems: 5, rowsAmongTables: 10, rowsAlone: 100, unbrokenCharacters: 18 };
+
+const currentView = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+const encode = (view) => String(new URLSearchParams(Object.entries(view).filter(([, value]) => value)));
+const rowLimit = (view) => (view.table ? limits.rowsAlone : limits.rowsAmongTables);
 
 function element(tag, className, ...children) {
   const made = Object.assign(document.createElement(tag), { className });
@@ -10,22 +16,61 @@ function element(tag, className, ...children) {
   return made;
 }
 
-function cell({ text, tone, progress }) {
-  if (!progress) return element("td", tone, text);
-  const [done, all] = progress;
-  const bar = Object.assign(element("progress", ""), { max: all || 1, value: done });
-  return element("td", tone, `${text}, ${done}/${all}`, bar);
+function linked(text, view) {
+  return view ? Object.assign(element("a", "", text), { href: `#${encode(view)}` }) : element("span", "", text);
 }
 
-function section({ title, headings, rows, empty, more }) {
+function cell(tag, { text, tone, progress, link }, label) {
+  const made = element(tag, tone, text && linked(progress ? `${text}, ${progress.join("/")}` : text, link));
+  if (progress) made.append(Object.assign(element("progress", ""), { max: progress[1] || 1, value: progress[0] }));
+  if (label) made.dataset.label = label;
+  made.classList.toggle("short", text.length <= limits.unbrokenCharacters);
+  return made;
+}
+
+function pages({ title, rows, skipped, more }, view) {
+  const [end, total] = [skipped + rows.length, skipped + rows.length + more];
+  if (!view.table) return element("p", "pages", linked(`Show all ${total}`, { ...view, table: title }));
+  return element("p", "pages faint", `${skipped + 1}–${end} of ${total}`,
+    skipped && linked("Previous", { ...view, skip: Math.max(0, skipped - rowLimit(view)) }),
+    more && linked("Next", { ...view, skip: end }));
+}
+
+function section(table, view) {
+  const { title, headings, rows, empty, skipped, more } = table;
+  const line = (row) => element("tr", "", ...row.map((each, place) => cell("td", each, headings[place])));
   const head = element("thead", "", element("tr", "", ...headings.map((text) => element("th", "", text))));
-  const body = element("tbody", "", ...rows.map((row) => element("tr", "", ...row.map(cell))));
+  const body = element("tbody", "", ...rows.map(line));
   const content = rows.length ? element("table", "card", head, body) : element("p", "card faint", empty);
-  return element("section", "", element("h2", "", title), content, more && element("p", "faint", `and ${more} more`));
+  return element("section", "", element("h2", "", title), content, skipped + more && pages(table, view));
 }
 
-function problem({ tone, text, advice }) {
-  return element("div", `card problem ${tone}`, element("div", "", text), advice && element("code", "", advice));
+function subject({ kind, name }, facts) {
+  const lines = facts.flatMap(({ label, value }) => [element("dt", "faint", label), cell("dd", value)]);
+  const title = element("h2", "subject", element("span", "faint", `${kind} `), name);
+  return element("div", "", title, element("dl", "card", ...lines));
+}
+
+function problem({ tone, text, advice, link }) {
+  const sentence = element("div", "", text, link && " ", link && linked("Open", link));
+  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", advice));
+}
+
+function tab(table, view) {
+  const made = linked(table ?? "Overview", { table, filter: !view.kind && view.filter });
+  if (!view.kind && view.table === table) made.setAttribute("aria-current", "page");
+  return made;
+}
+
+// Replaces only the nodes that differ, so that the reader's selection, focus and click survive a refresh.
+function update(parent, children) {
+  children.forEach((child, place) => {
+    const old = parent.childNodes[place];
+    if (!old) parent.append(child);
+    else if (old.cloneNode().isEqualNode(child.cloneNode())) update(old, [...child.childNodes]);
+    else old.replaceWith(child);
+  });
+  while (parent.childNodes.length > children.length) parent.lastChild.remove();
 }
 
 function tile({ label, value, note }) {
@@ -38,24 +83,24 @@ function announce(text, tone) {
   document.title = `${text} · Conclave`;
 }
 
-function show(overview) {
+function show(overview, view) {
   const { problems, moreProblems } = overview;
   const count = problems.length + moreProblems;
   const tone = problems.some((each) => each.tone === "bad") ? "bad" : count ? "warning" : "good";
   announce(count ? `${count} problem${count === 1 ? "" : "s"}` : "All is well", tone);
   node.textContent = [overview.node, overview.standing.replace("-", " "), overview.version].filter(Boolean).join(" · ");
+  const isHome = !view.kind && !view.table && !view.filter;
+  const tables = overview.tables.filter((table) => !view.filter || table.rows.length);
   const parts = [
-    element("div", "", ...problems.map(problem), moreProblems && element("p", "faint", `and ${moreProblems} more`)),
-    element("div", "tiles", ...overview.summary.map(tile)),
-    ...overview.tables.map(section),
+    view.kind && subject(view, overview.facts),
+    isHome && element("div", "", ...problems.slice(0, limits.problems).map(problem),
+      count > limits.problems && linked(`Show all ${count} problems`, { table: "Problems" })),
+    isHome && element("div", "tiles", ...overview.summary.map(tile)),
+    ...tables.map((table) => section(table, view)),
+    view.filter && !tables.length && element("p", "faint", "Nothing matches the filter."),
   ];
-  // A part that has not changed stays, and with it the reader's selection.
-  parts.forEach((part, place) => {
-    const old = main.children[place];
-    if (!old) main.append(part);
-    else if (!old.isEqualNode(part)) old.replaceWith(part);
-  });
-  while (main.children.length > parts.length) main.lastChild.remove();
+  update(nav, [undefined, ...overview.sections].map((table) => tab(table, view)));
+  update(main, parts.filter(Boolean));
 }
 
 async function refresh() {
@@ -64,12 +109,16 @@ async function refresh() {
     sessionStorage.token = location.hash.slice("#token=".length);
     history.replaceState(null, "", location.pathname);
   }
+  const [hash, view] = [location.hash, currentView()];
   try {
     const headers = sessionStorage.token ? { Authorization: `Bearer ${encodeURI(sessionStorage.token)}` } : {};
-    const answer = await fetch("overview.json", { headers, signal: AbortSignal.timeout(20000) });
+    const address = `overview.json?${encode({ ...view, rows: rowLimit(view) })}`;
+    const answer = await fetch(address, { headers, signal: AbortSignal.timeout(20000) });
+    const overview = answer.ok && await answer.json();
+    if (hash !== location.hash) return refresh();
     login.hidden = answer.status !== 401;
-    main.hidden = !login.hidden;
-    if (answer.ok) show(await answer.json());
+    main.hidden = bar.hidden = !login.hidden;
+    if (overview) show(overview, view);
     else if (login.hidden) announce(await answer.text(), "bad");
     else announce(sessionStorage.token ? "Wrong token" : "Token needed", "warning");
     main.className = answer.ok ? "" : "stale";
@@ -85,7 +134,27 @@ login.addEventListener("submit", (event) => {
   token.value = "";
 });
 
-(async function keepFresh() {
+let [timer, isFetching] = [0, false];
+
+// One request at a time, however fast the reader types: `refresh` asks again if the view has changed meanwhile.
+async function keepFresh() {
+  if (isFetching) return;
+  clearTimeout(timer);
+  isFetching = true;
   if (!document.hidden) await refresh();
-  setTimeout(keepFresh, 1000);
-})();
+  isFetching = false;
+  timer = setTimeout(keepFresh, 1000);
+}
+
+function openView() {
+  filter.value = currentView().filter ?? "";
+  scrollTo(0, 0);
+  keepFresh();
+}
+
+filter.addEventListener("input", () => {
+  history.replaceState(null, "", `#${encode({ ...currentView(), filter: filter.value, skip: 0 })}`);
+  keepFresh();
+});
+addEventListener("hashchange", openView);
+openView();

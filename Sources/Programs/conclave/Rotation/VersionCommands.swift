@@ -195,17 +195,8 @@ struct VersionCommands: Sendable {
     }
 }
 
-extension HeldVersion {
-    /// The stage for people; `waiting` before the task's node has reported one.
-    var stageText: String { stage == .unspecified ? "waiting" : atStart && stage == .swapped ? "started" : stage.word }
-}
-
 extension Session {
-    /// The day on which a version expires, with a mark once that is near or past; empty: it never does.
     func expiry(of version: StoredVersion?) -> String {
-        guard let version, let warning = version.warnsFrom else { return "" }
-        let time = Timestamp(rawValue: UInt64(clamping: now))
-        let day = Moments.timestamp(Int64(clamping: version.expires.rawValue)).prefix(10)
-        return day + (version.expires <= time ? " (expired)" : warning <= time ? " (soon)" : "")
+        version?.expiryText(at: Timestamp(rawValue: UInt64(clamping: now))) ?? ""
     }
 }

@@ -1,0 +1,144 @@
+import DockerJSON
+import Metrics
+import Model
+import Text
+import Wire
+
+/// The tables of the whole cluster.
+extension Overview {
+    var problemTable: PageTable {
+        let rows = problems.map { [Cell($0.text, $0.tone, link: $0.link), Cell($0.advice)] }
+        return PageTable("Problems", ["Problem", "Try"], empty: "Nothing needs action.", rows)
+    }
+
+    var sourceTable: PageTable {
+        let rollouts = Dictionary(sample.rollouts.map { ($0.rollout?.id ?? .none, $0) }) { first, _ in first }
+        let rows = sample.sources.map { source -> [Cell] in
+            [
+                Cell(Subject(source.object)), Cell(source.object.source.kind), Self.versionCell(source),
+                source.object.standing.flatMap { rollouts[$0.rolloutID] }.map {
+                    Self.rolloutCell($0, of: source.object.source)
+                } ?? "",
+                Cell(source.services.prefix(5).joined(separator: ", ") + (source.services.count > 5 ? ", …" : "")),
+                Cell(ago(source.object.newest?.created ?? now)), expiryCell(source),
+            ]
+        }
+        return PageTable(
+            "Secrets and configs", ["Name", "Kind", "Version", "Rollout", "Used by", "Changed", "Expires"],
+            empty: "None yet: conclave secret create", rows)
+    }
+
+    static func versionCell(_ source: SourceSummary) -> Cell {
+        "v\(source.current) \(source.using == 0 ? "" : "on \(source.holding)/\(source.using) tasks")"
+    }
+
+    func expiryCell(_ source: SourceSummary) -> Cell {
+        guard let version = source.object[version: source.object.completed], let warning = version.warnsFrom else {
+            return ""
+        }
+        return Cell(version.expiryText(at: now), version.expires <= now ? .bad : warning <= now ? .warning : .plain)
+    }
+
+    static func rolloutCell(_ shown: ShownRollout, of source: Source) -> Cell {
+        let rollout = shown.rollout ?? Rollout()
+        let text = "v\(rollout.steps.first { $0.source == source }?.to ?? 0) \(rollout.state.word)"
+        guard !rollout.state.hasEnded else { return Cell(text, rollout.state == .rolledBack ? .warning : .good) }
+        return Cell(
+            text, rollout.state == .paused || rollout.state == .rollingBack ? .warning : .busy,
+            progress: (shown.confirmed, shown.tasks))
+    }
+
+    static let serviceHeadings = ["Name", "Tasks", "Mode", "Runs", "Update"]
+
+    var serviceTable: PageTable {
+        PageTable(
+            "Services", Self.serviceHeadings, empty: "None yet: conclave service create",
+            sample.services.map(serviceRow))
+    }
+
+    func serviceRow(_ shown: ShownService) -> [Cell] {
+        let service = shown.service ?? Service()
+        let tone: Tone =
+            shown.running >= shown.desired ? .good : !lacksTasks(shown) ? .busy : shown.running == 0 ? .bad : .warning
+        let count =
+            service.spec?.job == nil
+            ? "\(shown.running)/\(shown.desired) running"
+            : "\(shown.running) running, \(shown.completed)/\(shown.totalCompletions) completed"
+        let update = service.updateStatus?.state.dockerWord.split(separator: "_").joined(separator: " ") ?? ""
+        return [
+            Cell(Subject(service: service.name)), isLed ? Cell(count, tone) : "unknown",
+            Cell((service.spec ?? ServiceSpec()).modeWords),
+            Cell(service.spec?.task?.container?.image ?? service.spec?.task?.program?.command.first ?? ""),
+            Cell(update, service.isPaused ? .warning : .plain),
+        ]
+    }
+
+    var nodeTable: PageTable {
+        let rows = sample.nodes.map { shown -> [Cell] in
+            let node = shown.node ?? Node()
+            let state: Cell =
+                isLed
+                ? Cell(node.stateWord.lowercased(), node.status?.state == .ready ? .good : .bad)
+                : node.role != .manager
+                    ? "unknown" : shown.reachable ? Cell("reachable", .good) : Cell("unreachable", .bad)
+            return [
+                Cell(node.name), state, Cell(shown.leader && isLed ? "leader" : node.role.dockerWord),
+                Cell(node.availabilityWord.lowercased()),
+                Cell(node.address), Cell(node.description?.version ?? ""),
+            ]
+        }
+        return PageTable("Nodes", ["Name", "State", "Role", "Availability", "Address", "Version"], empty: "", rows)
+    }
+
+    var taskTable: PageTable { taskTable(of: tasks) }
+
+    /// What an empty table of tasks says.
+    func withoutTasks(_ text: String) -> String {
+        isLed && sample.failure == nil ? text : "Only a leader knows the tasks."
+    }
+
+    func taskTable(of tasks: [ShownTask]) -> PageTable {
+        let names = Dictionary(sample.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
+        let rows = tasks.compactMap { shown -> [Cell]? in
+            guard let task = shown.task, !task.hasEnded else { return nil }
+            let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
+            return [
+                task.nameCell,
+                Cell(task.state.dockerWord.lowercased(), task.state == .running ? .good : .busy), Cell(shown.nodeName),
+                Cell(ago(task.status?.since ?? now)),
+                Cell(task.shownError.isEmpty ? held.prefix(4).joined(separator: ", ") : task.shownError),
+            ]
+        }
+        return PageTable(
+            "Tasks", ["Name", "State", "Node", "Since", "Holds"],
+            empty: withoutTasks("No task is running."), rows)
+    }
+
+    var eventTable: PageTable {
+        let rows = events.map { event -> [Cell] in
+            let isBad = ["down", "failed", "rejected", "rolled back", "paused"].contains(event.state)
+            let what = event.event == "update" && !event.state.isEmpty ? event.state : event.event + "d"
+            return [
+                "\(event.type) \(event.name)", Cell(what, isBad ? .warning : .plain), Cell(event.shownActor),
+                Cell(ago(event.time)),
+            ]
+        }
+        return PageTable(
+            "Last events", ["Object", "Event", "By", "When"], empty: "Nothing has happened since this manager started.",
+            rows)
+    }
+}
+
+extension StoredTask {
+    var nameCell: Cell { Cell(slot > 0 ? name : serviceName, link: Subject(service: serviceName)) }
+
+    var shownError: String {
+        guard let status else { return "" }
+        // A task that was orphaned with its node had no chance to report an error.
+        return (status.error.isEmpty && status.state == .orphaned ? status.message : status.error).withoutProgramOutput
+    }
+}
+
+extension Service {
+    var isPaused: Bool { updateStatus?.state == .paused || updateStatus?.state == .rollbackPaused }
+}
