@@ -7,7 +7,7 @@ struct LaunchPlan: Sendable {
     var options: AgentDriver.Options
 
     /// The default `PATH` of a task.
-    static let path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    static let path = LaunchLimits.searchPath
 
     /// The task's user: the one that its service names, or else the service's own user from the node's range.
     ///

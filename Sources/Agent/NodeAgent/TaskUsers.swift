@@ -14,6 +14,9 @@ package struct TaskUsers: Hashable, Sendable {
 
     package init() {}
 
+    /// The node's `NodeDescription.userIDs`, by which managers keep two services from one ID.
+    package var describedCount: UInt32 { range.count < StoreLimits.userOrdinals ? UInt32(range.count) : 0 }
+
     /// Checks that no account on the host can become a user of `range`, and so read the secrets of its tasks.
     ///
     /// - Throws: naming the file and the account that reaches into the range, or the file that can't be read.

@@ -97,7 +97,7 @@ extension RequestPlanner {
         case .putService(let put):
             var command = CreateService()
             command.id = ServiceID(random: &generator)
-            try put.spec?.checkAdmissible()
+            try store.admitSpec(put.spec)
             command.spec = try store.resolvingReferences(put.spec)
             return Planned(command: .createService(command))
         case .replaceService(let replace): return try plan(replace)
@@ -232,7 +232,7 @@ extension RequestPlanner {
             command.spec = spec
             if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
         } else {
-            try replace.spec?.checkAdmissible()
+            try store.admitSpec(replace.spec)
             command.spec = try store.resolvingReferences(replace.spec)
         }
         return Planned(command: .updateService(command))
@@ -282,7 +282,7 @@ extension RequestPlanner {
             }
             command.piece = .config(staged)
         case .service(let service):
-            try service.spec?.checkAdmissible()
+            try store.admitSpec(service.spec)
             let staged = StagedService {
                 $0.id = ServiceID(random: &generator)
                 $0.spec = service.spec

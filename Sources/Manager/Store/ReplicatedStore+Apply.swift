@@ -163,6 +163,7 @@ extension ReplicatedStore {
             cluster.keyState?.turned = purge
         }
         if level < FeatureLevel.networks, command.level >= FeatureLevel.networks { fillStackFields() }
+        if level < FeatureLevel.returns, command.level >= FeatureLevel.returns { skipEarlierOrdinals(at) }
         cluster.level = command.level
         put(cluster, at)
         if command.level >= FeatureLevel.networks { numberAllNodes() }

@@ -34,6 +34,8 @@ package struct ReplicatedStore: Sendable {
     var deployments = OrderedMap<DeploymentID, Deployment>()
     var requests: RequestMemory
     var audit = AuditTrail()
+    /// Where the search for a new service's user ordinal begins.
+    var nextOrdinal: UInt32 = 0
 
     // MARK: Derived
 

@@ -22,8 +22,7 @@ struct ProcessRules {
 
     private static func error(_ detail: String) -> SystemError { SystemError("start a task", detail: detail) }
 
-    /// Paths that the sandbox reserves.
-    private static let taken = ["/proc", "/sys", "/dev", "/run/secrets", "/run/configs"]
+    private static let taken = LaunchLimits.reservedPaths
 
     /// The mounts, with sources and targets as `HostPath` resolves them; outer ones first, as an engine orders them.
     ///

@@ -36,6 +36,8 @@ struct NodeIndexes: Sendable {
     var categories: [NodeCategory: Int] = [:]
     /// The `networkNumber` of each row.
     var numbers: Set<UInt32> = []
+    /// The number of rows for each `NodeDescription.userIDs`.
+    var userWidths: [UInt32: Int] = [:]
     @usableFromInline var byMember: [MemberID: NodeID] = [:]
 }
 
@@ -53,11 +55,13 @@ extension Indexes {
             nodes.byKey[old.key] = others.isEmpty ? nil : others
             if old.role == .worker { nodes.workerRows -= 1 }
             nodes.categories.addCount(-1, of: NodeCategory(old))
+            nodes.userWidths.addCount(-1, of: old.description?.userIDs ?? 0)
         }
         if let new {
             nodes.byKey[new.key] = (nodes.byKey[new.key, default: []] + [new.id]).sorted()
             if new.role == .worker { nodes.workerRows += 1 }
             nodes.categories.addCount(1, of: NodeCategory(new))
+            nodes.userWidths.addCount(1, of: new.description?.userIDs ?? 0)
         }
     }
 }

@@ -26,7 +26,16 @@ struct Deployment: Equatable, Sendable {
 
     /// When the first piece arrived; the deployment is dropped `StoreLimits.stagedNanoseconds` later.
     var begun: Timestamp
-    var pieces: [Piece] = []
+    private(set) var pieces: [Piece] = []
+    /// The bytes that the pieces add to the store's footprint.
+    private(set) var specBytes = 0
+
+    init(begun: Timestamp) { self.begun = begun }
+
+    mutating func addPiece(_ piece: Piece) {
+        pieces.append(piece)
+        specBytes += piece.specBytes
+    }
 
     /// The approximate size in bytes.
     var weight: Int { pieces.reduce(0) { $0 + $1.weight } }

@@ -84,7 +84,7 @@ struct Footprint: Sendable {
 extension ReplicatedStore {
     /// Bytes that specs and tasks take or may come to take, including those of stacks that are being deployed.
     package var footprint: Int {
-        let staged = deployments.reduce(0) { $1.value.pieces.reduce($0) { $0 + $1.specBytes } }
+        let staged = deployments.reduce(0) { $0 + $1.value.specBytes }
         return indexes.footprint.stored + indexes.footprint.claimed.bytes(nodes: nodes.count) + staged
     }
 

@@ -36,7 +36,7 @@ package struct Placeholders {
     }
 
     /// The placeholders of a sample task for a spec.
-    init(tryOut spec: ServiceSpec, _ at: ApplyContext) {
+    init(tryOut spec: ServiceSpec, level: UInt32) {
         var task = StoredTask()
         task.serviceName = spec.name
         task.slot = 1
@@ -45,7 +45,7 @@ package struct Placeholders {
         var node = Node()
         node.name = "node"
         self.init(task, service, on: node)
-        allowsConditions = at.level >= FeatureLevel.networks
+        allowsConditions = level >= FeatureLevel.networks
     }
 
     private func makeFacts() -> JSON {
@@ -111,7 +111,7 @@ package struct Placeholders {
     private mutating func fill(_ text: inout String, _ what: String) throws(Failure) { text = try fill(text, what) }
 
     private mutating func fill(_ text: String, _ what: String) throws(Failure) -> String {
-        guard Self.isTemplate(text) else { return text }
+        guard Self.isTemplate(text, .placeholders) else { return text }
         guard text.utf8.count <= StoreLimits.templateBytes else {
             throw Self.failure(what, "a text with placeholders has at most \(StoreLimits.templateBytes) bytes")
         }

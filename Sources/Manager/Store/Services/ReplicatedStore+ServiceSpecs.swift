@@ -12,7 +12,7 @@ extension ReplicatedStore {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
         try TaskRules.checkTaskSpec(task)
-        _ = try Placeholders(tryOut: spec, at).filled(program)
+        _ = try Placeholders(tryOut: spec, level: at.level).filled(program)
         let isContainer = task.container != nil
         var targets: [Targets.Use] = []
         for place in program.secrets.indices {

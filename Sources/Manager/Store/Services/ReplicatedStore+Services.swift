@@ -15,18 +15,14 @@ extension ReplicatedStore {
         guard command.id != .none, services[command.id] == nil, !hasTasks(command.id) else {
             throw Self.idTaken(command.id)
         }
-        var ordinal: UInt32 = 0
-        while indexes.ordinals[ordinal] != nil { ordinal += 1 }
-        guard ordinal < StoreLimits.userOrdinals else {
-            throw Failure(.unavailable, "there can be no more than \(StoreLimits.userOrdinals) services")
-        }
         var service = Service()
         service.id = command.id
         service.spec = spec
-        service.userOrdinal = ordinal
+        service.userOrdinal = try freeOrdinal(at)
         updateJobStatus(of: &service, at)
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
+        if at.level >= FeatureLevel.returns { nextOrdinal = service.userOrdinal + 1 }
         return Self.successOutcome(service.id, at)
     }
 

@@ -13,12 +13,13 @@ extension ReplicatedStore {
         if case .config(let config) = content { try Self.checkConfigData(data: config.data) }
         if !at.sealed.isEmpty { try Self.checkEnvelope(envelope: at.sealed) }
         let piece = Deployment.Piece(content: content.owned, sealed: Bytes(at.sealed.array).copied())
-        let kept = deployments.filter { !Self.isExpired($0.value, at) }
-        var deployment = kept.first { $0.key == command.deployment }?.value ?? Deployment(begun: at.time)
+        let kept = deployments.count { !Self.isExpired($0.value, at) }
+        var deployment = deployments[command.deployment] ?? Deployment(begun: at.time)
+        if Self.isExpired(deployment, at) { deployment = Deployment(begun: at.time) }
         guard deployment.pieces.count < StoreLimits.pieces else {
             throw Failure(.invalid, "a stack can have at most \(StoreLimits.pieces) services, secrets and configs")
         }
-        guard kept.count < StoreLimits.deployments || !deployment.pieces.isEmpty else {
+        guard kept < StoreLimits.deployments || !deployment.pieces.isEmpty else {
             throw Failure(
                 .unavailable, "too many stacks are being deployed at once",
                 why: "an unfinished deployment counts for ten minutes", try: "again later")
@@ -26,7 +27,9 @@ extension ReplicatedStore {
         try checkRoom(piece.weight)
         try checkFootprint(adding: piece.specBytes, for: "this stack", at)
         dropDeployments(expiredAt: at)
-        deployment.pieces.append(piece)
+        // Taken out first, or each piece would copy all earlier ones.
+        deployments[command.deployment] = nil
+        deployment.addPiece(piece)
         weight += piece.weight
         deployments[command.deployment] = deployment
         return Self.successOutcome(command.deployment, at)

@@ -36,7 +36,7 @@ extension ServiceSpec {
     /// node could mount.
     ///
     /// Called before a spec is proposed, not by apply, so that entries from versions without these bounds still apply.
-    package func checkAdmissible() throws(Failure) {
+    func checkAdmissible() throws(Failure) {
         let placement = task?.placement ?? Placement()
         let longest = (placement.constraints + placement.spread).map(\.utf8.count).max() ?? 0
         let bounds = [

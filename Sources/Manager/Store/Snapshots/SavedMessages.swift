@@ -14,6 +14,8 @@ package struct StoreHead: Message {
     var requestsForgotten = Index.zero
     /// The time of the last command.
     var time = Timestamp.zero
+    /// Where the search for a new service's user ordinal begins. Level 8.
+    var nextOrdinal: UInt32 = 0
     var unknown = UnknownFields()
 
     package init() {}
@@ -26,6 +28,7 @@ package struct StoreHead: Message {
         try coder.message(5, "configuration", &configuration)
         try coder.uint64(6, "requests_forgotten", &requestsForgotten)
         try coder.uint64(7, "time", &time)
+        try coder.uint32(8, "next_ordinal", &nextOrdinal)
         try coder.unknown(&unknown)
     }
 }

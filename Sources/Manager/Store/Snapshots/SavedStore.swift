@@ -55,6 +55,7 @@ package struct SavedStore: Sendable {
         head.configuration = store.configuration
         head.requestsForgotten = store.requests.forgotten
         head.time = store.time
+        head.nextOrdinal = store.nextOrdinal
         self.head = head
         cluster = store.cluster
         cursors = SavedKind.rowKinds.map { $0.makeCursor(in: store) }

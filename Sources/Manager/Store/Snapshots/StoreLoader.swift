@@ -133,6 +133,7 @@ package struct StoreLoader: Sendable {
         store.configuration = head.configuration ?? Configuration()
         store.requests.forgotten = head.requestsForgotten
         store.time = head.time
+        store.nextOrdinal = head.nextOrdinal
     }
 
     private mutating func keep(_ request: RequestRecord) throws(StoreError) {
@@ -151,7 +152,9 @@ package struct StoreLoader: Sendable {
         }
         var deployment = store.deployments[piece.deployment] ?? Deployment(begun: staged.begun)
         let kept = Deployment.Piece(content: content, sealed: sealed)
-        deployment.pieces.append(kept)
+        // Taken out first, or each piece would copy all earlier ones.
+        store.deployments[piece.deployment] = nil
+        deployment.addPiece(kept)
         store.weight += kept.weight
         store.deployments[piece.deployment] = deployment
         self.staged = nil

@@ -48,6 +48,8 @@ public struct NodeDescription: Message {
     public var network: NodeNetwork?
     /// The host is shutting down: the node stops its tasks, and takes no new ones.
     public var isShuttingDown = false
+    /// The number of user IDs that the node has for services; 0: one for each ordinal.
+    public var userIDs: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -68,6 +70,7 @@ public struct NodeDescription: Message {
         try coder.bool(11, "shows_staged", &showsStaged)
         try coder.message(12, "network", &network)
         try coder.bool(13, "is_shutting_down", &isShuttingDown)
+        try coder.uint32(14, "user_ids", &userIDs)
         try coder.unknown(&unknown)
     }
 }

@@ -1,0 +1,55 @@
+import Bytes
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Store
+
+extension Hand {
+    fileprivate init(_ change: (inout Bootstrap) -> Void) {
+        self.init(clustered: false)
+        var founder = Bootstrap.founder
+        change(&founder)
+        run(.bootstrap(founder))
+    }
+
+    /// The ordinals of services that are created and removed one after the other.
+    fileprivate mutating func passingOrdinals(_ count: Int) throws -> [UInt32] {
+        try (0..<count).map { _ in
+            _ = service(spec("passing"))
+            defer { _ = removeService("passing") }
+            return try store.findService("passing").userOrdinal
+        }
+    }
+}
+
+@Suite struct UserOrdinalTests {
+    @Test func `a removed service's ordinal comes again only after all others, also after a snapshot`() throws {
+        var hand = Hand()
+        _ = hand.service(hand.spec("stays"))
+        var ordinals = try hand.passingOrdinals(2)
+        var loader = StoreLoader()
+        for piece in pieces(hand.store) { try loader.loadPortion(piece.bytes) }
+        hand.store = try loader.finishLoading()
+        ordinals += try hand.passingOrdinals(1)
+        hand.store.nextOrdinal = StoreLimits.userOrdinals - 1
+        ordinals += try hand.passingOrdinals(2)
+        #expect(ordinals == [1, 2, 3, 65_535, 1])
+    }
+
+    @Test func `an earlier level gives the lowest ordinal, and an upgrade leaves those behind`() throws {
+        var hand = Hand { $0.cluster?.level = FeatureLevel.networks }
+        let before = try hand.passingOrdinals(2)
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.returns }))
+        let after = try hand.passingOrdinals(2)
+        #expect(before == [0, 0] && after == [6, 7])
+    }
+
+    @Test func `two services never share an ID of a node whose range has room for both`() throws {
+        var hand = Hand { $0.node?.description = NodeDescription { $0.userIDs = 3 } }
+        _ = hand.service(hand.spec("stays"))
+        let ordinals = try hand.passingOrdinals(5)
+        #expect(ordinals == [1, 2, 4, 5, 7])
+    }
+}
