@@ -12,7 +12,7 @@ struct LaptopTests {
         defer { cluster.tearDown() }
         func withNode(_ options: [String], _ body: () throws -> Void) throws {
             let dev = try Running(
-                program, ["dev", "--dir", cluster.folder("dev").path] + options,
+                "/usr/bin/nohup", [program, "dev", "--dir", cluster.folder("dev").path] + options,
                 environment: TestCluster.withoutNetworking)
             defer {
                 kill(dev.pid, SIGINT)
@@ -21,6 +21,8 @@ struct LaptopTests {
             try cluster.waitUntil("the node is ready") {
                 dev.output.contains("CONCLAVE_HOST=unix://\(cluster.socket("dev"))")
             }
+            // Under nohup, a closed terminal neither stops nor erases the node.
+            kill(dev.pid, SIGHUP)
             try body()
             try cluster.waitUntil("the task reads its secret") {
                 try cluster.conclave("dev", "exec", "web.1", "cat", "/run/secrets/db").output == "s3"

@@ -24,13 +24,10 @@ final class BackgroundPolls {
         set.setInterest(read: true, write: false)
     }
 
-    /// Replaces the events that `poll` waits for; none remove it. Returns whether the kernel agreed.
-    @discardableResult
-    func changeEvents(of poll: Poll, from before: Int32, to events: Int32) -> Bool {
-        guard before != events else { return true }
-        let isChanged = cl_epoll_change(set.descriptor, poll.descriptor, before, events) == 0
-        if isChanged || events == 0 { polls[poll.descriptor] = events == 0 ? nil : poll }
-        return isChanged
+    /// Replaces the events that `poll` waits for; none remove it. Returns 0, or the kernel's error.
+    func changeEvents(of poll: Poll, from before: Int32, to events: Int32) -> Int32 {
+        polls[poll.descriptor] = events == 0 ? nil : poll
+        return cl_epoll_change(set.descriptor, poll.descriptor, before, events)
     }
 
     private func serveReady() {

@@ -9,6 +9,17 @@ extension Loop: Signals {
     }
 }
 
+/// Those of `numbers` that this process does not ignore. `nohup`, and a script's `&`, have a signal ignored so that it
+/// won't end the program; a handler would undo that.
+package func heededSignals(_ numbers: Int32...) -> [Int32] {
+    numbers.filter { number in
+        var action = sigaction()
+        unsafe sigaction(number, nil, &action)
+        return unsafe unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self)
+            != unsafeBitCast(SIG_IGN, to: Int.self)
+    }
+}
+
 /// A signal handler on a libuv watcher, which frees itself when it is cancelled.
 @safe
 final class LoopSignal: Platform.Timer {

@@ -73,10 +73,12 @@ package final class Loop {
     /// Runs turns until `condition` holds or `limit` is over; returns whether it holds.
     package func run(until condition: () -> Bool, limit: Duration = .seconds(10)) -> Bool {
         let end = Self.clock() + limit
-        let alarm = after(limit) {}
+        // Either clock ends the wait: the timer's stands still during a suspend, and nothing wakes the loop after it.
+        var hasFired = false
+        let alarm = after(limit) { hasFired = true }
         defer { alarm.cancel() }
         while !condition() {
-            if end < Self.clock() { return false }
+            if hasFired || end < Self.clock() { return false }
             unsafe uv_run(uv, UV_RUN_ONCE)
         }
         return true
@@ -160,11 +162,13 @@ final class LoopTimer: Platform.Timer {
     private var handler: (() -> Void)?
     private let loop: Loop
     private let turn: UInt64
+    private let due: Moment
 
     init(_ loop: Loop, _ delay: Duration, _ handler: @escaping () -> Void) {
         self.loop = loop
         self.handler = handler
         turn = loop.turns
+        due = Loop.clock() + delay
         let uv = UnsafeMutablePointer<uv_timer_t>.allocate(capacity: 1)
         unsafe self.uv = uv
         unsafe uv_timer_init(loop.uv, uv)
@@ -188,6 +192,8 @@ final class LoopTimer: Platform.Timer {
         // libuv runs timers for as long as any is due, and `now` stands still meanwhile. Handlers that wait for a moment
         // would set their timers again and again, and the turn would never end.
         guard turn != loop.turns else { return loop.atEndOfTurn { self.start(milliseconds: 0) } }
+        // Handlers compare their deadlines with another clock than libuv's, which may be a coarse one.
+        guard Loop.clock() >= due else { return start(milliseconds: 1) }
         let handler = handler
         cancel()
         handler?()

@@ -19,6 +19,13 @@ final class Poll {
     /// Called on a hang-up or error of a socket that is not being read; once for each `setInterest`.
     var disturbed: (() -> Void)?
 
+    /// Called when the kernel has no watch left for the descriptor. Without it, the kernel is asked until it has one.
+    var refused: ((_ code: Int32) -> Void)?
+    /// The events that are wanted; they differ from `events` after a refusal.
+    private var interest: Int32 = 0
+    private var isRetrying = false
+    private static let retryPause = Duration.milliseconds(50)
+
     /// Owns `descriptor` from here on: it is closed also when this throws.
     init(_ loop: Loop, _ descriptor: Descriptor) throws(SystemError) {
         self.loop = loop
@@ -42,30 +49,40 @@ final class Poll {
 
     /// From now on the descriptor is served only within the background's share of a turn.
     func moveToBackground() {
-        let wanted = events
+        let wanted = interest
         watchEvents(0)
         background = loop.background
         watchEvents(wanted)
     }
 
     private func watchEvents(_ wanted: Int32) {
-        guard let uv = unsafe uv, wanted != events else { return }
+        interest = wanted
+        let code = changeEvents(to: wanted)
+        guard code != 0 else { return }
+        _ = changeEvents(to: 0)
+        guard !isRetrying else { return }
+        isRetrying = true
+        loop.after(Self.retryPause) { [self] in
+            isRetrying = false
+            guard interest != events else { return }
+            if let refused { refused(code) } else { watchEvents(interest) }
+        }
+    }
+
+    /// Returns 0, or the kernel's error.
+    private func changeEvents(to wanted: Int32) -> Int32 {
+        guard let uv = unsafe uv, wanted != events else { return 0 }
         let before = events
         events = wanted
-        if let background {
-            if background.changeEvents(of: self, from: before, to: wanted) { return }
-            // The kernel's limit of watches is reached; libuv takes the descriptor back.
-            background.changeEvents(of: self, from: before, to: 0)
-            self.background = nil
-        }
-        if wanted == 0 {
-            unsafe uv_poll_stop(uv)
-            return
-        }
+        if let background { return background.changeEvents(of: self, from: before, to: wanted) }
+        guard wanted != 0 else { return unsafe uv_poll_stop(uv) }
         unsafe uv_poll_start(uv, wanted) { handle, status, events in
             unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
                 .deliverEvents(events, hasFailed: status < 0)
         }
+        // libuv adds its watch later in the turn, and aborts at the kernel's limit. It takes over one that is there.
+        let code = cl_epoll_change(unsafe uv_backend_fd(loop.uv), descriptor, 0, wanted)
+        return code == -EEXIST ? 0 : code
     }
 
     /// - Parameter hasFailed: the next read or write reports the error; until a new `setInterest` nothing is watched.
@@ -85,6 +102,7 @@ final class Poll {
         unsafe uv = nil
         ready = nil
         disturbed = nil
+        refused = nil
         unsafe handle.closeHandle()
         if !kept { loop.closeDescriptor(descriptor) }
     }

@@ -68,6 +68,8 @@ final class Stream: Connection {
             if !isClosed { updateInterest() }
         }
         poll.disturbed = { [self] in handleHangUp() }
+        // A connection is dialled again; a pipe to a task has no second chance, and waits for a watch.
+        if isSocket { poll.refused = { [self] in fail(SystemError("watch", peer.description, code: $0)) } }
         isPaused = false
         updateInterest()
     }

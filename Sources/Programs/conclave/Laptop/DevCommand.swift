@@ -85,7 +85,7 @@ final class DevCommand {
         var isInterrupted = false
         let daemon: ChildProgram
         do throws(SystemError) {
-            for signal in [SIGINT, SIGTERM, SIGHUP] { try loop.onSignal(signal) { isInterrupted = true } }
+            for signal in heededSignals(SIGINT, SIGTERM, SIGHUP) { try loop.onSignal(signal) { isInterrupted = true } }
             daemon = try ChildProgram(loop, daemonWords, errors: STDERR_FILENO)
         } catch {
             throw Failure(.unspecified, "conclaved can't be started", why: "\(error)")

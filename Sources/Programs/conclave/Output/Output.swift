@@ -26,6 +26,7 @@ enum Output {
 
     /// Lets Ctrl-C end this command with exit code 130 and a note; the daemon continues with the request.
     static func leaveOnInterrupt(saying note: StaticString) {
+        guard !heededSignals(SIGINT).isEmpty else { return }
         unsafe interruption = note
         signal(SIGINT) { _ in
             _ = unsafe Glibc.write(STDERR_FILENO, Output.interruption.utf8Start, Output.interruption.utf8CodeUnitCount)
