@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Task logs and events on real daemons of several nodes, read through a manager that does not lead.
@@ -147,6 +148,46 @@ struct LogsTests {
         try cluster.must(asked, "service", "rm", "count")
         let hasEnded = eventually { !follower.isRunning }
         #expect(hasEnded, "\(follower.errors)")
+    }
+
+    @Test func `logs and events go on through restarts of their own daemon, and end if it stays away`() throws {
+        let cluster = try TestCluster("again")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        try begin(cluster, "count", "1", "i=0; while :; do i=$((i+1)); echo $i; sleep 0.05; done")
+        try cluster.waitRunning("m1", "count", 1)
+        func read(_ line: String, within seconds: Double = scaled(30)) throws -> Running {
+            try Running(
+                productsFolder.appending(path: "conclave").path,
+                ["--host", cluster.socket("m1"), "--timeout", "\(Int(seconds))s"] + line.components(separatedBy: " "))
+        }
+        let logs = [try read("logs -f --raw count"), try read("logs -f --raw count.1")]
+        let events = try read("events --since 1h --filter type=secret --format {{.Name}}")
+        defer { for reader in logs + [events] { end(reader) } }
+        func numbers(_ reader: Running) -> [Int] { reader.output.split(separator: "\n").compactMap { Int($0) } }
+        for round in ["first", "stopped", "killed"] {
+            if round != "first" {
+                // The next secret is created before this reader is back.
+                kill(events.pid, SIGSTOP)
+                if round == "stopped" { cluster.stop("m1") } else { cluster.kill("m1") }
+                try cluster.start("m1")
+            }
+            try cluster.must("m1", "secret", "create", round, "-", input: "v")
+            kill(events.pid, SIGCONT)
+            try #require(eventually { events.output.contains(round) }, "\(events.errors)")
+            for reader in logs {
+                let before = numbers(reader).count
+                try #require(eventually { numbers(reader).count > before + 5 }, "\(round): \(reader.errors)")
+            }
+        }
+        #expect(events.output == "first\nstopped\nkilled\n" && !events.errors.contains("missing"), "\(events.errors)")
+        for seen in logs.map(numbers) { #expect(seen == Array(1...seen.count)) }
+
+        let impatient = try read("events --since 1h", within: 2)
+        try #require(eventually { !impatient.output.isEmpty })
+        cluster.kill("m1")
+        try #require(eventually { !impatient.isRunning })
+        #expect(impatient.wait().code == 6)
     }
 
     @Test func `a stalled reader costs no daemon memory, and is told how much was dropped`() throws {

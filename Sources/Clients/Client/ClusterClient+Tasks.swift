@@ -17,26 +17,25 @@ extension ClusterClient {
 
     /// Reads the output of tasks; the next chunk comes once `body` has returned.
     ///
-    /// When following, requests the rest again if the leader is lost or can't buffer the unread output.
+    /// When following, requests the rest again if the daemon or the leader is lost, or can't buffer the unread output.
     ///
     /// - Throws: `Failure` when no output could be read, or from `body`.
     package func readLogs(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
-        var start = start
-        var places: [TaskID: LogsPosition] = [:]
-        while true {
-            var isBegun = false
+        guard start.follow else { return try readLogStream(start, body) }
+        var cursor = LogsCursor(start)
+        try followStream { heard throws(Failure) in
             do throws(Failure) {
-                return try readLogStream(start) { message throws(Failure) in
-                    isBegun = true
-                    if case .chunk(let chunk) = message { places[chunk.taskID] = chunk.position(after: places) }
-                    try body(message)
+                try readLogStream(cursor.start) { message throws(Failure) in
+                    heard()
+                    if cursor.advance(over: message) { try body(message) }
                 }
             } catch {
-                guard start.follow, isBegun, error.code == .unavailable || error.code == .notLeader else { throw error }
-                try body(.interrupted(error))
-                // Only the newest positions that fit: older tasks write nothing more.
-                start.known = places.values.sorted { $0.time > $1.time }.prefix(4096).sorted { $0.taskID < $1.taskID }
+                // The service was removed during the outage.
+                guard error.code == .notFound, cursor.isResumed else { throw error }
             }
+        } interrupted: { failure throws(Failure) in
+            cursor.resumeStream()
+            try body(.interrupted(failure))
         }
     }
 
@@ -58,16 +57,6 @@ extension ClusterClient {
                 throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the logs can't be read")
             default: break
             }
-        }
-    }
-}
-
-extension LogsChunk {
-    fileprivate func position(after places: [TaskID: LogsPosition]) -> LogsPosition {
-        LogsPosition {
-            $0.taskID = taskID
-            $0.next = next
-            $0.time = max(time, places[taskID]?.time ?? .zero)
         }
     }
 }

@@ -24,6 +24,7 @@ public final class ClusterClient {
 
     private static let pingPause = Duration.seconds(2)
     private static let retryPause = Duration.milliseconds(50)
+    private static let resumePause = Duration.milliseconds(200)
 
     /// Connects to a daemon; waits for up to 15 s for one that is restarting.
     ///
@@ -187,6 +188,36 @@ extension ClusterClient {
         let stream = openStream()
         connection.sendFrame(.request, stream: stream, flags: flags, request.encodedForWiping())
         return stream
+    }
+
+    /// Reads a stream, and reads it again whenever it breaks off: at the next host, or at the daemon once that is back.
+    ///
+    /// - Parameters:
+    ///   - read: calls its argument for each message, and skips what an earlier call has read.
+    ///   - interrupted: called once for each outage.
+    /// - Throws: the last failure, once an outage has lasted for `timeout`.
+    func followStream(
+        _ read: (_ heard: () -> Void) throws(Failure) -> Void, interrupted: (Failure) throws(Failure) -> Void
+    ) throws(Failure) {
+        var deadline: ContinuousClock.Instant?
+        while true {
+            var (isHeard, wasOpen) = (false, false)
+            do throws(Failure) {
+                try reconnectIfLost()
+                wasOpen = true
+                return try read { isHeard = true }
+            } catch {
+                guard [.unavailable, .notLeader, .locked].contains(error.code) else { throw error }
+                // A stream with nothing to say yet has begun too, if it lasted as long as its daemon.
+                if isHeard || wasOpen && !connection.isOpen && connection.receivedBytes > 0 {
+                    deadline = .now + timeout
+                    try interrupted(error)
+                }
+                guard let deadline, .now < deadline else { throw error }
+                if !isHeard, hosts.count > 1 { connection.closeConnection() }
+                _ = loop.run(until: { false }, limit: Self.resumePause)
+            }
+        }
     }
 
     /// Whether `nextMessage` would not wait.

@@ -12,7 +12,8 @@ enum EventsCommand {
             Show changes in the cluster as they happen.
 
             Each manager remembers the last 16,384 changes since it started. If you read events too slowly, the command \
-            reports that some were missed.
+            reports that some were missed. It goes on through a restart of the daemon, for which it waits as long as \
+            --timeout.
             """,
         examples: [
             Example("conclave events --filter type=secret", "Watch secrets being created, changed and removed"),
@@ -35,12 +36,13 @@ enum EventsCommand {
         watch.until = try session.moment("until") ?? .zero
         let filter = try EventFilter(session.parsed.list("filter"))
         let format = try EventFormat(session.parsed.text("format") ?? "")
-        try session.client().replies(to: .watchEvents(watch)) { reply throws(Failure) in
-            guard case .events(let list)? = reply.result else { throw .unexpected }
+        try session.client().followEvents(watch) { list throws(Failure) in
             if list.missed {
                 session.printNote("some earlier events are missing: the manager no longer remembers them")
             }
             for event in list.events where filter.accepts(event) { session.print(try format.line(event)) }
+        } interrupted: {
+            session.printNote("\($0.message.printable); reconnecting")
         }
         return 0
     }

@@ -16,8 +16,8 @@ enum LogsCommand {
             Show the output of all tasks of a service, or of one task, from any node.
 
             Each task's lines are in order; lines of different tasks are shown as they arrive. Control characters reach your \
-            terminal unchanged. --follow continues until the service is removed: it survives a change of leader, and \
-            includes tasks that start later and nodes that come back.
+            terminal unchanged. --follow continues until the service is removed: it survives a change of leader and a \
+            restart of the daemon, and includes tasks that start later and nodes that come back.
 
             A node keeps at least the last 8 MiB of each task's output, also for a while after the task has ended. A line's \
             timestamp is at most a second late, unless the node's daemon was down when the line was written.
@@ -71,7 +71,7 @@ enum LogsCommand {
 /// The log lines of several tasks, each prefixed with its task's name.
 struct LogOutput {
     /// The exit code: 1 when some output could not be read.
-    private(set) var code: Int32 = 0
+    var code: Int32 { lost.isEmpty ? 0 : 1 }
     /// Whether no line has been shown.
     private(set) var isEmpty = true
     private let isRaw: Bool
@@ -106,7 +106,6 @@ struct LogOutput {
         case .end(let end):
             guard var failure = end.failure else { return }
             failure.message = "\(names[end.taskID] ?? end.taskID.short): \(failure.message)"
-            code = 1
             lost.insert(end.taskID)
             session.reportFailure(failure)
         case .interrupted(let failure): session.printNote("\(failure.message.printable); reconnecting")

@@ -1,0 +1,40 @@
+import Model
+import Wire
+
+/// How far a watcher has read the cluster's events, so that a second stream loses and repeats nothing.
+///
+/// Every manager makes the same events of an entry, in the same order. A second stream asks for all that its manager
+/// remembers, since times can go back and indexes can't, and the cursor skips the known ones.
+package struct EventsCursor {
+    /// An entry, and a number of its events: they may come in several replies.
+    private typealias Place = (index: Index, events: Int)
+
+    /// The request for the next stream.
+    package private(set) var watch: WatchEvents
+    /// `nil`: no reply has come yet.
+    private var shown: Place?
+    private var streamed: Place = (.zero, 0)
+
+    package init(_ watch: WatchEvents) { self.watch = watch }
+
+    /// The news in a reply that has this index.
+    package mutating func advance(over list: EventList, at index: Index) -> EventList {
+        var news = EventList()
+        news.missed = list.missed && shown.map { index > $0.index } ?? true
+        var known = shown ?? (.zero, 0)
+        for event in list.events {
+            streamed = (event.index, event.index == streamed.index ? streamed.events + 1 : 1)
+            guard streamed > known else { continue }
+            known = streamed
+            news.events.append(event)
+        }
+        if list.events.isEmpty, index >= known.index { known = (index, .max) }
+        shown = known
+        return news
+    }
+
+    package mutating func resumeStream() {
+        streamed = (.zero, 0)
+        if shown != nil { watch.since = Timestamp(rawValue: 1) }
+    }
+}

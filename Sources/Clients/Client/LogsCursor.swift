@@ -1,0 +1,39 @@
+import Model
+import Wire
+
+/// How far a follower has read each task's output, so that a second stream loses and repeats nothing.
+package struct LogsCursor {
+    /// The opening of the next stream.
+    package private(set) var start: LogsStart
+    private(set) var isResumed = false
+    private var places: [TaskID: LogsPosition] = [:]
+    /// Tasks that ended without a position, since `tail` left none of their lines. A second stream has them all.
+    private var passed: Set<TaskID> = []
+
+    /// The positions that fit into an opening. The newest are kept: older tasks write nothing more.
+    private static let maxPlaces = 4096
+
+    package init(_ start: LogsStart) { self.start = start }
+
+    /// Returns whether the message is news.
+    package mutating func advance(over message: ClusterClient.LogMessage) -> Bool {
+        switch message {
+        case .chunk(let chunk):
+            guard !passed.contains(chunk.taskID) else { return false }
+            var place = places[chunk.taskID] ?? LogsPosition()
+            (place.taskID, place.next, place.time) = (chunk.taskID, chunk.next, max(chunk.time, place.time))
+            places[chunk.taskID] = place
+        case .end(let end):
+            if start.tail == 0, end.failure == nil, places[end.taskID] == nil { passed.insert(end.taskID) }
+        case .source, .interrupted: break
+        }
+        return true
+    }
+
+    package mutating func resumeStream() {
+        isResumed = true
+        // All output of a task that began during the outage is new.
+        start.tail = nil
+        start.known = places.values.sorted { $0.time > $1.time }.prefix(Self.maxPlaces).sorted { $0.taskID < $1.taskID }
+    }
+}
