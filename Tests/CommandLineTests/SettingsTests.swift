@@ -21,6 +21,15 @@ struct SettingsTests {
         return try settings.complete(parsed) { variables[$0] }
     }
 
+    @Test func `a misspelt variable is refused without its value, and a foreign one only by a strict check`() throws {
+        let fine = ["APP_D_LOG_DIR=/x", "APP_D_CONFIG=/y", "APP_D_KEP=", "APP_LOG_DIRR=/x"]
+        try settings.checkVariables(fine, isStrict: true)
+        try settings.checkVariables(["APP_D_ARGUMENTS=x"])
+        #expect(throws: UsageError.self) { try settings.checkVariables(["APP_D_ARGUMENTS=x"], isStrict: true) }
+        let error = #expect(throws: UsageError.self) { try settings.checkVariables(["APP_D_LOG_DIRR=hunter2"]) }
+        #expect(error?.text(program: "app-d") == "app-d: $APP_D_LOG_DIRR: unknown option\n    try: APP_D_LOG_DIR\n")
+    }
+
     @Test func `the line wins over the environment, that over the file, and that over the default`() throws {
         let (file, variables) = ("log-dir = /file\npeer = a\npeer = b", ["APP_D_LOG_DIR": "/env", "APP_D_PEER": "c,d"])
         let all = [

@@ -74,6 +74,25 @@ package struct Settings: Sendable {
         return parsed
     }
 
+    /// Refuses a variable that has the program's prefix and nearly an option's name. Its value is never shown.
+    ///
+    /// - Parameters:
+    ///   - environment: as `NAME=value`.
+    ///   - isStrict: also refuses a name that is near no option's. A start allows it: it may be a script's own.
+    package func checkVariables(_ environment: [String], isStrict: Bool = false) throws(UsageError) {
+        let prefix = variable("")
+        let known = (flags + [fileFlag]).map { String(variable($0.name).dropFirst(prefix.count)) }
+        for entry in environment where entry.hasPrefix(prefix) {
+            let parts = entry.dropFirst(prefix.count).split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, !known.contains(parts[0]) else { continue }
+            let near = NearestName.find(parts[0].uppercased(), in: known)
+            guard near != nil || isStrict else { continue }
+            throw UsageError(
+                "$\(prefix)\(String(parts[0].prefix(40)).printable): unknown option",
+                try: near.map { prefix + $0 } ?? "\(program) --help")
+        }
+    }
+
     /// The settings in a file's text, by option. An empty value sets nothing.
     func read(_ text: String, path: String) throws(UsageError) -> [String: [Setting]] {
         var settings: [String: [Setting]] = [:]

@@ -13,7 +13,13 @@ package struct AuditCheck {
     /// The sequence numbers of the file's first and last intact record.
     package private(set) var range: ClosedRange<UInt64>?
 
+    /// Whether a line was longer than any record.
+    package private(set) var isForeign = false
+    /// Whether further lines could change nothing in the verdict; the input may have no end.
+    package var isDecided: Bool { isForeign || faults.count == Self.maxFaults }
+
     private static let maxFaults = 20
+    private static let maxLineBytes = 1 << 18
 
     /// The times of which the file claims to have every record.
     private let since: Timestamp
@@ -35,6 +41,10 @@ package struct AuditCheck {
 
     package mutating func readLine(_ line: String) {
         lines += 1
+        guard line.utf8.count <= Self.maxLineBytes else {
+            isForeign = true
+            return report("line \(lines) is longer than any record")
+        }
         let wasDamaged = isAfterDamage
         guard let record = AuditRecord(exported: line) else {
             isAfterDamage = true

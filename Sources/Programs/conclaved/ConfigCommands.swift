@@ -10,7 +10,7 @@ enum ConfigCommands {
 
     private static let settings = DaemonOptions.settings
 
-    private static let check = Tool(
+    static let check = Tool(
         "check", "Check the settings without starting the daemon",
         discussion: """
             Check the settings without starting the daemon. The first mistake is shown with its line and column, and the \

@@ -19,13 +19,23 @@ struct Main {
             case .text(let text):
                 try? StandardOutput.write(.init(utf8: text))
                 exit(0)
-            case .tool(let tool, let parsed): Tools.runTool(tool, parsed)
-            case .run(let options, let parsed): runDaemon(options, parsed)
+            case .tool(let tool, let parsed):
+                try checkVariables(for: parsed)
+                Tools.runTool(tool, parsed)
+            case .run(let options, let parsed):
+                try checkVariables(for: parsed)
+                runDaemon(options, parsed)
             }
         } catch {
             try? StandardOutput.write(.init(utf8: error.text(program: "conclaved")), to: STDERR_FILENO)
             exit(FailureCode.invalid.exitCode)
         }
+    }
+
+    private static func checkVariables(for parsed: Parsed<Work>) throws(UsageError) {
+        let settings = DaemonOptions.settings
+        guard parsed.command.flags.contains(where: { $0.name == settings.fileFlag.name }) else { return }
+        try settings.checkVariables(programEnvironment(), isStrict: parsed.command.name == ConfigCommands.check.name)
     }
 
     private static func runDaemon(_ options: DaemonOptions, _ parsed: Parsed<Work>) -> Never {

@@ -126,7 +126,13 @@ private struct YAMLReader {
             .dropFirst(mark.line - 1).first ?? []
         let indent = line.prefix { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
         let advice = indent.contains(UInt8(ascii: "\t")) ? "; indent with spaces, not tabs" : ""
-        return ComposeError(mark, "not YAML: \(reason)\(advice)")
+        let begun = unsafe self.mark(parser.context_mark)
+        guard let context = unsafe parser.context, (begun.line, begun.column) != (mark.line, mark.column) else {
+            return ComposeError(mark, "not YAML: \(reason)\(advice)")
+        }
+        let doing = unsafe String(cString: context)
+        return ComposeError(
+            mark, "not YAML: \(reason), \(doing) that begins at line \(begun.line), column \(begun.column)\(advice)")
     }
 
     private func mark(at offset: Int) -> Mark {

@@ -48,7 +48,15 @@ enum AuditCommands {
     ) { session throws(Failure) in
         guard let path = session.parsed.arguments.first else { return try verifyOwnTrail(session) }
         var check = AuditCheck(since: try session.moment("since") ?? .zero, until: try session.moment("until"))
-        try ValueInput.forEachLine(of: path) { check.readLine($0) }
+        try ValueInput.forEachLine(of: path) { line in
+            check.readLine(line)
+            return !check.isDecided
+        }
+        guard !check.isForeign else {
+            throw Failure(
+                .integrity, "\(path) is not an audit trail", why: check.faults.last ?? "",
+                try: "a file that conclave audit has written")
+        }
         let isOffline = session.parsed.has("offline")
         if !isOffline { check.conclude(try readTrail(ReadAudit(), session) { check.compare(with: $0) }) }
         guard check.faults.isEmpty else {

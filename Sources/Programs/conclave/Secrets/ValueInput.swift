@@ -121,17 +121,18 @@ enum ValueInput {
 
     // MARK: - Descriptors
 
-    /// Passes on each line of a file of any size; a line is cut into parts of a megabyte at most.
-    static func forEachLine(of path: String, _ body: (String) -> Void) throws(Failure) {
+    /// Passes on each line of a file of any size, while `body` returns true. A line is cut into parts of a megabyte at
+    /// most.
+    static func forEachLine(of path: String, _ body: (String) -> Bool) throws(Failure) {
         try withDescriptor(path) { (descriptor) throws(Failure) in
             var (buffer, rest) = ([UInt8](repeating: 0, count: 1 << 19), [UInt8]())
             while case let count = try fill(&buffer, from: descriptor, path), count > 0 {
                 var lines = (rest + buffer[..<count]).split(
                     separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
                 rest = lines.count > 1 || rest.isEmpty ? Array(lines.removeLast()) : []
-                for line in lines { body(String(decoding: line, as: UTF8.self)) }
+                guard lines.allSatisfy({ body(String(decoding: $0, as: UTF8.self)) }) else { return }
             }
-            if !rest.isEmpty { body(String(decoding: rest, as: UTF8.self)) }
+            if !rest.isEmpty { _ = body(String(decoding: rest, as: UTF8.self)) }
         }
     }
 

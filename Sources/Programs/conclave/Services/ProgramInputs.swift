@@ -102,15 +102,7 @@ enum ProgramInputs {
 
     /// `NAME=value` variables in the order in which they were first named; a name's last value wins.
     static func merged(_ variables: [String], _ added: [String], without removed: [String] = []) -> [String] {
-        var result = variables.filter { !removed.contains(name($0)) }
-        for variable in added {
-            if let index = result.firstIndex(where: { name($0) == name(variable) }) {
-                result[index] = variable
-            } else {
-                result.append(variable)
-            }
-        }
-        return result
+        variables.without(removed, by: name).replacing(with: added, by: name)
     }
 
     private static func name(_ variable: String) -> String { String(variable.prefix { $0 != "=" }) }

@@ -91,9 +91,10 @@ struct FileReference {
     /// Parses several references of one kind; no two may have the same target.
     static func parseAll(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
         var references: [FileReference] = []
+        var targets: Set<String> = []
         for text in texts {
             let reference = try FileReference(text, kind: kind)
-            if references.contains(where: { $0.target.name == reference.target.name }) {
+            guard targets.insert(reference.target.name).inserted else {
                 throw Failure(.invalid, "duplicate \(kind) target for \(reference.source.printable) not allowed")
             }
             references.append(reference)

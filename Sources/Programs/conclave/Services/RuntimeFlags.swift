@@ -58,7 +58,7 @@ enum RuntimeFlags {
     private static func changeDNS(_ program: inout ProgramSpec, _ session: Session) {
         func changed(_ old: [String], _ flag: String) -> [String] {
             let removed = session.parsed.list("\(flag)-rm")
-            return old.filter { !removed.contains($0) }
+            return old.without(removed)
                 .joined(with: session.parsed.list(flag) + session.parsed.list("\(flag)-add"))
         }
         let old = program.dns ?? DNSConfig()
@@ -71,15 +71,9 @@ enum RuntimeFlags {
 
     private static func changeDevices(_ program: inout ProgramSpec, _ session: Session) {
         let removed = session.parsed.list("device-rm")
-        program.devices.removeAll { removed.contains($0.source) || removed.contains($0.target) }
-        for text in session.parsed.list("device") + session.parsed.list("device-add") {
-            let device = ProgramInputs.device(text)
-            if let place = program.devices.firstIndex(where: { $0.effectiveTarget == device.effectiveTarget }) {
-                program.devices[place] = device
-            } else {
-                program.devices.append(device)
-            }
-        }
+        let added = (session.parsed.list("device") + session.parsed.list("device-add")).map(ProgramInputs.device)
+        program.devices = program.devices.without(removed, by: \.source).without(removed, by: \.target)
+            .replacing(with: added, by: \.effectiveTarget)
     }
 
     /// As in Docker, a driver that is named starts without options.

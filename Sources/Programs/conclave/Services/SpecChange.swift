@@ -44,7 +44,7 @@ enum SpecChange {
         try changeItems(&program.mounts, by: \.target, "mount", session, MountInput.parseMount)
         try changeItems(&program.ulimits, by: \.name, "ulimit", session, ProgramInputs.ulimit)
         let left = parsed.list("group-rm")
-        program.groups = program.groups.filter { !left.contains($0) }.joined(with: parsed.list("group-add"))
+        program.groups = program.groups.without(left).joined(with: parsed.list("group-add"))
         try changeHosts(&program, session)
         task.program = program
     }
@@ -54,13 +54,9 @@ enum SpecChange {
         _ items: inout [Item], by name: KeyPath<Item, String>, _ flag: String, _ session: Session,
         _ read: (String) throws(Failure) -> Item
     ) throws(Failure) {
-        let removed = session.parsed.list("\(flag)-rm")
-        items.removeAll { removed.contains($0[keyPath: name]) }
-        for text in session.parsed.list("\(flag)-add") {
-            let item = try read(text)
-            items.removeAll { $0[keyPath: name] == item[keyPath: name] }
-            items.append(item)
-        }
+        let added = try session.parsed.list("\(flag)-add").map(read)
+        items = items.without(session.parsed.list("\(flag)-rm")) { $0[keyPath: name] }
+        items = items.superseded(by: added) { $0[keyPath: name] }
     }
 
     private static func changeHosts(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
@@ -68,7 +64,7 @@ enum SpecChange {
         for text in session.parsed.list("host-rm") { removed.append(try ProgramInputs.host(text)) }
         var added: [String] = []
         for text in session.parsed.list("host-add") { added.append(try ProgramInputs.host(text)) }
-        program.hosts = program.hosts.filter { !removed.contains($0) }.joined(with: added)
+        program.hosts = program.hosts.without(removed).joined(with: added)
     }
 
     private static func changeFiles(_ program: inout ProgramSpec, isContainer: Bool, _ session: Session) throws(Failure)
@@ -76,16 +72,12 @@ enum SpecChange {
         let parsed = session.parsed
         try removeReferences(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
         // A reference with the same target is replaced, so that one update can switch a service to another secret.
-        for added in try FileReference.parseAll(parsed.list("secret-add"), kind: "secret") {
-            program.secrets.removeAll { $0.target?.name == added.target.name }
-            program.secrets.append(added.secret)
-        }
+        let secrets = try FileReference.parseAll(parsed.list("secret-add"), kind: "secret").map(\.secret)
+        program.secrets = program.secrets.superseded(by: secrets) { $0.target?.name ?? "" }
         try removeReferences(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
-        for added in try FileReference.parseAll(parsed.list("config-add"), kind: "config") {
-            let config = isContainer ? added.config.inContainer : added.config
-            program.configs.removeAll { $0.target?.name == config.target?.name }
-            program.configs.append(config)
-        }
+        let configs = try FileReference.parseAll(parsed.list("config-add"), kind: "config")
+            .map { isContainer ? $0.config.inContainer : $0.config }
+        program.configs = program.configs.superseded(by: configs) { $0.target?.name ?? "" }
     }
 
     /// Removes the references that `--KIND-rm` means: by whole ID, else by name in any case, else by a prefix of the ID.
@@ -131,25 +123,19 @@ enum SpecChange {
                 throw Failure(.invalid, "--\(flag) is for images; the service runs a program of the host")
             }
         }
-        let removed = parsed.list("network-rm")
-        task.networks.removeAll { removed.contains($0.network) }
-        for text in parsed.list("network-add") {
-            let network = try ProgramInputs.network(text)
-            task.networks.removeAll { $0.network == network.network }
-            task.networks.append(network)
-        }
+        try changeItems(&task.networks, by: \.network, "network", session, ProgramInputs.network)
     }
 
     private static func changePlacement(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
         var placement = task.placement ?? Placement()
         let removed = parsed.list("constraint-rm")
-        placement.constraints = placement.constraints.filter { !removed.contains($0) }
+        placement.constraints = placement.constraints.without(removed)
             .joined(with: parsed.list("constraint-add"))
         var (left, right): ([String], [String]) = ([], [])
         for text in parsed.list("placement-pref-rm") { left.append(try ProgramInputs.preference(text)) }
         for text in parsed.list("placement-pref-add") { right.append(try ProgramInputs.preference(text)) }
-        placement.spread = placement.spread.filter { !left.contains($0) }.joined(with: right)
+        placement.spread = placement.spread.without(left).joined(with: right)
         if placement != Placement() || task.placement != nil { task.placement = placement }
     }
 

@@ -78,8 +78,8 @@ enum SpecFlags {
         let added = parsed.list("cap-add").map(ProgramInputs.capability)
         let dropped = parsed.list("cap-drop").map(ProgramInputs.capability)
         // Adding a capability cancels an earlier drop, and vice versa.
-        program.capabilitiesAdded = program.capabilitiesAdded.filter { !dropped.contains($0) }.joined(with: added)
-        program.capabilitiesDropped = program.capabilitiesDropped.filter { !added.contains($0) }.joined(with: dropped)
+        program.capabilitiesAdded = program.capabilitiesAdded.without(dropped).joined(with: added)
+        program.capabilitiesDropped = program.capabilitiesDropped.without(added).joined(with: dropped)
         if let signal = parsed.text("stop-signal") { program.stopSignal = signal }
         if let grace = try session.milliseconds("stop-grace-period") { program.stopGraceMilliseconds = grace }
         try ReactionFlags.applyReactionFlags(&program, session)
@@ -129,12 +129,5 @@ enum SpecFlags {
             throw session.invalid(text, flag, "give a number of CPU cores, such as 2 or 0.5")
         }
         return UInt64((value * 1_000_000_000).rounded())
-    }
-}
-
-extension [String] {
-    /// This array, followed by the elements of `others` that it lacks.
-    func joined(with others: [String]) -> [String] {
-        others.reduce(into: self) { if !$0.contains($1) { $0.append($1) } }
     }
 }
