@@ -65,7 +65,8 @@ extension LaunchRules {
             ("the command", program.command + program.arguments),
             ("the health check", Array((program.health?.test ?? []).dropFirst())),
         ]
-        for case let reaction? in [program.reaction] + Optional(task).files.map(\.reaction) {
+        let reactions: [Reaction?] = program.secrets.map(\.reaction) + program.configs.map(\.reaction)
+        for case let reaction? in reactions + [program.reaction] {
             commands += [("a verify command", reaction.verify), ("an on-change command", reaction.command)]
         }
         let stack = program.ulimits.last { $0.name == "stack" }?.soft ?? LaunchLimits.usualStackBytes
