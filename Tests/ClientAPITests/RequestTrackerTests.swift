@@ -118,6 +118,21 @@ import Wire
         #expect(leader.reply.failure == .leaderIsNotReady)
     }
 
+    @Test func `a leader that waits for a full disk names it, and advises no longer timeout`() {
+        (leader.manager.isLeading, leader.manager.fullManagers) = (false, [.m3])
+        leader.ask(.putConfig("c"))
+        leader.tick(after: .requestTimeout)
+        #expect(leader.reply.failure?.why == "the disk is full on m3")
+        #expect(leader.reply.failure?.advice.hasPrefix("free some space") == true)
+    }
+
+    @Test func `a follower passes on the full disk that the leader named`() {
+        follower.ask(.putConfig("c"))
+        #expect(follower.receive(Reply(failure: Failure(.notLeader, "not yet", why: "the disk is full on m3"))) == [])
+        follower.tick(after: .requestTimeout)
+        #expect(follower.reply.failure?.why.hasSuffix("(the disk is full on m3)") == true)
+    }
+
     @Test func `waiting and forwarded requests share one bound, and one more is told that the manager is busy`() {
         follower.ask(.nodes)
         follower.manager.links = [:]

@@ -25,6 +25,37 @@ struct FullManagerTests {
         #expect(try eventually { try cluster.conclave("m1", "secret", "inspect", "s\(count)").code == 0 })
     }
 
+    @Test func `a rotation and a new leader name the full disk that they wait for`() throws {
+        let cluster = try TestCluster("full-follower")
+        defer { cluster.tearDown() }
+        try mountDisk(of: "m3", megabytes: 60, in: cluster)
+        try cluster.form(managers: ["m1", "m2", "m3"])
+        try cluster.shell("cat /dev/zero >m3/state/fill || true")
+        func expectNamed(by command: String, on node: String) throws {
+            try cluster.waitUntil("\(command) on \(node) names the disk") {
+                let failed = try cluster.ask("--timeout=2s " + command, on: node)
+                return failed.code != 0 && failed.errors.contains("the disk is full on m3")
+            }
+        }
+        try expectNamed(by: "swarm rotate-keys -q", on: "m1")
+
+        let value = String(repeating: "v", count: 500_000)
+        for number in 0..<200 where !cluster.log("m3").contains("the disk is full") {
+            try cluster.conclave("m1", "secret", "create", "s\(number)", "-", input: value)
+        }
+        try cluster.must("m1", "secret", "create", "last", "-", input: "v")
+        let leader = try #require(try cluster.leader("m1"))
+        let other = leader == "m1" ? "m2" : "m1"
+        cluster.kill(leader)
+        for node in [other, "m3"] {
+            for command in ["secret ls", "node update --label-add a=b m1"] { try expectNamed(by: command, on: node) }
+        }
+        try cluster.shell("rm m3/state/fill")
+        try cluster.waitUntil("no disk is full") {
+            try cluster.status(other, "{{range .Members}}{{.Full}},{{end}}") == "false,false,false,"
+        }
+    }
+
     @Test func `a manager without room for a log is not added to the node table`() throws {
         let cluster = try TestCluster("full-joiner")
         defer { cluster.tearDown() }

@@ -37,6 +37,30 @@ struct LeavingTests {
         #expect(try cluster.conclave(last, "secret", "ls").code == 4)
     }
 
+    @Test func `a removed node says so, serves nothing, and knows no valid token`() throws {
+        let cluster = try TestCluster("removed")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
+        let token = try cluster.must("m3", "swarm", "join-token", "-q", "worker")
+        let key = try cluster.must("m1", "backup", "keygen", cluster.base.path + "/key")
+        try cluster.must("m1", "node", "rm", "--force", "m3", "w1")
+        for node in ["m3", "w1"] {
+            try cluster.waitUntil("\(node) knows") { try cluster.status(node, "{{.State}}").contains("was removed") }
+        }
+        cluster.stop("m3")
+        try cluster.start("m3")
+        for command in ["status", "swarm join-token worker", "backup create --to \(key) \(cluster.base.path)/backup"] {
+            let refused = try cluster.ask("--stale " + command, on: "m3")
+            #expect(
+                refused.code == 6 && refused.errors.contains("was removed") && !refused.all.contains("--peer"),
+                "\(refused.all)")
+        }
+        try cluster.must("m3", "swarm", "leave")
+        let late = try cluster.conclave("m3", "swarm", "join", "--token", token, cluster.address("m1"))
+        #expect(late.errors.contains("the join token was rotated"), "\(late.all)")
+        try cluster.join("m3", as: "worker", through: "m1")
+    }
+
     @Test func `a manager that the others could not dial does not join`() throws {
         let cluster = try TestCluster("unreachable")
         defer { cluster.tearDown() }

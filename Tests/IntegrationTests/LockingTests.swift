@@ -46,6 +46,49 @@ struct LockingTests {
         #expect(!isLeaked)
     }
 
+    @Test func `a copy of a disk stays locked elsewhere, and a manager that was demoted returns as a worker`() throws {
+        let cluster = try TestCluster("former")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: managers, options: ["--autolock"])
+        try waitLockStored(cluster)
+        cluster.stop("m3")
+        try cluster.copyState(of: "m3", to: "copy")
+        try cluster.start("copy")
+        try cluster.waitUntil("both managers have refused the copy") {
+            try cluster.status("copy", "{{.State}}").components(separatedBy: "not answer at \(cluster.address("m3"))")
+                .count == 3
+        }
+        #expect(cluster.log("m1").contains("the locked disk of m3"), "\(cluster.log("m1"))")
+        // The real manager's answers at that address do not count for the copy.
+        try cluster.start("m3")
+        try cluster.waitVoters(managers)
+        cluster.stop("m3")
+
+        try cluster.must("m1", "node", "demote", "m3")
+        try cluster.must("m1", "swarm", "unlock-key", "-q")
+        try cluster.waitUntil("the copy is refused as a worker too") {
+            try cluster.status("copy", "{{.State}}").contains("it was demoted, but")
+        }
+        try cluster.start("m3")
+        try cluster.waitReady("m1", ["m3"])
+        #expect(
+            cluster.log("m3").contains("was demoted while it was locked") && cluster.stateFiles("m3", in: "log").isEmpty
+        )
+        try restart(["m3"], cluster)
+        try cluster.waitReady("m1", ["m3"])
+        try cluster.waitKeysSettled("m1")
+        #expect(try cluster.conclave("copy", "status").code == 7)
+
+        let service = try PinnedService("web", on: "m2", in: cluster, through: "m1")
+        cluster.kill("m1")
+        try restart(["m2"], cluster)
+        let refused = try cluster.conclave("m2", "swarm", "leave")
+        #expect(
+            refused.code == 7 && refused.errors.contains("--force") && service.processes.count == 1, "\(refused.all)")
+        try cluster.must("m2", "swarm", "leave", "--force")
+        #expect(service.processes.isEmpty && !cluster.stateFiles("m2").contains("keyring"))
+    }
+
     @Test func `without peer unlock each manager needs the current key or the passphrase`() throws {
         let cluster = try TestCluster("later")
         defer { cluster.tearDown() }
@@ -113,13 +156,19 @@ struct LockingTests {
         #expect(!hasUnlockFile("m1", cluster))
     }
 
-    @Test func `a locked manager is recovered with --unlock-file, and stays locked`() throws {
+    @Test func `a locked manager is recovered with --unlock-file, stays locked, and keeps its global task`() throws {
         let cluster = try TestCluster("recover")
         defer { cluster.tearDown() }
         try cluster.form(managers: managers, options: ["--autolock"])
         let key = try cluster.must("m1", "swarm", "unlock-key", "-q")
         try cluster.must("m1", "secret", "create", "kept", "-", input: "v")
-        cluster.cutPower()
+        try cluster.must(
+            "m1", "service", "create", "--detach", "--name", "each", "--mode", "global", "--constraint",
+            "node.hostname==m1",
+            "--process", "--", "/bin/sleep", "1000000")
+        try cluster.waitRunning("m1", "each", 1)
+        let task = try cluster.must("m1", "service", "ps", "-q", "each")
+        for node in managers { cluster.kill(node) }
         let conclaved = productsFolder.appending(path: "conclaved").path
         let recover = ["recover", "--state-dir", cluster.state("m1").path, "--force-new-cluster", "--yes"]
         let refused = try run(conclaved, recover)
@@ -132,6 +181,9 @@ struct LockingTests {
         try cluster.must("m1", "swarm", "unlock", input: key)
         try cluster.waitVoters(["m1"])
         try cluster.must("m1", "secret", "inspect", "kept")
+        try cluster.waitReady("m1", ["m1"])
+        try cluster.waitRunning("m1", "each", 1)
+        #expect(try cluster.must("m1", "service", "ps", "-q", "each") == task)
     }
 
     @Test func `a backup of a locked cluster is restored, and takes back workers that have renewed since`() throws {

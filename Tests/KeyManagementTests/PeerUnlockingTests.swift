@@ -9,6 +9,7 @@ import Wire
 private final class UnlockingBench {
     let manager = TestManager()
     let asker: NodeID
+    var isAtItsAddress = true
     var unlocking: PeerUnlocking
 
     init() {
@@ -19,7 +20,7 @@ private final class UnlockingBench {
     }
 
     func judge(_ node: NodeID? = nil, lock: LockPolicy? = nil) -> PeerUnlocking.Verdict {
-        unlocking.authorizeAsker(node ?? asker, lock: lock, manager)
+        unlocking.authorizeAsker(node ?? asker, isAtItsAddress: isAtItsAddress, lock: lock, manager)
     }
 
     func takeUnrecorded() -> [NodeID] { unlocking.takeUnrecorded() }
@@ -50,6 +51,22 @@ struct PeerUnlockingTests {
         #expect(bench.judge(lock: LockPolicy { $0.noPeerUnlock = true }).refusal == .denied)
         bench.manager.links[bench.asker] = 2
         #expect(bench.judge().refusal == .denied && bench.judge(bench.manager.identity.nodeID).refusal == .denied)
+    }
+
+    @Test(arguments: [false, true])
+    func `an asker at another address is refused, and told the expected one`(isLed: Bool) {
+        (bench.manager.isLed, bench.unlocking.isVouchedFor, bench.isAtItsAddress) = (isLed, true, false)
+        let refusal = PeerUnlocking.misplacement(of: bench.asker, bench.manager)
+        #expect(bench.judge() == .refuse(refusal) && bench.takeUnrecorded().isEmpty)
+        #expect(refusal.code == .denied && refusal.message.contains("192.0.2.2:7377"))
+    }
+
+    @Test func `only an earlier version's manager in a cluster of an earlier level need not prove its address`() {
+        let restarted = TestManager(nil)
+        #expect(PeerUnlocking.needsAddress(offering: FeatureLevel.returns, restarted))
+        #expect(!PeerUnlocking.needsAddress(offering: 0, restarted))
+        restarted.identity.version = NodeIdentity.version(atLevel: FeatureLevel.returns)
+        #expect(PeerUnlocking.needsAddress(offering: 0, restarted))
     }
 
     @Test func `an unlock without a majority is recorded once, and the first leader ends the operator's word`() {

@@ -113,6 +113,7 @@ private final class RouterBench {
 
 /// A node that reports every change of its keyring as written.
 private final class ObligingHost: ManagerHost {
+    let lacksRoomForKeyring = false
     let addressBook = AddressBook()
     func levelRaised(to level: UInt32) {}
     func rememberManagers(_ managers: [ManagerAddress]) {}

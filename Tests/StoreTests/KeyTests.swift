@@ -20,8 +20,9 @@ private func envelope(_ epoch: UInt32) -> Bytes {
 private final class KeyHand {
     var hand = Hand(clustered: false)
 
-    init() {
+    init(level: UInt32 = FeatureLevel.own) {
         var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.level = level
         bootstrap.cluster?.payloadEpoch = 1
         bootstrap.cluster?.linkEpoch = 1
         bootstrap.cluster?.rootEpoch = 1
@@ -198,8 +199,12 @@ private final class KeyHand {
         #expect(it.cluster.keyState?.purge == it.store.index)
     }
 
-    @Test(arguments: [false, true])
-    func `a manager that leaves takes the keys and the tokens for managers with it`(isRemoved: Bool) {
+    @Test(arguments: [false, true], [FeatureLevel.networks, FeatureLevel.returns])
+    func `a manager that leaves ends keys and tokens, from level 8 also the workers' tokens`(
+        isRemoved: Bool, level: UInt32
+    ) {
+        let it = KeyHand(level: level)
+        let kept: [UInt64] = level < FeatureLevel.returns ? [1] : []
         it.change { $0.autolock = true }
         it.replaceKey(.unlock)
         it.addToken(1)
@@ -209,7 +214,7 @@ private final class KeyHand {
         it.run(
             isRemoved
                 ? .removeNode(RemoveNode { $0.id = id }) : .updateNode(UpdateNode { ($0.id, $0.role) = (id, .worker) }))
-        #expect(it.cluster.keyState?.wanted == [.payload, .link, .unlock] && it.validTokens == [1])
+        #expect(it.cluster.keyState?.wanted == [.payload, .link, .unlock] && it.validTokens == kept)
         #expect(it.cluster.managersRevision == it.store.index)
     }
 

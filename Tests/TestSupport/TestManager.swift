@@ -15,6 +15,7 @@ package final class TestManager: ManagerView {
     package var isLed = true
     package var members = Configuration(voters: [MemberID(1)])
     package var hasRoom = true
+    package var fullManagers: [NodeID] = []
     package var caughtUp: Set<MemberID> = []
     package var links: [NodeID: ChannelID] = [:]
     package var claimedAddresses: [NodeID: String] = [:]

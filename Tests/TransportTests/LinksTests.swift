@@ -49,6 +49,7 @@ private final class Table: LinksEvents {
     func linkKey(_ epoch: UInt32) -> SecretBox? { keys?.linkKeys.key(of: epoch) }
     func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? { nil }
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {}
+    func readmissionAsked(with ticket: Handle, peer: Peer) {}
     func linkOpened(_ peer: Peer) {}
     func linkClosed(_ peer: Peer) { closed.append(peer) }
     func frameReceived(_ message: FramedMessage, from peer: Peer) { messages.append((message, peer)) }

@@ -28,7 +28,7 @@ extension Daemon {
         if isMonitor { monitors.insert(peer.number) }
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
-            FrameRouter(daemon: self, manager: currentManager).routeFrame(message, from: peer)
+            FrameRouter(daemon: self, manager: servingManager).routeFrame(message, from: peer)
         }
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
@@ -41,6 +41,7 @@ extension Daemon {
 
     var notManager: Failure {
         if case .locked(let locked) = phase { return locked.requestFailure }
+        if isRemoved { return .nodeRemoved }
         guard case .inside = phase else {
             return Failure(
                 .denied, "This node is not a swarm manager.",
@@ -64,19 +65,16 @@ extension Daemon {
         }
         switch request.operation {
         case .unlockNode(let wish): unlockNode(wish, answer)
-        case .getStatus(let get) where get.local || currentManager == nil:
+        case .getStatus(let get) where get.local || servingManager == nil:
             answer(.success(Reply { $0.result = .status(localStatus()) }))
-        case .leaveCluster where isLocked:
-            var failure = Failure.locked
-            failure.advice += "; to leave without the key, stop conclaved and remove \(state.path)"
-            answer(.failure(failure))
+        case .leaveCluster(let wish) where isLocked: leaveWhileLocked(wish, answer)
         case _ where isLocked: answer(.failure(notManager))
         case .initCluster(let wish): createCluster(wish, answer)
         case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
         case .leaveCluster(let wish): leaveCluster(wish, answer)
         case .restoreCluster(let wish): restoreCluster(wish, from: channelEnd, stream: stream, answer)
         default:
-            guard let manager = currentManager else { return answer(.failure(notManager)) }
+            guard let manager = servingManager else { return answer(.failure(notManager)) }
             manager.receiveRequest(request, on: stream, from: channelEnd)
         }
     }
@@ -101,6 +99,12 @@ extension Daemon {
                 status = manager.addingOwnStatus(to: status)
             } else {
                 status.careful = environment.quarantine.notices(of: node.identity.name, nil)
+            }
+            if isRemoved {
+                status.state = Failure.nodeRemoved.message
+                status.warnings = ["\(status.state); try: \(Failure.nodeRemoved.advice)"]
+                status.members = []
+                status.leader = .none
             }
         } else if case .locked(let locked) = phase {
             status.nodeID = locked.identity.nodeID

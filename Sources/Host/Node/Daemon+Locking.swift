@@ -13,8 +13,8 @@ import Wire
 extension Daemon {
     /// Opens the keyring with the unlock file, or else waits for an operator or for the other managers.
     func awaitUnlock() throws(Failure) {
-        let (identity, slots) = try state.readLock()
-        let locked = LockedNode(identity, slots: slots, overrides: settings.peers, environment: environment)
+        let (identity, slots, file) = try state.readLock()
+        let locked = LockedNode(identity, slots: slots, file: file, overrides: settings.peers, environment: environment)
         phase = .locked(locked)
         if let content = readUnlockContent() {
             do throws(Failure) {
@@ -27,6 +27,7 @@ extension Daemon {
             }
         }
         logger.warning("this manager is locked", ["try": "conclave swarm unlock"])
+        locked.readmission.startAsking { [weak self] in self?.resumeAsWorker(with: $0) }
         locked.startAsking { [weak self] key in
             guard let self else { return }
             do throws(Failure) { try openKeyring(of: locked, with: key, by: "the other managers") } catch {
@@ -80,6 +81,51 @@ extension Daemon {
         locked.stopAsking()
         logger.info("this manager was unlocked by \(whom)")
         try resumeNode(identity, keyring)
+        // A keyring that an earlier version wrote gets its proof now, before a demotion can need it.
+        if !locked.readmission.hasProof { node?.writer.changeKeyring({ $0.generation += 1 }, done: { _ in }) }
+    }
+
+    /// Replaces the locked keyring, unopened; loading the node then removes the manager's log.
+    private func resumeAsWorker(with keyring: Keyring) {
+        guard case .locked(let locked) = phase else { return }
+        do throws(SystemError) {
+            // An attempt before a crash may have left another key.
+            try state.keyringFile.removeUnlockFiles()
+            try state.keyringFile.write(keyring, replacing: Keyring(), environment.makeGenerator())
+        } catch {
+            locked.readmission.obstacle = "its keyring can't be written: \(error)"
+            return
+        }
+        locked.stopAsking()
+        logger.info("this node was demoted while it was locked, and is a worker now")
+        do throws(Failure) {
+            if let (identity, keyring) = try state.loadNode() { try resumeNode(identity, keyring) }
+        } catch {
+            fatal(error)
+        }
+    }
+
+    /// A locked manager can't resign, so it leaves only by force.
+    func leaveWhileLocked(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard wish.force, case .locked(let locked) = phase else {
+            var failure = Failure.locked
+            failure.advice += "; without the key, \"conclave swarm leave --force\" erases this manager's state"
+            return done(.failure(failure))
+        }
+        // Only an agent can stop and wipe the tasks that ran on. This one knows no manager, and dials none.
+        var identity = locked.identity
+        identity.member = .none
+        identity.managers = []
+        do throws(Failure) {
+            let node = try LocalNode(
+                makeParts(), identity: identity, keyring: locked.readmission.interimKeyring, state: state, fatal: fatal)
+            locked.stopAsking()
+            logger.warning("this locked manager leaves, though the others may still count it in the quorum")
+            node.startNode()
+            stopAndDiscard(node, done)
+        } catch {
+            done(.failure(error))
+        }
     }
 }
 

@@ -23,6 +23,11 @@ extension Daemon {
                 why: "it is joining one, or a backup is being restored here", try: "again in a minute")
         }
         if case .leaving = phase { return alreadyLeaving }
+        if isRemoved {
+            return Failure(
+                .conflict, "This node is already part of a swarm.", why: Failure.nodeRemoved.message,
+                try: Failure.nodeRemoved.advice)
+        }
         return Failure(
             .conflict, "This node is already part of a swarm.",
             try: currentManager == nil
@@ -126,7 +131,7 @@ extension Daemon {
             currentManager?.bootstrapAvailability = wish.availability.effective
             currentManager?.bootstrapSpec = spec
             // With autolock the answer holds the only key, so a slow disk must not make it a timeout.
-            awaitCluster(until: environment.time.now + .seconds(25), Self.addingWarning(choice.warning, to: done))
+            awaitCluster(within: .seconds(25), Self.addingWarning(choice.warning, to: done))
         } catch {
             stayOutside(error, done)
         }
@@ -140,6 +145,18 @@ extension Daemon {
             reply.warning = warning
             done(.success(reply))
         }
+    }
+
+    /// Begins a wait in the next turn. This turn's clock stood still while the node's files were written, and the time
+    /// that a slow disk took must not count against the cluster.
+    private func beginWait(_ begin: @escaping (Daemon, _ now: Moment) -> Void) {
+        environment.time.after(.zero) { [weak self] in
+            if let self { begin(self, environment.time.now) }
+        }
+    }
+
+    private func awaitCluster(within limit: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        beginWait { $0.awaitCluster(until: $1 + limit, done) }
     }
 
     /// The reply waits for the first command to be applied: only then does the cluster exist.
@@ -204,7 +221,7 @@ extension Daemon {
             let (identity, keyring) = try outcome.get()
             try createNode(identity, keyring)
             logger.info("the cluster was restored from a backup", ["cluster": identity.clusterID.description])
-            awaitCluster(until: environment.time.now + .seconds(30), done)
+            awaitCluster(within: .seconds(30), done)
         } catch {
             stayOutside(error, done)
         }
@@ -235,11 +252,11 @@ extension Daemon {
             let choice = try advertised(wish.advertise, toward: wish.managers[0])
             // No node dials a worker, so its address can't be wrong.
             let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
-            let deadline = environment.time.now + timeout
             let name = try nodeName(wish.name)
             let parts = makeParts()
             // If the join failed for lack of space, its unused row would block this name for the next attempt.
             try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
+            let seed = try state.joinSeed.loadOrDrawSeed()
             phase = .entering
             var enrol = Enrol {
                 $0.name = name
@@ -249,11 +266,11 @@ extension Daemon {
             enrol.description = NodeFacts.describe(
                 files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
             var generator = environment.makeGenerator()
-            let joiner = Joiner(enrol, token: token, from: &generator)
+            let joiner = Joiner(enrol, token: token, seed: seed, from: &generator)
             // The user of a node that waits for approval is answered early; then only the log tells the outcome.
             var answer = done
             let joining = Joining(joiner, managers: wish.managers, environment: environment) { [weak self] outcome in
-                self?.joinEnded(outcome, until: deadline, answer)
+                self?.joinEnded(outcome, within: timeout, answer)
             }
             joining.onPending = { [logger] node in
                 answer(
@@ -278,13 +295,13 @@ extension Daemon {
     }
 
     private func joinEnded(
-        _ outcome: Joining.Outcome, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void
+        _ outcome: Joining.Outcome, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
         joining = nil
         do throws(Failure) {
             let (identity, keyring) = try outcome.get()
             try createNode(identity, keyring)
-            awaitSession(JoinWait(since: environment.time.now, deadline: deadline), done)
+            beginWait { $0.awaitSession(JoinWait(since: $1, deadline: $1 + timeout), done) }
         } catch {
             stayOutside(error, done)
         }
@@ -308,10 +325,11 @@ extension Daemon {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
         if let joining, joining.awaitedRow != .none {
             joining.cancelJoining()
+            state.joinSeed.destroySeed()
             return done(.success(Reply()))
         }
-        guard let node else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
-        let role: Leave.NodeRole = node.manager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
+        guard node != nil else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
+        let role: Leave.NodeRole = servingManager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
         stepLeave(.asked(role, force: wish.force), done)
     }
 
@@ -331,11 +349,12 @@ extension Daemon {
         }
     }
 
-    private func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         phase = .leaving
         node.stopWithTasks { [weak self] in
             guard let self else { return }
             phase = .outside
+            state.joinSeed.destroySeed()
             do throws(SystemError) {
                 try state.discardNode()
             } catch {

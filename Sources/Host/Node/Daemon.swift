@@ -68,8 +68,11 @@ package final class Daemon {
         }
         do throws(SystemError) {
             tcpListener = try environment.sockets.listen(settings.listen, ListenOptions()) { [weak self] connection in
-                guard let self, case .inside(let node) = phase else { return connection.abort() }
-                node.links.acceptConnection(connection)
+                switch self?.phase {
+                case .inside(let node)?: node.links.acceptConnection(connection)
+                case .locked(let locked)?: locked.addressProof.answerCaller(connection)
+                case .outside?, .entering?, .leaving?, nil: connection.abort()
+                }
             }
         } catch {
             throw Failure(
@@ -138,6 +141,9 @@ package final class Daemon {
     }
 
     var currentManager: Manager? { node?.manager }
+    var isRemoved: Bool { node?.holder.identity.removed == true }
+    /// The manager that clients may ask.
+    var servingManager: Manager? { isRemoved ? nil : currentManager }
 
     /// Starts the node that the state directory holds.
     func resumeNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
@@ -166,6 +172,7 @@ package final class Daemon {
         let node = try LocalNode(
             makeParts(), identity: identity, keyring: keyring, state: state, peerAddresses: settings.peers, fatal: fatal
         )
+        state.joinSeed.destroySeed()
         node.links.heldLevel = settings.heldLevel
         phase = .inside(node)
         node.startNode()

@@ -38,18 +38,25 @@ struct KeyringFile: Sendable {
 
     private func createUnlockFiles() throws(SystemError) {
         for path in unlockPaths where try files.status(path)?.size != 32 {
-            try files.remove(path)
-            do throws(SystemError) {
-                try files.createSecret(path, unlock, mode: 0o600, uid: 0, gid: 0)
-                let file = try files.open(path, create: false)
-                defer { file.close() }
-                try file.sync()
-                try files.syncDirectory(folder)
-            } catch {
-                // The next attempt must not mistake it for a durable one.
-                _ = try? files.remove(path)
-                throw error
-            }
+            try Self.createKeyFile(path, unlock, in: folder, files)
+        }
+    }
+
+    /// Writes a key in the clear, durably.
+    static func createKeyFile(_ path: String, _ key: SecretBox, in folder: String, _ files: any Files)
+        throws(SystemError)
+    {
+        try files.remove(path)
+        do throws(SystemError) {
+            try files.createSecret(path, key, mode: 0o600, uid: 0, gid: 0)
+            let file = try files.open(path, create: false)
+            defer { file.close() }
+            try file.sync()
+            try files.syncDirectory(folder)
+        } catch {
+            // The next attempt must not mistake it for a durable one.
+            _ = try? files.remove(path)
+            throw error
         }
     }
 

@@ -202,7 +202,8 @@ final class LocalNode {
 
     /// Why this node has no session, as far as it can tell.
     var whyLeaderless: String {
-        dialFailures.isEmpty ? "no manager has answered as the leader yet" : dialFailures.joined(separator: "; ")
+        if identity.removed { return Failure.nodeRemoved.message }
+        return dialFailures.isEmpty ? "no manager has answered as the leader yet" : dialFailures.joined(separator: "; ")
     }
 
     var leaderContact: JoinWait.Contact {
@@ -235,6 +236,7 @@ extension LocalNode: LinksEvents {
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
         manager?.unlockAsked(by: node, epoch: epoch, peer: peer)
     }
+    func readmissionAsked(with ticket: Handle, peer: Peer) { manager?.readmissionAsked(with: ticket, peer: peer) }
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {
         self.manager?.managerTurnedAway(manager, member: peer.parameters.member)
     }
@@ -248,6 +250,7 @@ extension LocalNode: LinksEvents {
     }
 
     func linkClosed(_ peer: Peer) {
+        noteGoodbye(of: peer)
         manager?.channelEndClosed(peer)
         if programs === peer { forgetPrograms() }
         if channel === peer {
@@ -280,6 +283,7 @@ extension LocalNode: LinksEvents {
 
     /// The agent, if a frame for it comes from the manager of its session. An opening chooses the bulk connection in use.
     private func agentOfSession(for frame: FramedMessage, from channel: ChannelEnd) -> AgentDriver? {
+        if channel === self.channel, frame.type == .heartbeatAnswer { recordRemoval(false) }
         guard channel.isBulk else { return channel === self.channel ? agent : nil }
         guard channel.node == self.channel?.node else {
             // The agent is between two sessions; the asker may try again.
@@ -300,6 +304,7 @@ extension LocalNode: LinksEvents {
 
 extension LocalNode: ManagerHost {
     func haltProcess(_ failure: Failure) { onFatal(failure) }
+    var lacksRoomForKeyring: Bool { writer.lacksRoomForKeyring }
 
     func levelRaised(to level: UInt32) {
         guard identity.version < NodeIdentity.version(atLevel: level) else { return }

@@ -14,6 +14,8 @@ final class LockedNode {
     let identity: NodeIdentity
     let slots: [KeySlot]
     let localKey: AgreementKey
+    let addressProof: AddressProof
+    let readmission: ReadmissionAsker
     private let environment: any Environment
     private let overrides: [(manager: String, address: String)]
     private var opened: ((AgreementKey) -> Void)?
@@ -32,7 +34,8 @@ final class LockedNode {
     private static let clientWaitLimit = Duration.seconds(20)
 
     init(
-        _ identity: NodeIdentity, slots: [KeySlot], overrides: [(manager: String, address: String)],
+        _ identity: NodeIdentity, slots: [KeySlot], file: SealedKeyring,
+        overrides: [(manager: String, address: String)],
         environment: any Environment
     ) {
         self.identity = identity
@@ -42,6 +45,9 @@ final class LockedNode {
         startedAt = environment.time.now
         var generator = environment.makeGenerator()
         localKey = AgreementKey(random: &generator)
+        addressProof = AddressProof(of: identity.nodeID, key: localKey.publicKey, environment)
+        readmission = ReadmissionAsker(
+            identity, file, key: localKey, book: AddressBook(overrides: overrides), environment)
     }
 
     private var peerSlot: KeySlot? { slots.first { $0.kind == .peers && $0.proof.count == 32 } }
@@ -49,6 +55,8 @@ final class LockedNode {
 
     /// The node's state, for `status`.
     var state: String {
+        if identity.removed { return "locked; \(Failure.nodeRemoved.message); try: conclave swarm leave --force" }
+        if let obstacle = readmission.obstacle { return "locked; it was demoted, but \(obstacle)" }
         guard peerSlot != nil, !others.isEmpty else { return "locked" }
         let reasons = others.map { "\($0.shownName): \(refusals[$0.nodeID] ?? "no answer yet")" }
         return "locked; asking the other managers to unlock it (\(reasons.joined(separator: "; ")))"
@@ -70,6 +78,7 @@ final class LockedNode {
     }
 
     func stopAsking() {
+        readmission.stopAsking()
         opened = nil
         for node in peers.keys.sorted() { peers[node]?.closeChannel() }
     }
@@ -128,6 +137,6 @@ final class LockedNode {
 extension LockedNode: GuestAuthority {
     /// The pre-shared key has proved the other end, and the part proves itself by opening the slot.
     func authorizeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) -> InitiatorPayload {
-        InitiatorPayload()
+        InitiatorPayload { $0.parameters = LinkParameters { $0.level = FeatureLevel.own } }
     }
 }

@@ -120,6 +120,7 @@ package final class Recovery {
         var generator = environment.makeGenerator()
         let now = environment.time.wallClock
         var next = identity
+        next.removed = false
         next.refound(from: store, by: keyring, at: now, from: &generator)
         store.forceNewCluster(with: next.row(keyring, availability: .active), at: now)
         try next.writeLog(store, keyring, environment.files, state.path, generator)

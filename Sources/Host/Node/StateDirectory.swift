@@ -41,6 +41,8 @@ final class StateDirectory {
     private var files: any Files { environment.files }
     var keyringFile: KeyringFile { KeyringFile(folder: path, files: files, unlock: unlock) }
 
+    var joinSeed: JoinSeed { JoinSeed(folder: path, environment: environment) }
+
     private func drawUnlockKey() -> SecretBox {
         var generator = environment.makeGenerator()
         return SecretBox(Random.secret(32, from: &generator))
@@ -152,13 +154,13 @@ final class StateDirectory {
         return (identity, keyring)
     }
 
-    /// The identity and the slots of a folder whose keyring is locked.
-    func readLock() throws(Failure) -> (identity: NodeIdentity, slots: [KeySlot]) {
+    /// The identity of a folder whose keyring is locked, the slots of both copies, and the newer copy.
+    func readLock() throws(Failure) -> (identity: NodeIdentity, slots: [KeySlot], file: SealedKeyring) {
         do throws(SystemError) {
             let sealed = try readBothCopies("keyring").compactMap(\.content).compactMap {
                 try? SealedKeyring.decode($0)
             }
-            return (try readIdentity(), sealed.flatMap(\.slots))
+            return (try readIdentity(), sealed.flatMap(\.slots), sealed.first ?? SealedKeyring())
         } catch {
             throw Failure(.unspecified, "the node's state can't be read", why: "\(error)")
         }

@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import Model
 import Platform
@@ -22,6 +23,8 @@ final class StateWriter {
     private var failures: [String: SystemError] = [:]
 
     private static let maxWaiting = 256
+
+    var lacksRoomForKeyring: Bool { failures["keyring"].map { [ENOSPC, EDQUOT].contains($0.code) } ?? false }
 
     init(_ state: StateDirectory, _ holder: KeyHolder, _ environment: any Environment, _ logger: Logger) {
         self.state = state

@@ -5,6 +5,7 @@ import Link
 import Logging
 import Model
 import Platform
+import Sealing
 import Wire
 
 // MARK: - Admitting peers
@@ -36,9 +37,11 @@ extension Links {
         guard let events, events.isManager else { return nil }
         let key: SecretBox
         switch hello.purpose {
-        case .node:
+        case .node, .readmit:
             guard let linkKey = events.linkKey(hello.epoch) else { return nil }
-            key = linkKey.lend { LinkTicket(handle: hello.handle, linkKey: $0).key }
+            let ticketKey = linkKey.lend { LinkTicket(handle: hello.handle, linkKey: $0).key }
+            key = hello.purpose == .node ? ticketKey : SealedKeyring.deriveReadmissionProof(from: ticketKey)
+        case .locate: return nil
         case .join:
             guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
@@ -83,7 +86,8 @@ extension Links {
         case .join:
             return peer.enrol = try PeerAuthorizer.authorizeJoiner(payload, key: key, at: environment.time.wallClock)
         // The pre-shared key has proved all that a locked manager can prove.
-        case .unlock: return
+        case .unlock, .readmit: return
+        case .locate: throw .refused
         case .node: break
         }
         guard let events else { throw .refused }

@@ -17,6 +17,8 @@ package protocol LinksEvents: AnyObject, NodeTable {
     func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox?
     /// A locked manager has connected; it gets one answer.
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer)
+    /// A locked manager asks whether it was demoted; it gets one answer.
+    func readmissionAsked(with ticket: Handle, peer: Peer)
     /// A manager without a row in the node table was refused.
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
@@ -218,6 +220,7 @@ package final class Links: LinkAuthority {
     private static func refusal(by peer: Peer?) -> String {
         guard let failure = peer?.failure, failure != .cut else {
             return "closed the connection: it is locked, is not a manager of this cluster, or does not accept this node"
+                + ", which may have been removed"
         }
         return "failed the handshake: \(failure)"
     }
@@ -229,6 +232,8 @@ package final class Links: LinkAuthority {
             peer.onMessage = { _ in }
             if let enrol = peer.enrol {
                 events?.joinerArrived(enrol, token: hello.handle, peer: peer)
+            } else if hello.purpose == .readmit {
+                events?.readmissionAsked(with: hello.handle, peer: peer)
             } else {
                 events?.unlockAsked(by: NodeID(standingFor: hello.handle), epoch: hello.epoch, peer: peer)
             }
@@ -307,10 +312,14 @@ package final class Links: LinkAuthority {
     }
 
     /// Logs a sentence about a peer, unless it was just logged.
-    func warn(_ sentence: String, about peer: Peer) {
+    ///
+    /// - Parameter proven: the node whose disk a guest has.
+    package func warn(_ sentence: String, about peer: Peer, as proven: NodeID? = nil) {
         guard limiter.isWorthLogging(sentence, of: peer.connection.peer, at: environment.time.now) else { return }
         // An open port attracts many unauthenticated peers, so they are not worth a warning.
-        guard let node = peer.certified?.nodeID else { return logger.info(sentence, ["address": peer.address]) }
+        guard let node = proven ?? peer.certified?.nodeID else {
+            return logger.info(sentence, ["address": peer.address])
+        }
         logger.warning(sentence, ["node": node.description, "address": peer.address])
     }
 

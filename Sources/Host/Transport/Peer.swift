@@ -67,7 +67,7 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     /// Why the channel failed; `nil`: it has not failed, or it ended with a goodbye.
     private(set) var failure: LinkError?
     /// The reason that the other end gave in its goodbye, if any.
-    private(set) var goodbye: Failure?
+    package private(set) var goodbye: Failure?
     /// The certificate that the peer presented, whether admitted or not.
     var certified: CertifiedNode?
     /// The dialler's chain, checked off the loop together with the handshake's last message.

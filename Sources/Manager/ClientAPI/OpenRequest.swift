@@ -40,6 +40,8 @@ struct OpenRequest {
     var attempts = 0
     /// Why the request waits; `nil`: for a leader.
     var reason: Failure?
+    /// The full disks that the leader named when it last could not serve the request.
+    var leadersObstacle = ""
     /// Whether this manager filled in `request.known`.
     var isKnownOwn = false
 
@@ -73,13 +75,26 @@ extension Failure {
         try: "make sure more than half of the managers are online: conclave status")
     static let leaderIsNotReady = Failure(
         .unavailable, "The swarm's leader is not ready",
-        why: "it waits for a manager that is catching up, or whose disk is slow",
+        why: "it waits for a manager that is catching up, or whose disk is slow or full",
         try: "a longer --timeout, or bring another manager back")
 
     static let noUnlockKey = Failure(.notFound, "no unlock key is set", try: "conclave swarm update --autolock=true")
     static let keyIsRotating = Failure(
         .unavailable, "the new key is not ready yet", why: "too few managers have stored it so far",
         try: "conclave status")
+
+    /// The failure, with full disks as its cause; unchanged if none is known.
+    ///
+    /// - Parameter reported: the leader's own account, which is more complete than a follower's.
+    func namingFullDisks(_ view: some ManagerView, reported: String = "") -> Failure {
+        let names = view.fullManagers.compactMap(view.store.node).map(view.store.shownName)
+        guard !names.isEmpty || !reported.isEmpty else { return self }
+        let cause = reported.isEmpty ? "the disk is full on \(names.joined(separator: ", "))" : reported
+        if self == .leaderIsNotReady {
+            return Failure(code, message, why: cause, try: "free some space there, or bring another manager back")
+        }
+        return Failure(code, message, why: why.isEmpty ? cause : "\(why) (\(cause))", try: advice)
+    }
 
     /// The failure, with the managers that could not be reached added to its reason.
     func namingMissing(_ view: some ManagerView) -> Failure {

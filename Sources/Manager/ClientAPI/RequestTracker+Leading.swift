@@ -127,6 +127,7 @@ extension RequestTracker {
             let warning = view.store.caveats(of: applied.changes)
             answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
+        case .failure(let failure) where failure.code == .unavailable: failRequest(asked, failure.namingFullDisks(view))
         case .failure(let failure): failRequest(asked, failure)
         }
     }

@@ -125,7 +125,7 @@ package struct RequestTracker {
             let leader = view.leader
             takeBackForwards { _, asked in asked.forwardedTo != leader }
         case .tick: retryRequests(view)
-        case .stopping: failAllRequests()
+        case .stopping: failAllRequests(view)
         }
         defer { effects = [] }
         return effects
@@ -200,7 +200,7 @@ extension RequestTracker {
 extension RequestTracker {
     private mutating func forwardRequest(_ asked: OpenRequest, _ view: some RequestView) {
         // One hop only: the manager that forwarded the request looks for the leader itself.
-        guard !asked.isForwarded else { return failRequest(asked, .notLeader) }
+        guard !asked.isForwarded else { return failRequest(asked, .notLeader.namingFullDisks(view)) }
         guard let (node, channel) = view.leaderLink ?? fallbackLink(for: asked.request, view) else {
             return keepWaiting(asked)
         }
@@ -227,6 +227,7 @@ extension RequestTracker {
 
     private mutating func replyReceived(_ reply: Reply, on stream: StreamAddress, _ view: some RequestView) {
         guard let number = forwards.removeValue(forKey: stream), var asked = takeRequest(number) else { return }
+        asked.leadersObstacle = reply.failure?.code == .notLeader ? reply.failure?.why ?? "" : ""
         if asked.isUndecided(after: reply) { return keepWaiting(asked) }
         if reply.failure?.code == .unknownOutcome, asked.isKnownOwn, asked.attempts == 1 {
             // This was the first attempt, so nothing was executed: this manager's index is just that far behind.
@@ -272,8 +273,11 @@ extension RequestTracker {
     mutating func retryRequest(_ asked: OpenRequest, _ view: some RequestView) {
         guard view.now >= asked.deadline else { return serveRequest(asked, view) }
         // The manager that forwarded the request asks again until its own deadline.
-        if asked.isForwarded { return failRequest(asked, Failure(.notLeader, "this manager could not answer in time")) }
-        endUnanswered(asked, asked.reason ?? (view.isLed ? .leaderIsNotReady : .noLeader.namingMissing(view)))
+        if asked.isForwarded {
+            return failRequest(
+                asked, Failure(.notLeader, "this manager could not answer in time").namingFullDisks(view))
+        }
+        endUnanswered(asked, asked.reason ?? (view.isLed ? .leaderIsNotReady : .noLeader.namingMissing(view)), view)
     }
 
     /// Answers clients whose deadline passes while their entry waits for disks. A forwarder does that for its own.
@@ -282,16 +286,17 @@ extension RequestTracker {
         let late = open.filter { $0.value.isProposed && !$0.value.isForwarded && now >= $0.value.deadline }
         for (_, asked) in late.sorted(by: { $0.key < $1.key }) {
             let cause = view.hasRoom ? "too few managers have stored it so far" : "the leader's disk is full"
-            failRequest(asked, .unknownOutcome(why: "\(cause); the change may still be made later"))
+            failRequest(
+                asked, .unknownOutcome(why: "\(cause); the change may still be made later").namingFullDisks(view))
             keepRequest(asked, as: .abandoned)
         }
     }
 
-    private mutating func failAllRequests() {
+    private mutating func failAllRequests(_ view: some RequestView) {
         isStopped = true
         for (_, asked) in open.sorted(by: { $0.key < $1.key }) {
             if case .abandoned = asked.state { continue }
-            endUnanswered(asked, .managerStops)
+            endUnanswered(asked, .managerStops, view)
         }
         open = [:]
         waiting = []
@@ -300,10 +305,11 @@ extension RequestTracker {
     }
 
     /// Ends a request that got no verdict. A change that reached a leader may have been executed.
-    private mutating func endUnanswered(_ asked: OpenRequest, _ failure: Failure) {
+    private mutating func endUnanswered(_ asked: OpenRequest, _ failure: Failure, _ view: some RequestView) {
         // A request to leave has no unknown outcome: if the manager keeps running, the leader adds it again.
         let isUnknown = asked.attempts > 0 && asked.request.isChange && !asked.request.isLeaving
-        failRequest(asked, isUnknown ? .unknownOutcome(why: "the leader did not answer in time") : failure)
+        let verdict = isUnknown ? Failure.unknownOutcome(why: "the leader did not answer in time") : failure
+        failRequest(asked, verdict.namingFullDisks(view, reported: asked.leadersObstacle))
     }
 }
 

@@ -1,6 +1,7 @@
 import ManagerState
 import Model
 import Store
+import Wire
 
 /// Decides whether a manager hands a locked one its part. `proto/README.md` §8.1.
 ///
@@ -35,8 +36,41 @@ package struct PeerUnlocking {
         if epoch > lock?.epoch ?? 0, view.identity.managers.contains(where: { $0.nodeID == node }) { isOutdated = true }
     }
 
+    /// Where a locked node must listen; `nil`: this manager does not know the node.
+    package static func expectedPlace(of node: NodeID, _ view: some ManagerView) -> ManagerAddress? {
+        // A start sets the table back, but not the list of managers.
+        guard view.isLed else { return view.identity.managers.first { $0.nodeID == node } }
+        return view.store.node(node).map { row in
+            ManagerAddress {
+                $0.nodeID = row.id
+                $0.name = row.name
+                $0.address = row.address
+            }
+        }
+    }
+
+    /// Whether an asker that offers `level` must prove its address. Earlier versions can't, but anybody can claim to be
+    /// one: so the exception ends once the cluster's level excludes them.
+    package static func needsAddress(offering level: UInt32, _ view: some ManagerView) -> Bool {
+        max(level, view.store.level) >= FeatureLevel.returns
+            || view.identity.version >= NodeIdentity.version(atLevel: FeatureLevel.returns)
+    }
+
+    /// The refusal of a locked node that is not at its address.
+    package static func misplacement(of node: NodeID, _ view: some ManagerView) -> Failure {
+        guard let place = expectedPlace(of: node, view) else {
+            return view.isLed ? .nodeRemoved : Failure(.unavailable, "it has no leader")
+        }
+        return Failure(
+            .denied,
+            "this daemon does not answer at \(place.address), the address of \(place.shownName); "
+                + "a manager that has moved needs conclave swarm unlock")
+    }
+
     /// Judges a manager that has proved its key.
-    package mutating func authorizeAsker(_ node: NodeID, lock: LockPolicy?, _ view: some ManagerView) -> Verdict {
+    package mutating func authorizeAsker(
+        _ node: NodeID, isAtItsAddress: Bool, lock: LockPolicy?, _ view: some ManagerView
+    ) -> Verdict {
         guard lock?.noPeerUnlock != true else {
             return .refuse(Failure(.denied, "managers of this cluster do not unlock each other"))
         }
@@ -46,6 +80,7 @@ package struct PeerUnlocking {
         }
         let isKnown = view.identity.managers.contains { $0.nodeID == node }
         if isKnown { askedAt[node] = view.now }
+        guard isAtItsAddress else { return .refuse(Self.misplacement(of: node, view)) }
         guard view.now - startedAt >= Self.settling else {
             return .refuse(Failure(.unavailable, "it has just started"))
         }

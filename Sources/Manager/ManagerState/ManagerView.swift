@@ -23,6 +23,8 @@ package protocol ManagerView {
     var members: Configuration { get }
     /// Whether this manager's log takes entries.
     var hasRoom: Bool { get }
+    /// The managers whose disks are full. Only the leader knows that of others.
+    var fullManagers: [NodeID] { get }
     /// At the leader: whether a member has nearly the whole log.
     func isCaughtUp(_ member: MemberID) -> Bool
 

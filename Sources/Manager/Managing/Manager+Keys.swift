@@ -53,6 +53,9 @@ extension Manager {
         }
     }
 
+    /// Whether a full disk holds up this manager's keys. Its log may work on: a segment's space is reserved in advance.
+    var lacksRoomForKeys: Bool { host?.lacksRoomForKeyring == true || member.lacksRoomForRotation }
+
     /// Tells the leader what is on this disk, and the time.
     private func reportKeys() {
         guard let (_, channel) = leaderLink else { return }
@@ -66,6 +69,7 @@ extension Manager {
             $0.commitment = storedCommitment
             $0.purged = keys.holder.keyring.purged
             $0.time = wallClock
+            $0.full = lacksRoomForKeys
         }
         channelEnd.sendFrame(.clusterKeysStored, report.encoded())
     }
@@ -126,38 +130,5 @@ extension Manager {
             reportKeys()
         case nil: break
         }
-    }
-}
-
-// MARK: - Unlocking other managers
-
-extension Manager {
-    /// The key with which a locked manager proves itself; `nil`: this manager lacks the unlock key of that epoch.
-    package func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? {
-        unlocking.noteHello(of: node, epoch: epoch, lock: keys.holder.keyring.lock, self)
-        return keys.unlockKey(epoch)?.proof(of: node)
-    }
-
-    package func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
-        func answer(_ failure: Failure?) {
-            let part = failure == nil ? keys.unlockKey(epoch)?.part(of: node) : nil
-            let body = UnlockAnswer {
-                $0.failure = failure
-                $0.part = part
-            }.encodedForWiping()
-            peer.sendFrame(.unlockAnswer, flags: [.end, .response], body)
-            peer.closeChannel()
-            guard part != nil else { return }
-            logger.warning("a locked manager was handed its part", ["node": node.description, "address": peer.address])
-        }
-        switch unlocking.authorizeAsker(node, lock: keys.holder.keyring.lock, self) {
-        case .refuse(let failure): answer(failure)
-        case .handOver: answer(nil)
-        case .askMajority: recordUnlock(of: node, done: answer)
-        }
-    }
-
-    private func recordUnlock(of node: NodeID, done: @escaping (Failure?) -> Void) {
-        submitRequest(.changeCluster(ChangeCluster { $0.unlocked = node }), within: .seconds(5), done: done)
     }
 }

@@ -31,13 +31,13 @@ extension Manager {
             shown.leader = one.id == consensus.leader
             shown.reachable = one.id == consensus.id || one.silence < consensus.settings.electionTicks
             shown.match = one.match
-            shown.full = one.isFull
+            shown.full = isFull(one)
             shown.recovering = one.isRecovering
             if one.id == consensus.id {
                 shown.purged = keys.holder.keyring.purged
                 shown.hasKeys = keys.holder.keyring.lock == store.cluster?.lock
             } else if let leadership {
-                shown.purged = leadership.purged[shown.nodeID] ?? .zero
+                shown.purged = leadership.keyReports[shown.nodeID]?.purged ?? .zero
                 shown.hasKeys = leadership.hasKeys(shown.nodeID)
             }
             status.members.append(shown)

@@ -25,6 +25,17 @@ extension Manager: RequestView {
     package var hasRoom: Bool { member.consensus.hasRoom }
     package func isCaughtUp(_ other: MemberID) -> Bool { member.consensus.isCaughtUp(other) }
 
+    package var fullManagers: [NodeID] {
+        guard member.consensus.isLeader else { return hasRoom && !lacksRoomForKeys ? [] : [identity.nodeID] }
+        return member.consensus.members.filter(isFull).compactMap { store.nodeID(of: $0.id) }
+    }
+
+    func isFull(_ other: MemberProgress) -> Bool {
+        if other.isFull { return true }
+        guard other.id != identity.member else { return lacksRoomForKeys }
+        return store.nodeID(of: other.id).flatMap { leadership?.keyReports[$0] }?.isFull == true
+    }
+
     package var linkedManagers: [NodeID] { links.managerPeers.filter(\.isOpen).map(\.node) }
 
     package func link(to node: NodeID) -> ChannelID? { links.peers[node].flatMap { $0.isOpen ? $0.number : nil } }

@@ -20,6 +20,8 @@ import Wire
 package protocol ManagerHost: AnyObject {
     /// The addresses at which other managers may be.
     var addressBook: AddressBook { get }
+    /// Whether the last write of the keyring failed for lack of space.
+    var lacksRoomForKeyring: Bool { get }
     func rememberManagers(_ managers: [ManagerAddress])
     /// Changes the keyring, on disk first and then in the holder. `done` is not called once the manager has lost its role.
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void)

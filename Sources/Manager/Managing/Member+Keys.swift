@@ -35,7 +35,9 @@ extension Member {
                 logBytes = UInt64(segments * LogLimits.segmentBytes)
                 switch result {
                 case .success(let progress): stepStorage(.logRotated(progress))
-                case .failure(.full): stepStorage(.logNotRotated)
+                case .failure(.full):
+                    lacksRoomForRotation = true
+                    stepStorage(.logNotRotated)
                 case .failure(let error): events?.haltProcess(Failure(logError: error, stateDirectory: stateDirectory))
                 }
             })
@@ -58,6 +60,7 @@ extension Member {
     }
 
     func keyRotated() {
+        lacksRoomForRotation = false
         keys = keys.withoutOlder
         let done = turnDone
         turnDone = nil

@@ -146,6 +146,7 @@ extension Member {
                     snapshotTaken(mark)
                 case .failed(.full):
                     logger.warning("no space for a snapshot; the log is not compacted yet")
+                    lacksRoomForRotation = turnDone != nil
                     stepStorage(.notTaken)
                 case .failed(.corrupt(let file, let offset)):
                     // Nothing is lost: the log and the previous snapshot still hold all of the state.

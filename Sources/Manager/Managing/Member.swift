@@ -40,6 +40,8 @@ package final class Member {
     var keys: LogKeys
     /// Called when the rotation of the log key that is in progress has finished.
     var turnDone: (() -> Void)?
+    /// Whether the rotation of the log key that is under way has met a full disk.
+    var lacksRoomForRotation = false
     let writer: LogWriter
     let writing: any SerialWorker
     let snapshots: LogFolder

@@ -12,14 +12,23 @@ package struct Joiner {
     package var enrol: Enrol
     private let logKey: SecretBox
 
-    /// - Parameter wish: the node's name, address, availability and description.
-    package init(_ wish: Enrol, token: JoinSecret, from generator: inout SecureGenerator) {
+    /// - Parameters:
+    ///   - wish: the node's name, address, availability and description.
+    ///   - seed: the same seed and the same wish give the same key, by which the leader finds an earlier attempt's row.
+    package init(_ wish: Enrol, token: JoinSecret, seed: SecretBox? = nil, from generator: inout SecureGenerator) {
         self.token = token
-        nodeKey = AgreementKey(random: &generator)
+        let seed = seed ?? SecretBox(Random.secret(32, from: &generator))
+        let input = Bytes(
+            utf8: "\(token.role.rawValue) \(wish.availability.effective.rawValue) \(wish.name) \(wish.address)")
+        nodeKey = AgreementKey(
+            secret: SecretBox(seed.lend { BLAKE2b.derive(from: $0, input: input, personal: "cncl-join-key") }))
         logKey = SecretBox(Random.secret(32, from: &generator))
         var enrol = wish
         enrol.key = nodeKey.publicKey.bytes
-        enrol.incarnation = Incarnation(random: &generator)
+        let digest = seed.lend { BLAKE2b.digest(input, key: $0, personal: "cncl-join-life") }.bytes
+        enrol.incarnation = unsafe digest.slice(0..<Incarnation.byteCount).withUnsafeBytes {
+            unsafe Incarnation(bytes: $0)
+        }
         enrol.level = FeatureLevel.own
         enrol.sign(by: token)
         self.enrol = enrol

@@ -10,6 +10,10 @@ package struct LinkHello: Equatable, Sendable {
         case join = 2
         /// From a locked manager; the handle is its node ID, and the epoch is that of the unlock key.
         case unlock = 3
+        /// From a locked manager that may have been demoted; the handle is its link ticket's.
+        case readmit = 4
+        /// To a locked manager, whose node ID is the handle. It answers with the key of its requests; there is no handshake.
+        case locate = 5
     }
 
     package var purpose: Purpose

@@ -159,7 +159,7 @@ package struct PeerAuthorizer {
             }
             admission.isProvisional = false
         }
-        guard let row else { return .close("this node was removed from the cluster") }
+        guard let row else { return .close(Failure.nodeRemoved.message) }
         return admission.role == .manager && Self.role(of: peer, row) != .manager ? .demote : .keep(admission)
     }
 }

@@ -167,10 +167,20 @@ extension Keyring {
 }
 
 extension SealedKeyring {
+    /// The proof opens neither a keyring nor a link. It derives from the ticket, whose link key the managers keep while
+    /// a row names it; the unlock key is retired soon after a demotion.
+    package static func deriveReadmissionProof(from ticketKey: SecretBox) -> SecretBox {
+        SecretBox(ticketKey.lend { BLAKE2b.derive(from: $0, input: Bytes(utf8: "readmission"), personal: "cncl-lock") })
+    }
+
     /// Seals `keyring` under a new key that only its slots hold. A slot whose public key is unusable is left out.
     package init(locking keyring: Keyring, random generator: inout some RandomNumberGenerator) {
         let key = Random.secret(32, from: &generator)
         self.init(sealing: keyring, unlockKey: key, random: &generator)
+        if let ticketKey = keyring.ticketKey {
+            ticket = keyring.ticket
+            readmissionProof = unsafe Self.deriveReadmissionProof(from: ticketKey).borrow { unsafe Bytes($0) }
+        }
         for var slot in keyring.wantedSlots {
             var handshake = Handshake(
                 .sealing, as: .initiator, prologue: context, local: AgreementKey(random: &generator),

@@ -150,6 +150,10 @@ package struct SealedKeyring: Message {
     package var sealed = Bytes()
     /// Empty: the keyring is not locked, and the file `unlock` holds its key.
     package var slots: [KeySlot] = []
+    /// If locked: the handle of the node's link ticket.
+    package var ticket = Handle.none
+    /// If locked: the pre-shared key with which a demoted manager asks for a worker's certificate; 32 bytes.
+    package var readmissionProof = Bytes()
     package var unknown = UnknownFields()
 
     package static let suite1: UInt32 = 1
@@ -165,6 +169,8 @@ package struct SealedKeyring: Message {
         try coder.bytes(6, "commitment", &commitment)
         try coder.bytes(7, "sealed", &sealed)
         try coder.messages(32, "slots", &slots)
+        try coder.bytes(33, "ticket", &ticket)
+        try coder.bytes(34, "readmission_proof", &readmissionProof)
         try coder.unknown(&unknown)
     }
 

@@ -221,6 +221,7 @@ extension LightWorker: LinksEvents {
     func linkKey(_ epoch: UInt32) -> SecretBox? { nil }
     func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? { nil }
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {}
+    func readmissionAsked(with ticket: Handle, peer: Peer) {}
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
     func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {}
 }

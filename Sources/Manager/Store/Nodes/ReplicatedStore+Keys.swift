@@ -206,7 +206,7 @@ extension ReplicatedStore {
         return Self.successOutcome(id, at)
     }
 
-    /// Records that the set of managers has changed. One that has left knows the keys and the tokens for managers.
+    /// Records that the set of managers has changed. One that has left knows the keys and all join tokens.
     ///
     /// Entries of earlier versions come here too and must report the same changes as then (S1), so none is reported.
     mutating func noteManagersChanged(hasOneLeft: Bool, _ at: ApplyContext) {
@@ -214,7 +214,7 @@ extension ReplicatedStore {
         guard hasOneLeft, var cluster, cluster.keyState != nil else { return }
         let isLocked = cluster.lock?.autolock == true
         cluster.keyState?.want([.payload, .link] + (isLocked ? [.unlock] : []))
-        cluster.rotateTokens { $0.role == .manager }
+        cluster.rotateTokens { $0.role == .manager || at.level >= FeatureLevel.returns }
         self.cluster = cluster
     }
 }

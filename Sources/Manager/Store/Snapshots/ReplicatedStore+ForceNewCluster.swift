@@ -101,6 +101,8 @@ extension ReplicatedStore {
             row.description = old.description
             row.accepted = old.accepted
             row.meta = old.meta
+            // Without a status the node would lose its tasks of global services before its agent has registered.
+            if old.status?.mayHoldLease == true { row.status = .unheard(since: time) }
             row.networkNumber = old.networkNumber
         }
         if row.networkNumber == 0, level >= FeatureLevel.networks { row.networkNumber = freeNetworkNumber(for: row.id) }

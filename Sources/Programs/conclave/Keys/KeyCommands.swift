@@ -88,15 +88,18 @@ enum KeyCommands {
     ///
     /// - Returns: the keys afterwards.
     private static func awaitRotation(_ progress: KeyProgress, _ session: Session) throws(Failure) -> KeyStatus {
-        var (progress, display, status) = (progress, ProgressLine.standard(session), ClusterStatus())
+        var (progress, display, status) = (
+            progress, ProgressLine.standard(isQuiet: session.parsed.has("quiet")), ClusterStatus()
+        )
         Output.leaveOnInterrupt(saying: "\nThe rotation continues in the background; see \"conclave status\".\n")
         try session.awaitCompletion(of: "the rotation") { (ask) throws(Failure) in
             status = try ClusterStatus(leaders: try ask(.getStatus(GetStatus())))
             let (line, isDone) = progress.step(status)
-            display.showLine(line)
+            let disks = isDone ? "" : KeyProgress.fullDisks(status)
+            display.showLine(line + disks)
             guard !isDone else { return nil }
-            guard let keys = status.keys, !keys.behind.isEmpty else { return line }
-            return "\(line); not rotated yet: \(keys.namesBehind)"
+            let awaited = progress.awaitedNames(status)
+            return line + (awaited.isEmpty ? "" : "; not rotated yet: \(awaited)") + disks
         }
         for sentence in progress.absences(status) { session.printWarning(sentence) }
         return status.keys ?? KeyStatus()

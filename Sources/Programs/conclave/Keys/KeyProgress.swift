@@ -41,6 +41,18 @@ struct KeyProgress {
         return ("rotated log keys: \(count - behind.count)/\(count) managers", !behind.contains(where: \.isInTouch))
     }
 
+    /// The managers that the rotation can't reach before they have space again; empty: there are none.
+    static func fullDisks(_ status: ClusterStatus) -> String {
+        let names = status.members.filter { $0.full && $0.isInTouch }.map(\.name)
+        return names.isEmpty ? "" : "; the disk is full on \(names.joined(separator: ", ")): free some space there"
+    }
+
+    /// The nodes, or else the managers, that the current step waits for; empty: none can be named.
+    func awaitedNames(_ status: ClusterStatus) -> String {
+        if let keys = status.keys, !keys.behind.isEmpty, purge == nil { return keys.namesBehind }
+        return unpurgedMembers(status).names
+    }
+
     /// The sentences that name the nodes and managers that a complete rotation has not reached.
     func absences(_ status: ClusterStatus) -> [String] {
         let keys = status.keys ?? KeyStatus()
@@ -89,10 +101,9 @@ struct ProgressLine {
         self.write = write
     }
 
-    /// The line on standard error; silent with `--quiet`.
-    static func standard(_ session: Session) -> ProgressLine {
-        let isQuiet = session.parsed.has("quiet")
-        return ProgressLine(isRedrawn: Output.canDraw && Output.isTerminal(STDERR_FILENO)) { text in
+    /// The line on standard error.
+    static func standard(isQuiet: Bool) -> ProgressLine {
+        ProgressLine(isRedrawn: Output.canDraw && Output.isTerminal(STDERR_FILENO)) { text in
             if !isQuiet { Output.writeText(text, to: STDERR_FILENO) }
         }
     }

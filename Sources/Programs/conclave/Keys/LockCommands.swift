@@ -22,7 +22,7 @@ enum LockCommands {
         }
         var request = UnlockNode()
         request.key = try ValueInput.line(asking: "Enter unlock key: ")
-        _ = try session.askDaemon(.unlockNode(request))
+        _ = try session.askShowingProgress(.unlockNode(request))
         return 0
     }
 

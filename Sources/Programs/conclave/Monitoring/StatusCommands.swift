@@ -46,6 +46,7 @@ enum StatusCommands {
         let own = try session.client().localStatus()
         if own.locked { return (own, .locked) }
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
+        if own.state == Failure.nodeRemoved.message { return (own, .nodeRemoved) }
         // Without a leader the request would only time out.
         if own.leader == .none {
             return (
@@ -98,7 +99,7 @@ enum StatusCommands {
             head.append(("Certificate expires", certificateExpiryText(status, session)))
         }
         head.append(("Memory of secrets", status.memoryLocked ? "locked" : "not locked: it may be swapped"))
-        guard status.role == .manager else { return Showing.block(head) }
+        guard status.role == .manager, status.state != Failure.nodeRemoved.message else { return Showing.block(head) }
 
         let leader = status.members.first { $0.member == status.leader }
         head += [

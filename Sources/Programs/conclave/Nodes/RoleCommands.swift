@@ -35,7 +35,7 @@ enum RoleCommands {
             Make managers workers.
 
             A demoted manager keeps its tasks, and wipes its log and the cluster's keys. The cluster then replaces those \
-            keys and the join token for managers. A demotion that would cost the quorum is refused, and so is that of \
+            keys and all join tokens. A demotion that would cost the quorum is refused, and so is that of \
             the last manager.
             """,
         examples: [Example("conclave node demote host3", "Let host3 only run tasks")], arguments: [nodes]
@@ -118,6 +118,9 @@ enum RoleCommands {
         }
         guard node.role == .manager else { return "\(node.name) has not fetched a manager's certificate yet" }
         let votes = members.contains { $0.nodeID == node.id && $0.voter }
+        if !votes, members.contains(where: { $0.nodeID == node.id && $0.full }) {
+            return "the disk is full on \(node.name)"
+        }
         return votes ? nil : "\(node.name) does not vote yet: it is still getting the cluster's keys and log"
     }
 

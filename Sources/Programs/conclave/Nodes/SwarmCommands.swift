@@ -49,7 +49,7 @@ enum SwarmCommands {
         request.availability = try NodeCommands.availability(session.parsed.text("availability"))
         request.name = session.parsed.text("name") ?? ""
         request.settings = try ClusterSettings.change(session, isNewCluster: true)
-        let joined = try joinedNode(try session.askDaemon(.initCluster(request)))
+        let joined = try joinedNode(try session.askShowingProgress(.initCluster(request)))
         session.print("Swarm initialized: current node (\(joined.nodeID)) is now a manager.\n")
         if let token = joined.workerToken {
             session.print("To add a worker to this swarm, run the following command:\n")
@@ -131,7 +131,7 @@ enum SwarmCommands {
         request.name = session.parsed.text("name") ?? ""
         Output.leaveOnInterrupt(
             saying: "\nThe daemon keeps trying to join until --timeout is over; see \"conclave status\".\n")
-        let joined = try joinedNode(try session.askDaemon(.joinCluster(request)))
+        let joined = try joinedNode(try session.askShowingProgress(.joinCluster(request)))
         guard !joined.pending else {
             session.print(
                 """
@@ -186,9 +186,12 @@ enum SwarmCommands {
 
     private static let leave: Verb = Verb(
         "leave", "Leave the cluster and erase this node's copy of its state",
-        flags: [.truth("force", "f", "Leave even if the cluster loses its quorum, or this is its last manager")]
+        flags: [
+            .truth(
+                "force", "f", "Leave even if the cluster loses its quorum, or this manager is the last one or locked")
+        ]
     ) { session throws(Failure) in
-        _ = try session.askDaemon(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))
+        _ = try session.askShowingProgress(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))
         session.print("Node left the swarm.")
         return 0
     }

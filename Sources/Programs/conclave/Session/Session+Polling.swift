@@ -93,6 +93,8 @@ extension MemberStatus {
 }
 
 extension [MemberStatus] {
-    /// `m1, m2 (unreachable)`.
-    var names: String { map { $0.name + ($0.isInTouch ? "" : " (unreachable)") }.joined(separator: ", ") }
+    /// `m1, m2 (unreachable), m3 (disk full)`.
+    var names: String {
+        map { $0.name + (!$0.isInTouch ? " (unreachable)" : $0.full ? " (disk full)" : "") }.joined(separator: ", ")
+    }
 }

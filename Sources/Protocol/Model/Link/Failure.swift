@@ -99,6 +99,10 @@ public struct Failure: Message, Error {
 
 extension Failure {
     package static let notLeader = Failure(.notLeader, "this manager is not the leader")
+    /// Nodes compare a goodbye's `message` with this one: `proto/README.md` §2.2.
+    package static let nodeRemoved = Failure(
+        .unavailable, "this node was removed from the cluster",
+        try: "conclave swarm leave, which stops its tasks and erases its state; then it can join again")
     package static let managerStops = Failure(.unavailable, "the manager is stopping")
     package static let keysAreMissing = Failure(
         .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")

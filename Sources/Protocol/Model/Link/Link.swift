@@ -319,6 +319,8 @@ public struct ClusterKeysStored: Message {
     public var purged = Index.zero
     /// The sender's wall clock.
     public var time = Timestamp.zero
+    /// Whether the sender's disk lacks the space for its keyring, or for the rotation of its log key.
+    public var full = false
 
     @inlinable
     public init() {}
@@ -329,6 +331,7 @@ public struct ClusterKeysStored: Message {
         try coder.bytes(2, "commitment", &commitment)
         try coder.uint64(3, "purged", &purged)
         try coder.uint64(4, "time", &time)
+        try coder.bool(5, "full", &full)
         coder.dropUnknown()
     }
 }

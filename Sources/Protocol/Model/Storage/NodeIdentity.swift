@@ -33,6 +33,8 @@ public struct NodeIdentity: Message {
     public var roots: [RootTransition] = []
     /// Whether `address` was one of this host's own when it was chosen, so that its loss means a move.
     public var ownsAddress = false
+    /// Whether a manager has said that this node was removed, and no leader has served it since.
+    public var removed = false
     public var unknown = UnknownFields()
 
     /// The format that a node begins with, which the version before can read too.
@@ -68,6 +70,7 @@ public struct NodeIdentity: Message {
         try coder.fixed32(17, "sum", &sum)
         try coder.messages(18, "roots", &roots)
         try coder.bool(19, "owns_address", &ownsAddress)
+        try coder.bool(20, "removed", &removed)
         try coder.unknown(&unknown)
     }
 }

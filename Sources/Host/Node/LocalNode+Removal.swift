@@ -1,0 +1,28 @@
+import Link
+import Logging
+import Managing
+import Model
+import Sealing
+import Transport
+
+// MARK: - A node that was removed
+
+// One manager's word erases nothing: the node refuses its clients, keeps dialling, and is a member again as soon as a
+// leader answers its heartbeat.
+extension LocalNode {
+    func noteGoodbye(of peer: Peer) {
+        guard peer.role == .manager, peer.access == .full, peer.goodbye?.message == Failure.nodeRemoved.message else {
+            return
+        }
+        recordRemoval(true)
+    }
+
+    func recordRemoval(_ isRemoved: Bool) {
+        guard isRemoved != holder.identity.removed, !isStopped else { return }
+        holder.identity.removed = isRemoved
+        writer.saveIdentity()
+        guard isRemoved else { return }
+        parts.logger.warning(Failure.nodeRemoved.message, ["try": Failure.nodeRemoved.advice])
+        manager?.dismissClients()
+    }
+}

@@ -1,0 +1,91 @@
+import Bytes
+import Cryptography
+import Link
+import Model
+import Platform
+
+/// Shows that a locked manager's request comes from the daemon that listens at an address. `proto/README.md` §8.1.
+///
+/// The asked manager dials the address, and the daemon there names the key of its requests, which is new at each start.
+/// A connection's source would not do: routes and address translation change it, and it has no listening port.
+package final class AddressProof {
+    private let question: Bytes
+    private let key: PublicKey
+    private let environment: any Environment
+    /// The newest callers, whose questions may be incomplete.
+    private var callers: [any Connection] = []
+
+    /// A further caller evicts the oldest.
+    private static let maxCallers = 64
+
+    /// The locked manager's end.
+    package init(of node: NodeID, key: PublicKey, _ environment: any Environment) {
+        question = Self.makeQuestion(for: node)
+        self.key = key
+        self.environment = environment
+    }
+
+    /// Answers a connection to the locked manager's port. Anything but the question is met with a reset.
+    package func answerCaller(_ connection: any Connection) {
+        if callers.count >= Self.maxCallers { callers.removeFirst().abort() }
+        callers.append(connection)
+        Expectation.expectBytes(question, from: connection, environment) { [self] isMet in
+            callers.removeAll { $0 === connection }
+            guard isMet else { return connection.abort() }
+            connection.write([key.bytes])
+            connection.close()
+        }
+    }
+
+    /// Dials each address in turn; `done` learns whether the daemon at one of them asks with `key`.
+    package static func locateAsker(
+        _ node: NodeID, key: PublicKey, at addresses: ArraySlice<SocketAddress>, _ environment: any Environment,
+        done: @escaping (Bool) -> Void
+    ) {
+        guard let address = addresses.first else { return done(false) }
+        let tryNext = { locateAsker(node, key: key, at: addresses.dropFirst(), environment, done: done) }
+        environment.sockets.connect(address, timeout: Links.dialTimeout) { result in
+            guard case .success(let connection) = result else { return tryNext() }
+            Expectation.expectBytes(key.bytes, from: connection, environment) { isMet in
+                connection.abort()
+                if isMet { done(true) } else { tryNext() }
+            }
+            connection.write([makeQuestion(for: node)])
+        }
+    }
+
+    private static func makeQuestion(for node: NodeID) -> Bytes {
+        LinkHello(purpose: .locate, epoch: 0, handle: Handle(standingFor: node)).encoded()
+    }
+}
+
+/// Compares a connection's first bytes with public bytes that are known in advance; nothing is parsed or buffered.
+private final class Expectation: ConnectionEvents {
+    private var rest = Bytes()
+    private var done: ((Bool) -> Void)?
+
+    static func expectBytes(
+        _ bytes: Bytes, from connection: any Connection, _ environment: any Environment, done: @escaping (Bool) -> Void
+    ) {
+        let expectation = Expectation()
+        expectation.rest = bytes
+        expectation.done = done
+        connection.startEvents(expectation)
+        environment.time.after(Peer.helloLimit) { [weak expectation] in expectation?.conclude(isMet: false) }
+    }
+
+    func bytesReceived(_ bytes: Bytes) {
+        guard bytes.count <= rest.count, bytes == rest.slice(0..<bytes.count) else { return conclude(isMet: false) }
+        rest = rest.slice(bytes.count..<rest.count)
+        if rest.isEmpty { conclude(isMet: true) }
+    }
+
+    func receivedEnd() { conclude(isMet: false) }
+    func writesDrained() {}
+    func connectionClosed(_ reason: CloseReason) { conclude(isMet: false) }
+
+    private func conclude(isMet: Bool) {
+        let handler = done.take()
+        handler?(isMet)
+    }
+}
