@@ -33,6 +33,15 @@ need_packages() {
     [ $code -eq 0 ] || fail "apt-get could not install:$missing"
 }
 
+# Makes a minimal Debian 12 in the folder $1, with the comma-separated packages $2 and this machine's way to the mirrors.
+# The log is $3.
+bootstrap_debian() {
+    need_packages debootstrap
+    rm -rf --one-file-system "$1"
+    debootstrap --variant=minbase --include="$2" bookworm "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
+    grep -rhsE '^ *Acquire::(https?|Check)' /etc/apt/apt.conf /etc/apt/apt.conf.d >"$1/etc/apt/apt.conf.d/90machine" || true
+}
+
 # Tells the step of Tools/test that this script runs in, if any, to call `Tools/$1 stop $2` should the folder $2 be left.
 stop_with_step() { [ -z "${CONCLAVE_STEP_FIXTURES:-}" ] || printf '%s %s\n' "$1" "$2" >>"$CONCLAVE_STEP_FIXTURES"; }
 

@@ -1,0 +1,131 @@
+"""A guest with the package and one engine, and the checks that scenarios make."""
+
+import os
+import re
+import shlex
+import subprocess
+import time
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+PATIENCE = 180 * int(os.environ.get("CONCLAVE_TIME_SCALE", "1"))
+# A program that waits without work, and can take signals meanwhile.
+IDLE = "while true; do sleep 100000 & wait; done"
+failures = []
+
+
+class Failure(Exception):
+    """A step that the rest of a scenario needs has failed."""
+
+
+def report(holds, claim, seen=""):
+    """A failed check does not end its scenario, since a boot is too costly to show only one fault."""
+    print(f"ok     {claim}" if holds else f"FAILED {claim}; seen:\n{seen}", flush=True)
+    if not holds:
+        failures.append(claim)
+
+
+class Guest:
+    def __init__(self, folder, number, engine, package):
+        self.folder, self.number, self.engine, self.package = folder, number, engine, package
+        self.name, self.address, self.ipv6 = f"guest{number}", f"10.0.0.1{number}", f"[fd00::1{number}]"
+        self.units = "docker.socket docker.service" if engine == "docker" else "podman.socket"
+        # Programs of the host don't depend on the engine, so one guest is enough for them.
+        self.runners = ["process", engine] if engine == "docker" else [engine]
+        self.is_installed = False
+
+    def _call(self, verb, *words, data=b""):
+        line = [TOP / "Tools/guest", verb, self.folder, str(self.number), *words]
+        limit = 4 * PATIENCE if verb == "on" else None
+        try:
+            result = subprocess.run(line, input=data, capture_output=True, timeout=limit, check=False)
+        except subprocess.TimeoutExpired:
+            return 1, f"no end within {limit} s"
+        return result.returncode, (result.stdout + result.stderr).decode(errors="replace").strip()
+
+    def control(self, verb):
+        code, output = self._call(verb)
+        if code:
+            raise Failure(output)
+
+    def ask(self, line):
+        """The output of a line of shell, whatever its exit code."""
+        return self._call("on", f"exec 2>&1; {line}")[1]
+
+    def must(self, line, data=b""):
+        code, output = self._call("on", f"set -e; {line}", data=data)
+        if code:
+            raise Failure(f"{self.name}: {line}\n{output}")
+        return output
+
+    def _poll(self, line, pattern, seconds):
+        end = time.monotonic() + seconds
+        while not (found := re.search(pattern, output := self.ask(line), re.DOTALL)) and time.monotonic() < end:
+            time.sleep(3)
+        return bool(found), f"{self.name}$ {line}\n{output}"
+
+    def check(self, claim, line, pattern, soon=False):
+        """Reports whether the line's output matches the pattern: now, or with `soon` after some tries."""
+        holds, seen = self._poll(line, pattern, PATIENCE if soon else 0)
+        report(holds, claim, seen)
+
+    def wait(self, line, pattern):
+        holds, seen = self._poll(line, pattern, 2 * PATIENCE)
+        if not holds:
+            raise Failure(f"waited in vain for {pattern}\n{seen}")
+
+    def holds(self, device, text):
+        """Whether the guest's `disk` or `swap` holds the text."""
+        search = ["grep", "-qzF", text, self.folder / str(self.number) / device]
+        return subprocess.run(search, env={"LC_ALL": "C"}, check=False).returncode == 0
+
+    # Installation
+
+    def make_ready(self):
+        """Leaves the guest as the only node of a new cluster, with its engine."""
+        if self._call("on", "true")[0]:
+            self.control("boot")
+        self.must(f"systemctl is-enabled -q {self.units} || systemctl enable {self.units}; systemctl start {self.units}")
+        if not self.is_installed:
+            self._install()
+        self.must(f"""
+            systemctl start conclaved
+            conclave swarm leave --force || true
+            rm -rf /srv/marks; install -d -m 777 /srv/marks
+            conclave swarm init --advertise-addr {self.address}""")
+        self.wait_for_runners()
+
+    def _install(self):
+        image = subprocess.check_output(["tar", "-c", "-C", TOP / "Tests/IntegrationTests/Stacks/Image", "."])
+        self.must(
+            f"""
+            [ ! -e /srv/imported ] || exit 0
+            mkdir -p /srv/image/{{bin,etc,tmp}}; cd /srv/image; tar -x
+            cp /bin/busybox bin; chroot . /bin/busybox --install -s /bin
+            cp -L --parents /usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*') .
+            tar -c . | {self.engine} import - localhost/standin
+            touch /srv/imported""",
+            image,
+        )
+        self.must(
+            "cat >new.deb; cmp -s new.deb installed.deb || dpkg --install new.deb; mv new.deb installed.deb",
+            self.package.read_bytes(),
+        )
+        self.is_installed = True
+
+    def wait_for_runners(self):
+        self.wait("conclave node inspect self", '"process".*"container"')
+
+    # Services
+
+    def create(self, name, runner, options, script):
+        """Creates a service that runs a script. Its /mnt is the guest's /srv/marks."""
+        program = "--process --" if runner == "process" else "localhost/standin"
+        self.must(
+            f"conclave service create --detach --name {name} --restart-delay 1s --env NAME={name} "
+            f"--mount type=bind,source=/srv/marks,target=/mnt {options} {program} sh -c {shlex.quote(script)}"
+        )
+
+    def wait_running(self, *names):
+        pattern = "".join(rf"(?=.*\b{name} ([1-9])/\{place})" for place, name in enumerate(names, 1))
+        self.wait("conclave service ls --format '{{.Name}} {{.Replicas}}'", pattern)
