@@ -5,12 +5,17 @@ import Platform
 
 /// A node that runs programs of the host.
 final class TestNode: RunnerNode<ProcessRunner> {
-    init(allowsRoot: Bool = false, cgroups: any Cgroups = NoCgroups(), bubblewrap: String? = nil) throws {
+    init(
+        allowsRoot: Bool = false, cgroups: any Cgroups = NoCgroups(), bubblewrap: String? = nil,
+        hasAppArmor: Bool = false
+    ) throws {
         let host = TestHost(cgroups: cgroups)
         try super.init(host: host, timeout: .seconds(20)) { scratch, state in
             var options = ProcessRunner.Options(stateDirectory: state)
             options.registry = DaemonRegistry("\(scratch.path)/registry")
             options.allowsRoot = allowsRoot
+            options.hasAppArmor = hasAppArmor
+            options.trialPause = .milliseconds(200)
             if let bubblewrap { options.bubblewrap = [bubblewrap] }
             return ProcessRunner(host: host, options: options)
         }

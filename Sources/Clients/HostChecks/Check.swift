@@ -57,10 +57,11 @@ package struct Checks {
     }
 
     private var noswap: Check {
-        guard facts["memory"].isEmpty else { return Check("noswap", facts["memory"] == "noswap" ? "tmpfs" : "ramfs") }
+        guard facts["memory"].isEmpty else { return Check("noswap", facts["memory"]) }
+        let why = facts["unmountable"].isEmpty ? "" : " (\(facts["unmountable"]))"
         return Check(
             "noswap", "none", .failed,
-            "no file system in memory can be mounted for secrets; a container needs the capability CAP_SYS_ADMIN")
+            "no file system in memory can be mounted for secrets\(why); a container needs the capability CAP_SYS_ADMIN")
     }
 
     private var bubblewrap: Check {
@@ -136,6 +137,9 @@ package struct Checks {
 
     private var engines: Check {
         let found = facts["engines"].split(separator: " ")
+        guard facts["engine-failure"].isEmpty else {
+            return Check("engines", "broken", .warning, "containers can't run: \(facts["engine-failure"])")
+        }
         return Check("engines", found.isEmpty ? "none" : found.joined(separator: ","))
     }
 }

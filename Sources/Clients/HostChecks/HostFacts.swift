@@ -12,7 +12,10 @@ package struct HostFacts: Equatable, Sendable {
     }
 
     /// Empty: the host did not say.
-    package subscript(name: String) -> String { values[name] ?? "" }
+    package subscript(name: String) -> String {
+        get { values[name] ?? "" }
+        set { values[name] = newValue }
+    }
 
     package func number(_ name: String) -> Int64? { Int64(self[name]).flatMap { $0 >= 0 ? $0 : nil } }
 
@@ -29,11 +32,6 @@ package struct HostFacts: Equatable, Sendable {
         preamble + #"""
             say begun "$(date +%s%N)"
             say kernel "$(uname -r)"
-            try_mount() { unshare --mount mount "$@" conclave /dev 2>/dev/null; }
-            say memory "$(try_mount -t tmpfs -o noswap && echo noswap || { try_mount -t ramfs && echo ramfs; })"
-            if command -v bwrap >/dev/null; then
-                say bubblewrap "$(bwrap --ro-bind / / --unshare-pid --proc /proc true 2>&1 && echo works)"
-            fi
             say synchronised "$(timedatectl show --property NTPSynchronized --value 2>/dev/null)"
             say listening "$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -c "$(printf ':%04X [0:]* 0A ' \#(port))")"
             folder=\#(stateDirectory.shellQuoted)
@@ -48,9 +46,34 @@ package struct HostFacts: Equatable, Sendable {
                 say unwritable "${file##*: }"
             fi
             say swap "$(sed -n 's/^SwapTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)"
-            say engines "$([ -S /run/docker.sock ] && echo docker; [ -S /run/podman/podman.sock ] && echo podman)"
             \#(networkScript(port: port))
             say ended "$(date +%s%N)"
+
+            """#
+    }
+
+    /// What can be found out about mounts, the sandbox and engines without the daemon's code, which `conclaved diagnose`
+    /// uses instead. Needs the `preamble`.
+    package static var runnersScript: String {
+        let answeringEngines = #"""
+            use IO::Socket::UNIX;
+            $| = 1;
+            alarm 20;
+            while (my ($name, $path) = splice @ARGV, 0, 2) {
+                my $engine = IO::Socket::UNIX->new(Peer => $path) or next;
+                print $engine "GET /_ping HTTP/1.0\r\n\r\n";
+                print "$name " if <$engine> =~ / 200 /;
+            }
+            """#
+        let engines = ["docker", "/run/docker.sock", "podman", "/run/podman/podman.sock"]
+        return #"""
+            try_mount() { unshare --mount mount "$@" conclave /dev 2>/dev/null; }
+            say memory "$(try_mount -t tmpfs -o noswap && echo tmpfs || { try_mount -t ramfs && echo ramfs; })"
+            if command -v bwrap >/dev/null; then
+                say bubblewrap "$(bwrap --unshare-pid --as-pid-1 --unshare-ipc --unshare-uts --ro-bind / / --proc /proc \
+                    --dev /dev --perms 1777 --tmpfs /tmp true 2>&1 && echo works)"
+            fi
+            say engines "$(\#(perlCommand(answeringEngines, engines)))"
 
             """#
     }

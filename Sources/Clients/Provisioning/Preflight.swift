@@ -52,7 +52,7 @@ package struct Preflight {
             say foreign "$(command -v conclaved | grep -vxE '(/usr)?/bin/conclaved')"
             say owns "$(perl -MIO::Socket::INET -e 'print !!IO::Socket::INET->new(LocalAddr => shift, Proto => "udp")' \#(host.address))"
 
-            """# + HostFacts.script(stateDirectory: "/var/lib/conclave", port: port)
+            """# + HostFacts.runnersScript + HostFacts.script(stateDirectory: "/var/lib/conclave", port: port)
     }
 
     /// The managers that a host must reach, as `host:port`.

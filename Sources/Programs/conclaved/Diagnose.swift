@@ -10,15 +10,18 @@ import enum Model.SocketAddress
 
 /// `conclaved diagnose`: the checks of `conclave cluster up`, on this host.
 enum Diagnose {
+    private static let settingNames = ["engine", "listen", "run-dir", "socket", "state-dir", "task-uids"]
+
     static let command = Tool(
         "diagnose", "Check whether this host can be a node",
         discussion: """
             Check whether this host can be a node: its kernel, memory that can't be swapped, bubblewrap, clock, ports, \
             the disk's sync time and space, swap, container engines, and the programs and kernel features for networks. \
+            It mounts a task's files, and runs a task in the sandbox and one in the engine, as the daemon would. \
             With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. The daemon may be running. The exit code is 1 if a check has failed.
             """,
         examples: [Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its way to two managers")],
-        flags: DaemonOptions.settings.flags.filter { ["listen", "socket", "state-dir"].contains($0.name) }
+        flags: DaemonOptions.settings.flags.filter { settingNames.contains($0.name) }
             + [DaemonOptions.settings.fileFlag],
         arguments: [Argument("MANAGER", .any)], action: .tool(diagnose))
 
@@ -26,7 +29,8 @@ enum Diagnose {
         guard getuid() == 0 else {
             throw Failure(.denied, "the checks must run as root", try: "sudo conclaved diagnose")
         }
-        let (options, loop) = (try Tools.daemonOptions(parsed), Loop())
+        let (options, host) = (try Tools.daemonOptions(parsed), LinuxEnvironment())
+        let loop = host.loop
         guard case .tcp(_, let port)? = SocketAddress(options.listen) else {
             throw Failure(.invalid, "\(options.listen) is not a valid address", try: "--listen host:port")
         }
@@ -42,7 +46,9 @@ enum Diagnose {
             throw Failure(
                 .timedOut, "the checks did not end within a minute", try: "check the disk of \(options.stateDirectory)")
         }
-        var checks = Checks(HostFacts(shell.output))
+        var facts = HostFacts(shell.output)
+        addTrials(to: &facts, options, on: host)
+        var checks = Checks(facts)
         checks.hasDaemon = (try? LinuxFiles().status(options.socket)) != nil
         checks.dials = managers.map { ($0, checks.facts[$0]) }
         checks.datagrams = managers.map { ("to \($0)", checks.facts["udp \($0)"]) }

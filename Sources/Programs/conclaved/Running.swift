@@ -23,6 +23,7 @@ final class Running {
     private let registry = DaemonRegistry()
     private var registered: String?
     private lazy var networkSupport = findNetworkSupport()
+    private lazy var sandboxSupport = SandboxSupport(host: environment, options: options.processOptions)
     private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
 
     init(_ options: DaemonOptions, _ parsed: Parsed<Work>, _ logger: Logger) {
@@ -58,11 +59,12 @@ final class Running {
         self.daemon = daemon
         try daemon.lockState()
         daemon.checkOtherManagers { [self] refusal in
-            do throws(Failure) {
-                if let refusal { throw refusal }
-                try beginServing(daemon)
-            } catch {
-                Main.exitWithFailure(error, logger)
+            if let refusal { Main.exitWithFailure(refusal, logger) }
+            // The node's first description is then true. The wait is short, since running tasks need their lease renewed.
+            // The user is one that every host has: a service may name its own where `--task-uids` can't be used.
+            sandboxSupport.beginTrials(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(2)) {
+                [self] in
+                do throws(Failure) { try beginServing(daemon) } catch { Main.exitWithFailure(error, logger) }
             }
         }
     }
@@ -182,13 +184,8 @@ final class Running {
     }
 
     private func makeNodeParts(hookUser: (uid: UInt32, gid: UInt32)) -> NodeParts {
-        var runnerOptions = ProcessRunner.Options(stateDirectory: options.stateDirectory)
-        runnerOptions.allowsRoot = options.taskUsers.allowsRoot
-        let runner = ProcessRunner(host: environment, options: runnerOptions)
+        let runner = ProcessRunner(host: environment, options: options.processOptions, support: sandboxSupport)
         if let why = runner.unavailable { logger.warning("host programs can't run on this node: \(why)") }
-        var containers = ContainerRunner.Options(stateDirectory: options.stateDirectory)
-        if options.engine == "none" { containers.sockets = [] }
-        if let socket = SocketAddress(options.engine) { containers.sockets = [socket] }
         let files: MemoryTaskFiles
         do throws(RunnerError) {
             files = try MemoryTaskFiles(time: environment.time, folder: "\(options.runDirectory)/tasks")
@@ -200,7 +197,7 @@ final class Running {
         agent.maskedPaths = registry.paths()
         agent.users = options.taskUsers
         agent.boot = Boot.id
-        let engine = ContainerRunner(host: environment, options: containers)
+        let engine = ContainerRunner(host: environment, options: options.containerOptions)
         var parts = NodeParts(
             environment: environment,
             runners: [runner, engine], taskFiles: files,

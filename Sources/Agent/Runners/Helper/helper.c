@@ -7,6 +7,7 @@
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if the agent did not
 //   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
 //   hook  OPTION… -- PROGRAM        on a manager: runs PROGRAM without any privilege, and ends all that it leaves
+//   trial                           exits with 0: the program of a task that only shows that tasks can run
 //
 // An option is one word, `name=value`. Descriptors are named by number and were opened by the daemon.
 // The helper exits with 125 for its own failures, 126 if the program cannot be executed, 127 if it is not found.
@@ -34,5 +35,6 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "watch")) watch_main(words + 2);
     if (count >= 2 && same(words[1], "replace")) replace_main(words + 2);
     if (count >= 2 && same(words[1], "hook")) hook_main(words + 2, environment);
+    if (count == 2 && same(words[1], "trial")) leave(0);
     leave(125);
 }

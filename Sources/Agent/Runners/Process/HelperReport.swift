@@ -15,6 +15,7 @@ enum HelperReport {
         _ line: Substring, of program: String? = nil, isOnHost: (String) -> Bool = { _ in false }
     ) -> String {
         let text = String(line).replacing("helper: ", with: "")
+        if text == "bwrap: Unknown option --size" { return "--shm-size needs bubblewrap 0.7 or later on the node" }
         guard let range = text.ranges(of: ": error ").last, let code = Int32(text[range.upperBound...]) else {
             return text
         }

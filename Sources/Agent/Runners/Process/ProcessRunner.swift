@@ -24,6 +24,9 @@ package final class ProcessRunner: Runner, TaskKeeper {
         package var bubblewrap = ["/usr/bin/bwrap", "/usr/local/bin/bwrap", "/bin/bwrap"]
         /// `false`: as on a kernel before 5.12, so that tests cover that path on any kernel.
         package var showsStaged = Kernel.mountsViews
+        var hasAppArmor = SmallFile.text("/sys/module/apparmor/parameters/enabled") == "Y\n"
+        /// The time from a failed sandbox to the next trial.
+        var trialPause = Duration.seconds(10)
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory
@@ -31,10 +34,10 @@ package final class ProcessRunner: Runner, TaskKeeper {
     }
 
     package let name = "process"
-    package let unavailable: String?
     let host: any Host
     let options: Options
-    private let bubblewrapPath: String
+    let support: SandboxSupport
+    private let firstUnavailable: String?
     var tasks: [TaskID: SandboxedTask] = [:]
     /// The tasks that wait to start, in order, and the number that are starting.
     private var waiting: [SandboxedTask] = []
@@ -49,17 +52,15 @@ package final class ProcessRunner: Runner, TaskKeeper {
     /// time, and would starve the daemon of CPU until its lease expires.
     private static let maxStarting = 4
 
-    /// Finds out whether tasks can be run.
-    package init(host: any Host, options: Options) {
+    /// - Parameter support: `nil`: an installed bubblewrap is believed to work.
+    package init(host: any Host, options: Options, support: SandboxSupport? = nil) {
         self.host = host
         self.options = options
-        let found = options.bubblewrap.first { unsafe access($0, X_OK) == 0 }
-        bubblewrapPath = found ?? ""
-        var reason: String?
-        if geteuid() != 0 { reason = "tasks need a daemon that runs as root" }
-        if found == nil { reason = "bubblewrap (bwrap) is not installed" }
-        unavailable = reason
+        self.support = support ?? SandboxSupport(host: host, options: options)
+        firstUnavailable = self.support.unavailable
     }
+
+    package var unavailable: String? { support.unavailable }
 
     package var attributes: [(name: String, value: String)] {
         [
@@ -73,8 +74,12 @@ package final class ProcessRunner: Runner, TaskKeeper {
 
     // MARK: - Runner
 
-    /// Does nothing: every running task has a record by which it is adopted, and this runner's availability is fixed.
-    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
+    /// There are no leftovers: every running task has a record by which it is adopted.
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
+        support.changed = changed
+        // A trial may have ended since the node was described.
+        if unavailable != firstUnavailable { host.time.atEndOfTurn(changed) }
+    }
 
     package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
@@ -105,7 +110,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
             // The task may have been stopped while it waited.
             guard !task.isOver else { continue }
             starting += 1
-            task.startSandbox(bubblewrap: bubblewrapPath) { [weak self] in
+            task.startSandbox { [weak self] in
                 self?.starting -= 1
                 self?.startNext()
             }

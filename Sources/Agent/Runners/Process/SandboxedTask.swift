@@ -24,6 +24,7 @@ final class SandboxedTask: KeptTask {
         static let alive: Descriptor = 8
         static let firstGroup: Descriptor = 9
         static let maxGroups = 6
+        static let bubblewrap: Descriptor = 15
     }
 
     let launch: TaskLaunch
@@ -46,8 +47,7 @@ final class SandboxedTask: KeptTask {
     private var startOver: (() -> Void)?
     private var graceTimer: (any Platform.Timer)?
     private var aliveStream: (any Connection)?
-    /// The path of bwrap; `nil`: the task was adopted.
-    private var bubblewrap: String?
+    /// 0: the task was adopted.
     private var spawns = 0
 
     private static let maxSpawns = 5
@@ -71,18 +71,20 @@ final class SandboxedTask: KeptTask {
     // MARK: - Start
 
     /// - Parameter over: called once, as soon as the program runs or is known not to.
-    func startSandbox(bubblewrap: String, over: @escaping () -> Void) {
+    func startSandbox(over: @escaping () -> Void) {
         state = .starting
         startOver = over
-        self.bubblewrap = bubblewrap
         do {
-            try spawn(bubblewrap)
+            try spawn()
         } catch {
             atEndOfTurn { $0.reportFailure("\(error)") }
         }
     }
 
-    private func spawn(_ bubblewrap: String) throws(SystemError) {
+    private func spawn() throws(SystemError) {
+        guard let bubblewrap = runner.support.bubblewrap else {
+            throw SystemError("start a task", detail: runner.unavailable ?? "")
+        }
         spawns += 1
         let processes = host.processes
         group = host.cgroups.findCgroup(ProcessRunner.groupName(launch.task))
@@ -109,6 +111,8 @@ final class SandboxedTask: KeptTask {
         try pass(environmentPath, append: false, as: Child.environment)
         try pass(reportPath, append: true, as: Child.report)
         try pass(launch.logPath ?? "/dev/null", append: true, as: Child.log)
+        if bubblewrap.isCopy { try pass(bubblewrap.path, append: false, as: Child.bubblewrap) }
+        let bubblewrapPath = bubblewrap.isCopy ? "/proc/self/fd/\(Child.bubblewrap)" : bubblewrap.path
         let pipe = try processes.openPipe()
         opened.append(pipe.write)
         descriptors.append((child: Child.alive, ours: pipe.write))
@@ -130,7 +134,7 @@ final class SandboxedTask: KeptTask {
             let start = ["conclave-start", "start"] + network + hiding + sandbox.sourceOptions
             var request = SpawnRequest(
                 program: helper,
-                arguments: start + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
+                arguments: start + ["--", bubblewrapPath, "bwrap"] + sandbox.arguments(),
                 // Never the task's environment: it could control the libraries that bwrap loads as root.
                 environment: ["PATH=/usr/bin:/bin", "LANG=C"])
             request.directory = "/"
@@ -354,6 +358,7 @@ final class SandboxedTask: KeptTask {
         if state == .starting {
             if respawn(after: report) { return }
             if !report.isEmpty || status.reaper == nil {
+                if !report.contains("helper: the program ") { runner.support.doubtSandbox() }
                 return reportFailure(report.isEmpty ? "the sandbox could not be made" : reason(for: report))
             }
             events(.started(pid: status.reaper ?? 0))
@@ -377,13 +382,13 @@ final class SandboxedTask: KeptTask {
     /// Creates the sandbox again if a host mount vanished just after bwrap listed it, because another daemon or an
     /// engine removed it. The program has not run. `false`: the failure stands.
     private func respawn(after report: String) -> Bool {
-        guard let bubblewrap, !wantsKill, spawns < Self.maxSpawns, report.hasPrefix("bwrap: "),
+        guard !wantsKill, (1..<Self.maxSpawns).contains(spawns), report.hasPrefix("bwrap: "),
             report.contains("Unable to apply mount flags"), report.contains("No such file or directory")
         else { return false }
         reaper = nil
         program = nil
         record = TaskRecord()
-        do { try spawn(bubblewrap) } catch { reportFailure("\(error)") }
+        do { try spawn() } catch { reportFailure("\(error)") }
         return true
     }
 

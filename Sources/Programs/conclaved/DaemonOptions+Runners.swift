@@ -1,0 +1,19 @@
+import Model
+import NodeAgent
+import Runners
+
+/// The runners' options, which the daemon and `diagnose` share.
+extension DaemonOptions {
+    var processOptions: ProcessRunner.Options {
+        var options = ProcessRunner.Options(stateDirectory: stateDirectory)
+        options.allowsRoot = taskUsers.allowsRoot
+        return options
+    }
+
+    var containerOptions: ContainerRunner.Options {
+        var options = ContainerRunner.Options(stateDirectory: stateDirectory)
+        if engine == "none" { options.sockets = [] }
+        if let socket = SocketAddress(engine) { options.sockets = [socket] }
+        return options
+    }
+}
