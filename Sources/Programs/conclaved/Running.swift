@@ -76,7 +76,7 @@ final class Running {
         try registerDirectories()
         try daemon.startDaemon()
         do throws(SystemError) {
-            for signal in [SIGTERM, SIGINT, SIGUSR1] {
+            for signal in heededSignals(SIGTERM, SIGINT) + [SIGUSR1] {
                 try environment.signals.onSignal(signal) { [self] in stopDaemon(endsTasks: signal == SIGUSR1) }
             }
             try environment.signals.onSignal(SIGUSR2) { [self] in stopWithHost() }

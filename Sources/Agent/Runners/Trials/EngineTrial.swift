@@ -3,6 +3,7 @@ import Containers
 import HTTP
 import Model
 import Platform
+import Text
 
 /// Finds the engine as a daemon does, and has it run a `TrialTask` from an empty image that is imported for the moment.
 package final class EngineTrial {
@@ -47,8 +48,11 @@ package final class EngineTrial {
         let request = HTTPRequest(
             .post, "images", "create", query: [("fromSrc", "-"), ("repo", image), ("tag", "latest")], body: emptyArchive
         )
-        engine.pull(request, credentials: nil) { [self] answer in
+        engine.requestJSON(request) { [self] answer in
             if case .failure(let error) = answer { return done("an image can't be imported: \(error)") }
+            if let refusal = (try? answer.get())?["errorDetail"]?["message"]?.string {
+                return done("an image can't be imported: \(refusal)")
+            }
             TrialTask(on: runner, host: runner.host, folder: "\(folder)/trial", image: image).runTrial { failure in
                 done(failure.map { "a trial container failed: \($0)" })
             }
