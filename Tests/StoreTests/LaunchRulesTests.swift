@@ -73,6 +73,14 @@ private func text(_ bytes: Int) -> String { String(repeating: "x", count: bytes)
         #expect(refusal { $0.environment = (1...40).map { "A\($0)=\(value)" } }.contains("bytes in its environment"))
     }
 
+    @Test func `a service's reaction counts once for each file`() {
+        let message = refusal {
+            $0.reaction = Reaction { $0.verify = ["test", text(100_000)] }
+            $0.secrets = Array(repeating: SecretReference(), count: 30)
+        }
+        #expect(message.contains("bytes in each task"))
+    }
+
     @Test func `settings that every engine refuses are refused`() {
         #expect(refusal(image: true) { $0.sysctls = ["vm.max_map_count": "1"] }.contains("vm.max_map_count"))
         #expect(refusal(image: true) { $0.sysctls = ["net/core/somaxconn": "1", "kernel.shmmax": "1"] } == "none")

@@ -24,6 +24,7 @@ struct Bench {
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           codec       the codec alone against libprotobuf; has options of its own
+          limits      CPU and memory of each input that has a limit, at three sizes; has options of its own
           network     ports, names and networks beside Docker and Swarm; has options of its own
 
           --seconds N     of each row of secrets (default 3)

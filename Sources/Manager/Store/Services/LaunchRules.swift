@@ -22,6 +22,7 @@ struct LaunchRules {
         checkCommands()
         checkPaths()
         checkOwners()
+        checkMessage()
         checkCount(task.limits?.pids ?? 0, "processes as its limit", most: LaunchLimits.processes)
         for ulimit in program.ulimits where ulimit.name == "nofile" {
             checkCount(ulimit.hard, "open files as its limit", most: LaunchLimits.openFiles)
@@ -85,6 +86,16 @@ extension LaunchRules {
 
     /// Each word has a final zero and a pointer.
     private static func stackBytes(of words: [String]) -> Int { words.reduce(0) { $0 + $1.utf8.count + 9 } }
+
+    /// A task is sent to its node in one message, in which each file has a copy of the service's reaction.
+    private mutating func checkMessage() {
+        let copies = (program.reaction?.encodedSize ?? 0) * (program.secrets.count + program.configs.count)
+        checkCount(
+            program.encodedSize + copies, "bytes in each task",
+            most: StoreLimits.specBytes + StoreLimits.filledTogetherBytes,
+            why: "its verify and on-change commands count once for each secret and config",
+            try: "put a long script into a config")
+    }
 
     private mutating func checkPaths() {
         checkPath(program.directory, "the working directory")
