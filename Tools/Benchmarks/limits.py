@@ -155,7 +155,7 @@ def manager() -> Iterator[int]:
         os.environ["CONCLAVE_HOST"] = str(socket)
         options = ["--config=/dev/null", "--name=m1", "--listen=127.0.0.1:0", "--advertise=127.0.0.1"]
         options += [f"--state-dir={folder}/state", f"--run-dir={folder}/run", f"--socket={socket}"]
-        options += ["--networking=off", f"--engine={folder}/none.sock", "--log-level=error"]
+        options += ["--networking=off", "--engine=none", "--log-level=error"]
         with subprocess.Popen([BIN / "conclaved", *options]) as daemon:
             try:
                 while daemon.poll() is None and not socket.exists():
