@@ -46,3 +46,12 @@ func `a written tree is read back unchanged`(text: String) throws {
     let read = try tree(text)
     #expect(try tree(read.yaml) == read)
 }
+
+@Test(arguments: [
+    ("a: 1\nb: 2\nc: \"open\nd: 4\ne: 5\n", "quoted scalar that begins at line 3, column 4"),
+    ("a: [1,\n  2\nb: 3\n", "flow sequence that begins at line 1, column 4"),
+    ("version:\u{a0}\"3.8\"\nservices:\n", "no-break space in line 1"), ("```yaml\na: 1\n```\n", "Markdown"),
+])
+func `an error names its cause, also in an earlier line`(text: String, cause: String) {
+    #expect(problem(Array(text.utf8))?.contains(cause) == true)
+}

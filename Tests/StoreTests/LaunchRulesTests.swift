@@ -55,6 +55,7 @@ private func text(_ bytes: Int) -> String { String(repeating: "x", count: bytes)
             ("4097 variables", { $0.environment = (1...4094).map { "A\($0)=1" } }),
             ("8193 words", { $0.arguments = Array(repeating: "a", count: 8191) }),
             ("33 groups", { $0.groups = (1...33).map { "\($0)" } }),
+            ("invalid user", { $0.user = "5:" }),
             ("17 ulimits", { $0.ulimits = Array(repeating: ulimit("core", 0), count: 17) }),
             ("unlimited open files", { $0.ulimits = [ulimit("nofile", -1)] }),
             ("nothing can be mounted", { $0.mounts = bind("/srv", "/dev/shm") }),

@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 @testable import conclave
@@ -17,5 +18,16 @@ import Testing
             return $0
         }
         #expect(merged == items && looks <= 2 * items.count)
+    }
+
+    @Test(arguments: ["\n", "\r\n", "\r"])
+    func `an --env-file is literal, with a warning where that may surprise`(end: String) throws {
+        let lines = ["A=\"hunter2\"", "B=1 # checked", "C=1 ", "D=a#b c", "E="]
+        let path = FileManager.default.temporaryDirectory.appending(path: "conclave-\(UUID()).env").path
+        try (["# settings"] + lines).joined(separator: end).write(toFile: path, atomically: false, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        var warnings = ""
+        let variables = try ProgramInputs.environment(files: [path], words: []) { warnings += $0 }
+        #expect(variables == lines && warnings.contains("value of A, B, C: ") && !warnings.contains("hunter2"))
     }
 }

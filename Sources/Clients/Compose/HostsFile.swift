@@ -32,6 +32,9 @@ package struct HostsFile: Equatable, Sendable {
     package var packages: [Package] = []
     /// The file for `ssh -F`; `nil`: the user's own.
     package var sshConfig: String?
+    /// The hosts' names, by their lowercase form and by their address.
+    private var byName: [String: String] = [:]
+    private var byAddress: [String: String] = [:]
 
     /// - Parameter folder: the path that relative paths start from.
     /// - Throws: the file's first error.
@@ -85,6 +88,8 @@ package struct HostsFile: Equatable, Sendable {
                 name: pair.key, address: address, destination: destination ?? address, isManager: role == "managers")
             if let fault = fault(of: host) { top.report.error(pair.mark, "host \(host.name.printable) \(fault)") }
             hosts.append(host)
+            byName[host.name.lowercased()] = host.name
+            byAddress[host.address] = host.name
         }
     }
 
@@ -103,7 +108,7 @@ package struct HostsFile: Equatable, Sendable {
         guard isWord(host.destination, also: "-_.@:/[]") else {
             return "must have an ssh destination such as admin@host"
         }
-        let twin = hosts.first { $0.name.lowercased() == host.name.lowercased() || $0.address == host.address }
-        return twin.map { "has the same name or address as \($0.name)" }
+        let twin = byName[host.name.lowercased()] ?? byAddress[host.address]
+        return twin.map { "has the same name or address as \($0)" }
     }
 }

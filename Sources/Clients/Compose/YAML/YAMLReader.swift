@@ -121,11 +121,7 @@ private struct YAMLReader {
             return ComposeError(mark(at: unsafe parser.problem_offset), "not YAML: \(reason)")
         }
         let mark = unsafe mark(parser.problem_mark)
-        let line =
-            text.split(separator: UInt8(ascii: "\n"), maxSplits: mark.line, omittingEmptySubsequences: false)
-            .dropFirst(mark.line - 1).first ?? []
-        let indent = line.prefix { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
-        let advice = indent.contains(UInt8(ascii: "\t")) ? "; indent with spaces, not tabs" : ""
+        let advice = self.advice(atLine: mark.line)
         let begun = unsafe self.mark(parser.context_mark)
         guard let context = unsafe parser.context, (begun.line, begun.column) != (mark.line, mark.column) else {
             return ComposeError(mark, "not YAML: \(reason)\(advice)")
@@ -133,6 +129,20 @@ private struct YAMLReader {
         let doing = unsafe String(cString: context)
         return ComposeError(
             mark, "not YAML: \(reason), \(doing) that begins at line \(begun.line), column \(begun.column)\(advice)")
+    }
+
+    /// The likely cause of an error, where an editor or a paste has left one that is hard to see.
+    private func advice(atLine number: Int) -> String {
+        let lines = text.split(separator: UInt8(ascii: "\n"), maxSplits: number, omittingEmptySubsequences: false)
+            .prefix(number).map { String(decoding: $0, as: UTF8.self) }
+        let line = lines.last ?? ""
+        if line.prefix(while: \.isWhitespace).contains("\t") { return "; indent with spaces, not tabs" }
+        if line.hasPrefix("```") { return "; remove the lines with ```, which are Markdown's" }
+        let pasted = lines.lastIndex { line in
+            let rest = line.drop { $0 == " " || $0 == "-" }
+            return rest.first == "\u{a0}" || rest.drop { $0 != ":" }.hasPrefix(":\u{a0}")
+        }
+        return pasted.map { "; replace the no-break space in line \($0 + 1) with a plain one" } ?? ""
     }
 
     private func mark(at offset: Int) -> Mark {

@@ -145,6 +145,9 @@ extension LaunchRules {
         checkCount(
             program.command.count + program.arguments.count, "words in its command", most: LaunchLimits.commandWords)
         checkCount(program.groups.count, "groups", most: LaunchLimits.groups)
+        if program.user.hasPrefix(":") || program.user.hasSuffix(":") {
+            refuse("invalid user \(program.user.quoted)", try: "USER, or USER:GROUP")
+        }
         checkCount(program.ulimits.count, "ulimits", most: LaunchLimits.ulimits)
         if program.ulimits.contains(where: { $0.name == "nofile" && $0.hard == -1 }) {
             refuse(

@@ -115,7 +115,9 @@ enum ValueInput {
                     try: "convert it, for example with iconv -f UTF-16 -t UTF-8")
             }
             // Also splits at Windows line ends, which are a single `Character`.
-            return text.split { $0 == "\n" || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }
+            // A file without any line feed may end its lines with carriage returns alone.
+            let end: Character = text.utf8.contains(UInt8(ascii: "\n")) ? "\n" : "\r"
+            return text.split { $0 == end || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }
         }
     }
 

@@ -83,9 +83,10 @@ enum ProgramInputs {
     }
 
     /// Variables from files, then from words, which take precedence.
-    static func environment(files: [String], words: [String]) throws(Failure) -> [String] {
+    static func environment(files: [String], words: [String], warn: (String) -> Void) throws(Failure) -> [String] {
         var lines: [String] = []
         for file in files {
+            let first = lines.count
             for line in try ValueInput.lines(file).map({ $0.drop(while: \.isWhitespace) })
             where !line.isEmpty && !line.hasPrefix("#") {
                 guard !name(String(line)).contains(where: \.isWhitespace) else {
@@ -96,8 +97,23 @@ enum ProgramInputs {
                 }
                 lines.append(String(line))
             }
+            let doubted = lines[first...].filter(isDoubtful).map(name)
+            guard !doubted.isEmpty else { continue }
+            let names = doubted.prefix(5).joined(separator: ", ") + (doubted.count > 5 ? " and others" : "")
+            warn(
+                "\(file.printable): quotes, comments and trailing blanks stay in the value of \(names.printable): "
+                    + "--env-file takes each line literally, as in Docker")
         }
         return merged([], variables(lines + words))
+    }
+
+    /// Whether a shell or Compose would take less of this line for its value.
+    private static func isDoubtful(_ line: String) -> Bool {
+        let value = line.utf8.drop { $0 != UInt8(ascii: "=") }.dropFirst()
+        guard let first = value.first, let last = value.last else { return false }
+        let blanks = " \t".utf8
+        if blanks.contains(last) || first == last && "\"'".utf8.contains(first) { return true }
+        return zip(value, value.dropFirst()).contains { $1 == UInt8(ascii: "#") && blanks.contains($0) }
     }
 
     /// `NAME=value` variables in the order in which they were first named; a name's last value wins.

@@ -140,7 +140,7 @@ enum ServiceCreate {
         let parsed = session.parsed
         var program = ProgramSpec()
         program.environment = try ProgramInputs.environment(
-            files: parsed.list("env-file"), words: parsed.list("env"))
+            files: parsed.list("env-file"), words: parsed.list("env"), warn: { session.printWarning($0) })
         program.secrets = try FileReference.parseAll(parsed.list("secret"), kind: "secret").map(\.secret)
         program.configs = try FileReference.parseAll(parsed.list("config"), kind: "config").map(\.config)
         program.groups = parsed.list("group")
