@@ -192,7 +192,8 @@ let targets: [Target] = [
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise",
+        "Conformance", "Cryptography", "Dispatching", "DockerJSON", "HostChecks", "Identity", "Link", "Model",
+        "NameService", "Noise",
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport",
@@ -239,8 +240,8 @@ let targets: [Target] = [
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests(
-        "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Platform", "Runners",
-        "TestSupport", "Text", "Wire"),
+        "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Networking",
+        "Platform", "Runners", "TestSupport", "Text", "Wire"),
     tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),

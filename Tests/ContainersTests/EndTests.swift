@@ -1,6 +1,7 @@
 import Containers
 import Model
 import Testing
+import Text
 
 @Suite struct EndTests {
     private let container = TestContainer.running()
@@ -15,6 +16,14 @@ import Testing
         #expect(container.step(.programExited) == [.cancelTimer(.grace), .ask(.inspectContainer("c1"))])
         #expect(container.answer(.state("exited", code: 137)) == [.report(.ended(code: 137, reason: ""))])
         #expect(container.step(.timerFired(.unpause)) == [])
+    }
+
+    @Test(arguments: [true, false])
+    func `a kill that nobody asked for is looked up in the kernel's log`(isLogged: Bool) {
+        container.step(.programExited)
+        #expect(container.answer(.state("exited", code: 137)) == [.begin(.findMemoryKill(container: "c1"))])
+        let reason = isLogged ? "killed: out of memory" : ""
+        #expect(container.answer(.success(JSON(isLogged))) == [.report(.ended(code: 137, reason: reason))])
     }
 
     @Test func `an exit status is awaited for twenty seconds`() {

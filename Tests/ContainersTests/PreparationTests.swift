@@ -8,10 +8,9 @@ import Wire
     @Test func `a missing image is pulled, and the credentials are dropped after it`() {
         let container = TestContainer.preparing()
         #expect(container.answer(.refused(404)) == [.ask(.pullImage(TestContainer.image))])
-        #expect(container.answer(.done) == [.ask(.inspectImage(TestContainer.image))])
+        #expect(container.answer(.success("sha256:9")) == [.ask(.inspectImage(TestContainer.image))])
         let image = EngineAnswer.success(["RepoDigests": ["app@sha256:8", "app@sha256:9"]])
-        #expect(container.answer(image) == [.ask(.inspectPodmanImage(TestContainer.image))])
-        #expect(container.answer(.success(["Digest": "sha256:9"])) == [.dropCredentials, .begin(.ensureNetworks([]))])
+        #expect(container.answer(image) == [.dropCredentials, .begin(.ensureNetworks([]))])
         container.answer(.done)
         container.step(.recordCreated(true))
         var prepared = PreparedTask()
@@ -19,6 +18,44 @@ import Wire
         prepared.imageDigest = "app@sha256:9"
         prepared.imageFetched = true
         #expect(container.answer(.created("c1")).last == .reportPrepared(.success(prepared)))
+    }
+
+    /// Carries a preparation on from its image to its result.
+    private func result(of container: TestContainer) -> PreparedTask? {
+        container.answer(.done)
+        container.step(.recordCreated(true))
+        guard case .reportPrepared(let result)? = container.answer(.created("c1")).last else { return nil }
+        return try? result.get()
+    }
+
+    @Test(arguments: [true, false])
+    func `an image of Podman has its health check, and is pinned only by its index`(isKnown: Bool) throws {
+        let container = TestContainer.preparing { $0.isForPodman = true }
+        #expect(container.answer(.refused(404), .done, .done) == [.ask(.inspectPodmanImage(TestContainer.image))])
+        let image: JSON = [
+            "Id": "12", "Digest": "sha256:8", "RepoDigests": ["app@sha256:8", "app@sha256:9"],
+            "Healthcheck": ["Test": ["CMD", "true"]],
+        ]
+        let search = ContainerLifecycle.Operation.findIndex(image: "12", digests: ["sha256:8", "sha256:9"])
+        #expect(container.answer(.success(image)) == [.begin(search)])
+        container.answer(isKnown ? .success("sha256:9") : .done)
+        let prepared = try #require(result(of: container))
+        #expect(prepared.health?.test == ["CMD", "true"])
+        #expect(prepared.imageFetched == isKnown)
+        #expect((prepared.imageDigest == "app@sha256:9") == isKnown)
+    }
+
+    @Test(arguments: [("429 Too Many Requests", "rate limit"), ("unauthorized", "stale"), ("no route", "runs: no")])
+    func `a task that falls back to the local image says why`(said: String, named: String) throws {
+        let container = TestContainer.preparing { $0.resolvesTag = true }
+        container.answer(.created("sha256:1"), .failure(.refused(status: 500, said)))
+        let warning = try #require(result(of: container)).imageWarning
+        #expect(warning.hasPrefix("app:2 was not resolved") && warning.contains(named) && warning.hasSuffix(said))
+    }
+
+    @Test func `a taken name is also recognised by Podman's words`() {
+        let refusal = EngineError.refused(status: 500, "creating container storage: that name is already in use")
+        #expect(TestContainer.creating().answer(.failure(refusal)) == [.ask(.removeContainer("web"))])
     }
 
     @Test func `a failed pull fails the task only if the node lacks the image`() {

@@ -45,7 +45,8 @@ struct FuzzTarget: Sendable {
             .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .roots,
             .token, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
-            .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .reactions,
+            .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .registries,
+            .reactions,
             .schedule, .zone, .ports,
             .dns, .networkFiles,
         ]

@@ -73,6 +73,10 @@ extension ContainerLifecycle {
         case leaveNetworks
         /// Refuses the mounts that Podman would silently get wrong.
         case checkMounts([Mount])
+        /// Answered with the one of a Podman image's digests that is valid on all platforms; `null`: it is not known.
+        case findIndex(image: String, digests: [String])
+        /// Answered with whether the kernel has logged an out-of-memory kill in the container.
+        case findMemoryKill(container: String)
         /// Copies the container's output to the task's own log.
         case saveOutput(container: String)
         case wait(Duration)

@@ -1,5 +1,6 @@
 import DockerJSON
 import Model
+import Text
 
 // MARK: - Polling the engine until it knows how a container started or ended
 
@@ -12,6 +13,9 @@ extension ContainerLifecycle {
 
     /// How long the engine may take to report a program's exit status or state: the engine may be restarting.
     private static let pollTimeout = Duration.seconds(20)
+    /// The exit code after SIGKILL.
+    private static let killCode: Int32 = 137
+    private static let memoryKill = "killed: out of memory"
 
     mutating func awaitExitStatus(at now: Moment) -> [Effect] {
         isInGracePeriod = false
@@ -38,8 +42,12 @@ extension ContainerLifecycle {
             return pollAgain("the container is being stopped or removed", since: since, at: now)
         case .found(let found) where !found.hasRun:
             return reportFailure(found.error.isEmpty ? "the container was never started" : found.error)
+        // Podman 4 never reports an out-of-memory kill, and Docker may report it after the exit.
+        case .found(let found)
+        where found.exitCode == Self.killCode && !found.ranOutOfMemory && found.error.isEmpty && !isKilled:
+            return enter(.explainingKill, awaiting: .findMemoryKill(container: found.id))
         case .found(let found):
-            return reportEnd(found.exitCode, found.ranOutOfMemory ? "killed: out of memory" : found.error)
+            return reportEnd(found.exitCode, found.ranOutOfMemory ? Self.memoryKill : found.error)
         case .gone:
             return hasProgram ? reportEnd(-1, "the container was removed") : reportFailure("the container is gone")
         case .failed(let error):
@@ -54,6 +62,10 @@ extension ContainerLifecycle {
             return hasProgram ? reportEnd(-1, "the exit status is unknown: \(reason)") : reportFailure(reason)
         }
         return advancePoll(delayedLookup, since: since, at: now)
+    }
+
+    mutating func reportKill(_ isForMemory: EngineAnswer) -> [Effect] {
+        reportEnd(Self.killCode, (try? isForMemory.get())?.bool == true ? Self.memoryKill : "")
     }
 
     /// A program that ended before it was found is still reported as started first (E2).

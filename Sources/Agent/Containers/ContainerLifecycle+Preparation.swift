@@ -31,8 +31,8 @@ extension ContainerLifecycle {
     }
 
     mutating func beginPreparation(_ needs: ContainerNeeds) -> [Effect] {
-        let fetch = ImageFetch(needs.image, resolvesTag: needs.resolvesTag)
-        return enter(.preparing(.fetchingImage(fetch), Preparation(needs: needs)), awaiting: .engine(fetch.request))
+        let fetch = ImageFetch(needs)
+        return enter(.preparing(.fetchingImage(fetch), Preparation(needs: needs)), awaiting: fetch.operation)
     }
 
     mutating func continuePreparation(_ step: PreparationStep, _ work: Preparation, _ answer: EngineAnswer) -> [Effect]
@@ -62,7 +62,7 @@ extension ContainerLifecycle {
         var fetch = fetch
         var work = work
         switch fetch.takeAnswer(answer) {
-        case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: .engine(fetch.request))
+        case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: fetch.operation)
         case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
         case .success(let image):
             work.result = image
@@ -108,7 +108,7 @@ extension ContainerLifecycle {
             work.result.containerID = id
             let further = work.needs.networks.filter { $0.network != work.needs.firstNetwork }
             return updateRecord { $0.id = id } + joinNetworks(further[...], work)
-        case .failure(let error) where error.status == 409 && !work.hasRemovedLeftover:
+        case .failure(let error) where error.isNameTaken && !work.hasRemovedLeftover:
             // A container from an earlier attempt has the name. It is this task's, since the name contains its ID.
             work.hasRemovedLeftover = true
             return enter(.preparing(.removingLeftover, work), awaiting: .engine(.removeContainer(work.needs.name)))

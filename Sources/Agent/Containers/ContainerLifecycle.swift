@@ -23,6 +23,8 @@ package struct ContainerLifecycle {
         case running
         /// The program has exited, and the engine is polled for the exit status.
         case exiting(Poll)
+        /// The program died of a SIGKILL that the engine does not explain, and the kernel's log is searched.
+        case explainingKill
         case over
         case removing(RemovalStep)
     }
@@ -92,6 +94,7 @@ package struct ContainerLifecycle {
         case .preparing(let step, let work): continuePreparation(step, work, answer)
         case .starting(let step): continueStart(step, answer, at: now)
         case .exiting(let poll): continuePoll(poll, answer, at: now)
+        case .explainingKill: reportKill(answer)
         case .removing(let step): continueRemoval(step, answer)
         // A cleanup that fails at once overtakes an operation without beginning another.
         case .over: []
@@ -126,7 +129,7 @@ extension ContainerLifecycle {
 
     var isOver: Bool {
         switch state {
-        case .idle, .preparing, .ready, .starting, .running, .exiting: false
+        case .idle, .preparing, .ready, .starting, .running, .exiting, .explainingKill: false
         case .over, .removing: true
         }
     }

@@ -7,6 +7,7 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var image: ImageName
     /// Whether the image's tag is looked up at the registry even if the node has the image.
     package var resolvesTag = false
+    package var isForPodman = false
     /// The named networks, in the order in which they are joined.
     package var networks: [NetworkAttachment] = []
     /// For those of the networks that are no plain bridges: how each is made, and the container's address by its name.

@@ -11,6 +11,9 @@ package enum EngineError: Error, Equatable {
     package var status: Int? { if case .refused(let status, _) = self { status } else { nil } }
     package var isMissing: Bool { status == 404 }
 
+    /// Whether another container has the name. Podman 4 has no status of its own for that.
+    var isNameTaken: Bool { status == 409 || status == 500 && description.contains("name is already in use") }
+
     package var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
 
     /// The same error, with the failed action prefixed to a refusal's reason.

@@ -4,9 +4,9 @@ import Text
 /// A request to the container engine that has one answer. Docker and Podman take the same requests.
 package enum EngineRequest: Equatable, Sendable {
     case inspectImage(ImageName)
-    /// Podman's own description of an image, with the digest by which it was pulled. Docker refuses the request.
+    /// Podman's own description of an image, with its health check. Docker refuses the request.
     case inspectPodmanImage(ImageName)
-    /// The only request that carries the registry's credentials.
+    /// The only request that carries the registry's credentials. Answered with the tag's digest, or `null`.
     case pullImage(ImageName)
 
     /// An existing volume of that name is left unchanged.

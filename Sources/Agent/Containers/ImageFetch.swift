@@ -6,7 +6,9 @@ import Text
 ///
 ///     inspecting ──▶ pulling ──▶ inspectingPulled
 ///         │ present     │ failed, but present │
-///         └─────────────┴─────────────────────┴──▶ choosingDigest, if the image has several ──▶ done
+///         └─────────────┴─────────────────────┴──▶ inspectingAtPodman ──▶ findingIndex, among several digests
+///
+/// With Docker it is done before the last two steps.
 struct ImageFetch {
     typealias Outcome = Result<PreparedTask, EngineError>
 
@@ -14,57 +16,86 @@ struct ImageFetch {
         case inspecting
         /// `local`: the image that the node already has.
         case pulling(local: JSON?)
-        case inspectingPulled
-        case choosingDigest(PreparedTask)
+        /// `digest`: the one that the pull reported for the tag; Podman reports none.
+        case inspectingPulled(digest: String?)
+        /// Podman's answer in Docker's format lacks the health check.
+        case inspectingAtPodman
+        case findingIndex(image: String, digests: [String])
     }
 
     private let name: ImageName
     private let resolvesTag: Bool
+    private let isForPodman: Bool
     private var state = State.inspecting
+    private var prepared = PreparedTask()
 
-    init(_ name: ImageName, resolvesTag: Bool) {
-        self.name = name
+    init(_ needs: ContainerNeeds) {
+        name = needs.image
         // A digest always names the same image.
-        self.resolvesTag = resolvesTag && name.digest == nil
+        resolvesTag = needs.resolvesTag && name.digest == nil
+        isForPodman = needs.isForPodman
     }
 
-    /// The request whose answer is needed next.
-    var request: EngineRequest {
+    /// The operation whose answer is needed next.
+    var operation: ContainerLifecycle.Operation {
         switch state {
-        case .inspecting, .inspectingPulled: .inspectImage(name)
-        case .pulling: .pullImage(name)
-        case .choosingDigest: .inspectPodmanImage(name)
+        case .inspecting, .inspectingPulled: .engine(.inspectImage(name))
+        case .pulling: .engine(.pullImage(name))
+        case .inspectingAtPodman: .engine(.inspectPodmanImage(name))
+        case .findingIndex(let image, let digests): .findIndex(image: image, digests: digests)
         }
     }
 
-    /// Takes the answer to `request`, and returns `nil` if there is another request.
+    /// Takes the answer to `operation`, and returns `nil` if there is another operation.
     mutating func takeAnswer(_ answer: EngineAnswer) -> Outcome? {
         switch (state, answer) {
         case (.inspecting, .success(let image)) where resolvesTag: state = .pulling(local: image)
-        case (.inspecting, .success(let image)): return describeImage(image, isPulled: false)
+        case (.inspecting, .success(let image)):
+            prepared = PreparedTask(dockerJSON: image, name: name)
+            return finishUnlessPodman()
         case (.inspecting, .failure(let error)) where error.isMissing: state = .pulling(local: nil)
-        case (.pulling, .success): state = .inspectingPulled
-        // If the registry is unreachable, the node's local image is run, as in Swarm.
-        case (.pulling(let local?), .failure): return describeImage(local, isPulled: false)
+        case (.pulling, .success(let digest)): state = .inspectingPulled(digest: digest.string)
+        // The node's own image is run, as in Swarm.
+        case (.pulling(let local?), .failure(let error)):
+            prepared = PreparedTask(dockerJSON: local, name: name)
+            prepared.imageWarning =
+                "\(name.reference) was not resolved, so the node's own image runs: \(Self.explain(error))"
+            return finishUnlessPodman()
         case (.pulling(.none), .failure(let error)):
-            return .failure(error.prefixed("image \(name.reference) can't be fetched"))
-        case (.inspectingPulled, .success(let image)): return describeImage(image, isPulled: true)
-        case (.inspecting, .failure(let error)), (.inspectingPulled, .failure(let error)): return .failure(error)
-        case (.choosingDigest(var prepared), _):
-            if let digest = (try? answer.get())?["Digest"]?.string {
+            return .failure(Self.explain(error).prefixed("image \(name.reference) can't be fetched"))
+        case (.inspectingPulled(let digest), .success(let image)):
+            prepared = PreparedTask(dockerJSON: image, name: name)
+            prepared.imageFetched = name.digest == nil
+            // An image keeps the digests of earlier indexes that contained it.
+            if let digest, name.digest == nil { prepared.imageDigest = "\(name.repository)@\(digest)" }
+            return finishUnlessPodman()
+        case (.inspectingAtPodman, .success(let image)):
+            prepared.health = PreparedTask(dockerJSON: image, name: name).health
+            let digests = Set((image["RepoDigests"]?.array ?? []).compactMap { ImageName($0.string ?? "").digest })
+            guard name.digest == nil, digests.count > 1 else { return .success(prepared) }
+            state = .findingIndex(image: image["Id"]?.string ?? "", digests: digests.sorted())
+        case (.findingIndex, _):
+            if let digest = (try? answer.get())?.string {
                 prepared.imageDigest = "\(name.repository)@\(digest)"
+            } else {
+                // The service is not pinned to a digest that may be for this node's processor alone.
+                prepared.imageFetched = false
             }
             return .success(prepared)
+        case (.inspecting, .failure(let error)), (.inspectingPulled, .failure(let error)),
+            (.inspectingAtPodman, .failure(let error)):
+            return .failure(error)
         }
         return nil
     }
 
-    /// Podman also lists the digest of the image for this platform, which other nodes may be unable to use.
-    private mutating func describeImage(_ image: JSON, isPulled: Bool) -> Outcome? {
-        var prepared = PreparedTask(dockerJSON: image, name: name)
-        prepared.imageFetched = isPulled && name.digest == nil
-        guard name.digest == nil, image["RepoDigests"]?.array?.count ?? 0 > 1 else { return .success(prepared) }
-        state = .choosingDigest(prepared)
+    private mutating func finishUnlessPodman() -> Outcome? {
+        guard isForPodman else { return .success(prepared) }
+        state = .inspectingAtPodman
         return nil
+    }
+
+    private static func explain(_ error: EngineError) -> EngineError {
+        RegistryRefusal(engineMessage: "\(error)").map { error.prefixed("\($0)") } ?? error
     }
 }

@@ -75,7 +75,11 @@ extension AgentDriver {
 
     /// Fills in how the memory that holds the values is protected.
     private func stamp(_ held: inout [HeldVersion]) {
-        for index in held.indices { held[index].protection = taskFiles.protection(of: held[index].taskID) }
+        for index in held.indices {
+            let id = held[index].taskID
+            held[index].protection = taskFiles.protection(
+                of: id, program: Int32(clamping: agent.task(id)?.status.pid ?? 0))
+        }
     }
 
     /// Fills in when a task entered its state and, if it was running before that, when it began to run.
@@ -99,6 +103,11 @@ extension AgentDriver {
         guard !environment.quarantine.omits(WorkItem(.running, task)) else {
             return stepAgent(
                 .runner(task.id, .program(.failed(reason: WorkItem(.running, task).notice(of: nodeName)))))
+        }
+        guard task.spec?.container == nil else {
+            // A container has its own users; its files belong to its user 0, as in Swarm.
+            let root = runner(for: task.spec).rootOwner
+            return recordTask(task, files, credentials, as: UserTable.User(uid: root.uid, gid: root.gid))
         }
         let plan = plan
         let world = environment.files
@@ -147,7 +156,9 @@ extension AgentDriver {
         launches[task.id] = launch
         runner(of: task.id).prepareTask(launch, credentials: credentials) { [self] result in
             switch result {
-            case .success(let prepared): connectTask(task, prepared: prepared)
+            case .success(let prepared):
+                if !prepared.imageWarning.isEmpty { notice("task \(task.name): \(prepared.imageWarning)") }
+                connectTask(task, prepared: prepared)
             case .failure(let error): rejectTask(task.id, error)
             }
         }

@@ -9,6 +9,7 @@ extension Agent {
         tasks[id]?.status.containerID = prepared.containerID
         tasks[id]?.status.imageDigest = prepared.imageDigest
         tasks[id]?.status.imageFetched = prepared.imageFetched
+        tasks[id]?.status.imageWarning = prepared.imageWarning
         tasks[id]?.values.removeAll { held.files.references(to: .secret($0.secretID)).isEmpty }
         guard let image = prepared.health else { return }
         tasks[id]?.task.spec?.program?.health = (held.task.spec?.program?.health ?? HealthCheck()).withDefaults(image)

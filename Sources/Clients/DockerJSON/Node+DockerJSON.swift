@@ -97,6 +97,7 @@ extension Protection {
     package var dockerWord: String {
         switch self {
         case .secure: "secure"
+        case .filesOnly: "files-only"
         case .weak: "weak"
         case .insecure: "insecure"
         default: ""

@@ -43,6 +43,7 @@ extension TaskStatus {
             "Timestamp": since.dockerJSON, "State": .string(state.dockerWord.lowercased()),
             "Message": .string(message), "Err": .string(error),
             "ImageDigest": .string(imageDigest), "ContainerStatus": .object(container),
+            "ImageWarning": .string(imageWarning),
         ]
     }
 }

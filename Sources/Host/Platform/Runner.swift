@@ -12,7 +12,7 @@ package struct TaskLaunch: Equatable, Sendable {
     package var arguments: [String] = []
     /// `NAME=value`.
     package var environment: [String] = []
-    /// The user that a program on the host runs as; already resolved and allowed.
+    /// The user that a program on the host runs as; already resolved and allowed. For a container: `rootOwner`.
     package var uid: UInt32 = 0
     package var gid: UInt32 = 0
     package var groups: [UInt32] = []
@@ -114,6 +114,8 @@ package protocol Runner: AnyObject {
     var attributes: [(name: String, value: String)] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
     var showsStaged: Bool { get }
+    /// The host's IDs of user 0 and group 0 in a new task.
+    var rootOwner: (uid: UInt32, gid: UInt32) { get }
     /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
     /// calls `changed` whenever `unavailable` changes.
     func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void)
@@ -154,6 +156,8 @@ package protocol Runner: AnyObject {
 
 extension Runner {
     package var showsStaged: Bool { false }
+
+    package var rootOwner: (uid: UInt32, gid: UInt32) { (0, 0) }
 
     package func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast { SignalForecast(.received) }
 

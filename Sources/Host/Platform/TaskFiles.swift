@@ -13,7 +13,7 @@ package struct TaskFile: Sendable {
     package var path: String
     package var tree: FileTree
     package var content: Content
-    /// The owner's numeric ID, as seen inside the task.
+    /// The owner's numeric ID on the host.
     package var uid: UInt32
     package var gid: UInt32
     /// Permission bits, such as 0o400; at most 0o777.
@@ -73,8 +73,20 @@ package protocol TaskFiles: AnyObject {
     func discardStagedFiles(_ task: TaskID)
     /// The protection of the memory that holds the task's files; unspecified: the task has none.
     func protection(of task: TaskID) -> Protection
+    /// Whether the memory of the process `pid`, with its own copies of values, may be written to swap space.
+    func maySwap(process pid: Int32) -> Bool
     /// Overwrites and unmounts the task's files, if any; none of its processes may be alive.
     func wipeFiles(_ task: TaskID)
     /// Wipes the file systems of all tasks except these.
     func wipeOrphanedFiles(keeping tasks: [TaskID])
+}
+
+extension TaskFiles {
+    package func maySwap(process pid: Int32) -> Bool { false }
+
+    /// The protection of a task whose program is the process `pid`; 0: it does not run.
+    package func protection(of task: TaskID, program pid: Int32) -> Protection {
+        let files = protection(of: task)
+        return files == .secure && pid > 0 && maySwap(process: pid) ? .filesOnly : files
+    }
 }

@@ -24,6 +24,7 @@ final class Running {
     private var registered: String?
     private lazy var networkSupport = findNetworkSupport()
     private lazy var sandboxSupport = SandboxSupport(host: environment, options: options.processOptions)
+    private lazy var engineFinder = EngineFinder(host: environment, options: options.containerOptions)
     private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
 
     init(_ options: DaemonOptions, _ parsed: Parsed<Work>, _ logger: Logger) {
@@ -58,15 +59,27 @@ final class Running {
             fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
         self.daemon = daemon
         try daemon.lockState()
+        engineFinder.inform = { [logger] in logger.info($0) }
+        engineFinder.startPolling()
         daemon.checkOtherManagers { [self] refusal in
             if let refusal { Main.exitWithFailure(refusal, logger) }
             // The node's first description is then true. The wait is short, since running tasks need their lease renewed.
             // The user is one that every host has: a service may name its own where `--task-uids` can't be used.
             sandboxSupport.beginTrials(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(2)) {
                 [self] in
-                do throws(Failure) { try beginServing(daemon) } catch { Main.exitWithFailure(error, logger) }
+                awaitEngineSearch { [self] in
+                    do throws(Failure) { try beginServing(daemon) } catch { Main.exitWithFailure(error, logger) }
+                }
             }
         }
+    }
+
+    /// A cluster keeps the engine labels with which a node joins. A member's start does not wait.
+    private func awaitEngineSearch(then body: @escaping () -> Void) {
+        guard (try? environment.files.status("\(options.stateDirectory)/identity")) == nil else { return body() }
+        var pending: (() -> Void)? = body
+        engineFinder.whenKnown { pending.take()?() }
+        environment.time.after(.seconds(8)) { pending.take()?() }
     }
 
     private func beginServing(_ daemon: Daemon) throws(Failure) {
@@ -197,7 +210,7 @@ final class Running {
         agent.maskedPaths = registry.paths()
         agent.users = options.taskUsers
         agent.boot = Boot.id
-        let engine = ContainerRunner(host: environment, options: options.containerOptions)
+        let engine = ContainerRunner(host: environment, options: options.containerOptions, finder: engineFinder)
         var parts = NodeParts(
             environment: environment,
             runners: [runner, engine], taskFiles: files,

@@ -10,7 +10,11 @@ extension TaskStatus {
         status.error = error.abridged
         status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
         status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
-        if unknown.raw.count > Limits.sentenceBytes { status.unknown = UnknownFields() }
+        // The warning shares the room of unknown fields, among which an earlier version keeps it.
+        status.imageWarning = imageWarning.prefix(bytes: Limits.sentenceBytes * 3 / 4)
+        if unknown.raw.count + status.imageWarning.utf8.count > Limits.sentenceBytes {
+            status.unknown = UnknownFields()
+        }
         return status
     }
 }

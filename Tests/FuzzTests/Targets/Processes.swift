@@ -10,6 +10,7 @@ extension FuzzTarget {
             [
                 "4:cpu,cpuacct:/docker/2d64\n1:name=systemd:/a:b\n0::/system.slice/a.scope\n",
                 "Name:\tsh\nState:\tS (sleeping)\nSigBlk:\t0000000000010000\nSigIgn:\t04\nSigCgt:\t0000000000010002\n",
+                "6,1,2,-;oom-kill:cpuset=a,task_memcg=/libpod-2d64,task=dd", "Docker unix:///run/a.sock\n",
                 "6.1.0-18-amd64\n",
             ].map { Bytes(utf8: $0) }
         },
@@ -17,6 +18,9 @@ extension FuzzTarget {
             let text = unsafe String(decoding: input, as: UTF8.self)
             _ = SignalReceiver.Status(parsing: text)
             _ = Kernel.isAtLeast([5, 12], release: text)
+            _ = KernelLog.isMemoryKill(Array(text.utf8)[...], in: "2d64")
+            _ = RememberedEngine(parsing: text)
+            try Broken.unless(!CgroupMembership(parsing: text).unifiedPath.contains(".."), "a group is above the root")
             let mounts = MountTable(
                 parsing: "1 0 0:1 / /g/1 rw - cgroup c rw,cpu,cpuacct,name=systemd\n2 0 0:2 / /g/2 rw - cgroup2 c rw\n")
             let files = try? CgroupMembership(parsing: text).filesToJoin(

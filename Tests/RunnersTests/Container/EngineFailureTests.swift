@@ -119,29 +119,36 @@ import Wire
         #expect(engine.asked("POST /v1.41/images/create").count == 2)
     }
 
-    @Test func `a multi-platform image is identified by the digest of its index`() throws {
-        var isThere = false
+    @Test func `a tag is pinned to the digest that its pull reports`() throws {
+        let digest = "sha256:" + String(repeating: "9", count: 64)
         let (node, _) = try fakeNode { request in
             if request.line.hasPrefix("POST /v1.41/images/create") {
-                isThere = true
-                return .status(200, #"{"status":"Pull complete"}"#)
+                return .status(200, #"{"status":"Digest: \#(digest)"}"#)
             }
-            if request.line.hasPrefix("GET /v4.0.0/libpod/images/") { return .status(200, #"{"Digest":"sha256:9"}"#) }
             guard request.line.hasPrefix("GET /v1.41/images/") else { return nil }
-            let image = #"{"Id":"sha256:12","RepoDigests":["h/app@sha256:8","h/app@sha256:9"]}"#
-            return isThere ? .status(200, image) : .status(404, "")
+            return .status(200, #"{"Id":"sha256:12","RepoDigests":["h/app@sha256:8","h/app@\#(digest)"]}"#)
         }
-        // The same holds when the image is already present.
-        for isFetched in [true, false] {
-            let task = try node.launch("true", image: "h/app:2")
-            try node.prepare(task)
-            #expect(node.facts[task.task]?.imageDigest == "h/app@sha256:9")
-            #expect(node.facts[task.task]?.imageFetched == isFetched)
-        }
+        var task = try node.launch("true", image: "h/app:2")
+        task.spec.container?.lookup = 1
+        try node.prepare(task)
+        #expect(node.facts[task.task]?.imageDigest == "h/app@\(digest)")
         let pinned = try node.launch("true", image: "h/app@sha256:7")
         try node.prepare(pinned)
         #expect(node.facts[pinned.task]?.imageDigest == "h/app@sha256:7")
         #expect(node.facts[pinned.task]?.imageFetched == false)
+    }
+
+    @Test func `an error of the engine in a container's output ends the reading with its text`() throws {
+        let (node, _) = try fakeNode {
+            $0.line.contains("/logs") ? .status(200, "\u{3}\0\0\0\0\0\0\u{8}damaged\n") : nil
+        }
+        var reason: String?
+        let logs = EngineLogs(try #require(node.runner.engine), "c1", LogQuery(), terminal: false) { event in
+            if case .failed(let error) = event { reason = "\(error)" } else { reason = "" }
+        }
+        node.wait { reason != nil }
+        logs.stopReading()
+        #expect(reason == "damaged")
     }
 
     @Test func `credentials that could end the header are refused before any request`() throws {

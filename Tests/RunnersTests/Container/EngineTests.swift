@@ -663,9 +663,9 @@ struct EngineTests {
         var byte: UInt8 = 0
         // The child prints a line once it has its namespace.
         #expect(unsafe read(output.read, &byte, 1) == 1)
-        #expect(EngineFinder.isInOtherMountNamespace(apart.pid))
-        #expect(!EngineFinder.isInOtherMountNamespace(getpid()))
-        #expect(!EngineFinder.isInOtherMountNamespace(0))
+        #expect(EngineContact.isInOtherMountNamespace(apart.pid))
+        #expect(!EngineContact.isInOtherMountNamespace(getpid()))
+        #expect(!EngineContact.isInOtherMountNamespace(0))
         // The child is reaped, or a wait for any child of this process would block forever.
         var isOver = false
         apart.onExit { _ in isOver = true }

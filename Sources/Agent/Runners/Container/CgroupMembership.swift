@@ -18,6 +18,13 @@ struct CgroupMembership {
         }
     }
 
+    /// The components of the group's path in the hierarchy of version 2; empty: it is outside this cgroup namespace.
+    var unifiedPath: [String] {
+        let path = groups.first { $0.controllers.isEmpty }?.path ?? ""
+        let parts = path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+        return parts.contains("..") ? [] : parts
+    }
+
     /// The files to which a child of this process writes to be in all the groups of process `pid`.
     static func filesToJoin(_ pid: Int32) throws(RunnerError) -> [String] {
         guard let theirs = SmallFile.text("/proc/\(pid)/cgroup") else { throw .gone }

@@ -85,7 +85,7 @@ final class ContainerExec: Execution {
         case .body(let bytes): forwardOutput(bytes)
         // The first `writesDrained` may be for the request itself.
         case .drained: if isHandedOver { events?(.inputDrained) }
-        case .ended: pollExitCode(tries: Self.maxTries)
+        case .ended: if let reason = parts?.engineError { fail(reason) } else { pollExitCode(tries: Self.maxTries) }
         case .failed(let error): fail(error)
         }
     }

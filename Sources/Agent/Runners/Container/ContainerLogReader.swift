@@ -24,6 +24,8 @@ final class ContainerLogReader: LogReading {
     private let begun: Timestamp
     private var isPaused = false
     private var isStopped = false
+    /// The position at which the engine last broke off its output with an error of its own.
+    private var brokenAt: UInt64?
 
     /// The delays between polls for a container that has yet to start, and for an engine that is unavailable.
     private static let pause = Duration.milliseconds(100)
@@ -129,9 +131,11 @@ final class ContainerLogReader: LogReading {
     }
 
     private func engineStreamFailed(_ error: EngineError) {
+        // A damaged log fails at the same line whenever it is read.
+        let isStuck = error.status == 200 && exchange(&brokenAt, with: cursor.next) == cursor.next
         if error.isMissing {
             chooseSource(after: Self.pause)
-        } else if query.follow {
+        } else if query.follow, !isStuck {
             chooseSource(after: Self.longPause)
         } else {
             finishReading(.failed(reason: "\(error)"))

@@ -18,6 +18,8 @@ struct ContainerOutput {
 
     init(terminal: Bool) { parts = terminal ? nil : OutputDemultiplexer() }
 
+    var engineError: String? { parts?.engineError }
+
     /// - Throws: for invalid framing; the parser must not be used after that.
     mutating func parseOutput(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
         var lines: [LogLine] = []

@@ -67,7 +67,8 @@ extension ContainerPlan {
         return program.engineHostsJSON
     }
 
-    var resolverPath: String { "\(launch.stateDirectory)/resolv.conf" }
+    /// Beside the secrets, where it has a label that SELinux lets a container read.
+    var resolverPath: String { "\(launch.memoryFolder ?? launch.stateDirectory)/resolv.conf" }
 
     /// Docker's resolver at 127.0.0.11, which many configurations of nginx name, then knows our names too.
     func addResolver(to host: inout JSONObject) {

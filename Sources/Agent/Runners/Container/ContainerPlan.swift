@@ -24,6 +24,7 @@ struct ContainerPlan {
     var needs: ContainerNeeds {
         var needs = ContainerNeeds(name: name, image: image)
         needs.resolvesTag = container.lookup > 0
+        needs.isForPodman = isForPodman
         needs.networks = networks
         needs.firstNetwork = mode
         needs.recipes = recipes
@@ -88,6 +89,8 @@ struct ContainerPlan {
             if launch.limits.forbidsSwap { host["MemorySwap"] = JSON(memory) }
         }
         if let processors = launch.limits.nanoCPUs { host["NanoCpus"] = JSON(processors) }
+        // Podman has a limit of 2048 unless it is told otherwise.
+        if isForPodman { host["PidsLimit"] = -1 }
         if let processes = launch.limits.processes { host["PidsLimit"] = JSON(processes) }
         if let usesInit = program.usesInit { host["Init"] = JSON(usesInit) }
         if !program.groups.isEmpty { host["GroupAdd"] = program.groups.dockerJSON }

@@ -35,7 +35,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let host: any Host
     let options: Options
     let networks: ContainerNetworks
-    private let finder: EngineFinder
+    let finder: EngineFinder
     var tasks: [TaskID: ContainerTask] = [:]
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
@@ -43,24 +43,26 @@ package final class ContainerRunner: Runner, TaskKeeper {
     /// The interval between sweeps for orphans.
     private static let sweepPause = Duration.seconds(60)
 
-    package init(host: any Host, options: Options) {
+    /// - Parameter finder: a search with the same options that has begun earlier.
+    package init(host: any Host, options: Options, finder: EngineFinder? = nil) {
         self.host = host
         self.options = options
-        finder = EngineFinder(options.sockets, sockets: host.sockets, time: host.time)
+        self.finder = finder ?? EngineFinder(host: host, options: options)
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
 
     package var unavailable: String? { finder.reason }
 
     package var attributes: [(name: String, value: String)] {
-        finder.engine.map { [(name: NodeDescription.engineAttribute, value: "\($0.socket)")] } ?? []
+        finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
     }
 
     package var showsStaged: Bool { options.showsStaged && engine?.sharesKernel != false }
 
     /// The engine, once it has been found; requests fail while it is unavailable.
-    var engine: Engine? { finder.engine }
-    var limits: EngineLimits { finder.limits }
+    var engine: Engine? { finder.contact?.engine }
+    var limits: EngineLimits { finder.contact?.limits ?? EngineLimits(parsing: "") }
+    package var rootOwner: (uid: UInt32, gid: UInt32) { finder.contact?.rootOwner ?? (0, 0) }
 
     /// Calls `body` once it is known whether there is an engine.
     func whenKnown(_ body: @escaping () -> Void) { finder.whenKnown(body) }
@@ -81,10 +83,15 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
         kept = Set(tasks)
-        finder.startPolling { [weak self] in
+        let report = { [weak self] in
+            guard let self else { return }
             changed()
-            self?.sweepOrphans()
+            sweepOrphans()
         }
+        finder.changed = report
+        // An earlier search may have ended since the node described itself.
+        if finder.isPolling { host.time.atEndOfTurn(report) }
+        finder.startPolling()
         sweepLater()
     }
 
@@ -187,6 +194,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     private func sweepLater() {
         host.time.after(Self.sweepPause) { [weak self] in
             self?.sweepOrphans()
+            for task in (self?.tasks ?? [:]).values { task.forbidSwap() }
             self?.sweepLater()
         }
     }
@@ -198,6 +206,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let label = "\(EngineLabel.node)=\(options.stateDirectory)"
         engine.send(.listContainers(label: label)) { [weak self] result in
             guard let self, case .success(let found) = result else { return }
+            // An earlier version has not noted the engine of its containers.
+            if found.array?.isEmpty == false { try? finder.rememberEngine() }
             removeOrphans((found.array ?? []).filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
         }
     }

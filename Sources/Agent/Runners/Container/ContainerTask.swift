@@ -4,6 +4,7 @@ import DockerJSON
 import Glibc
 import Model
 import Platform
+import Text
 
 /// One task of the container runner: carries out the effects of its `ContainerLifecycle`.
 final class ContainerTask: KeptTask {
@@ -14,6 +15,7 @@ final class ContainerTask: KeptTask {
     private unowned let runner: ContainerRunner
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
+    private var systemdForbidsSwap = false
     private var watchdog: Watchdog?
     private var timers: [ContainerLifecycle.Timer: any Platform.Timer] = [:]
     private var prepared: ((Result<PreparedTask, SystemError>) -> Void)?
@@ -44,7 +46,9 @@ final class ContainerTask: KeptTask {
     // MARK: - The runner's calls
 
     func prepare(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
-        if let refusal = runner.unavailable ?? plan.refusal(credentials: credentials) ?? prepareSources() {
+        if let refusal = runner.unavailable ?? plan.refusal(credentials: credentials) ?? rememberEngine()
+            ?? prepareSources()
+        {
             return host.time.atEndOfTurn { done(.failure(SystemError("start a task", detail: refusal))) }
         }
         self.credentials = credentials
@@ -99,6 +103,7 @@ final class ContainerTask: KeptTask {
             stepCore(.watchdogSpawned(watchdog?.noted))
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
+            forbidSwap()
             program?.onExit { [weak self] _ in self?.stepCore(.programExited) }
             if let program { mountedFiles.attachToProgram(program) }
         case .closeMountedFiles: mountedFiles.close()
@@ -128,7 +133,23 @@ final class ContainerTask: KeptTask {
         case (.saveOutput(let id), let engine?):
             guard let file = runner.logFile(launch) else { return done(.done) }
             ContainerLogSaver(host, file, done: done).startSaving(engine, id, terminal: plan.program.terminal)
-        case (.engine, nil), (.ensureNetworks, nil), (.saveOutput, nil):
+        case (.findIndex(let image, let digests), let engine?):
+            engine.readInfo { [host] info in
+                guard case .success(let info) = info else { return done(.done) }
+                let manifests = PodmanManifests(folder: "\(info.imagesFolder)/\(image)")
+                host.work.diskJob {
+                    manifests.portableDigest(among: digests)
+                } done: { digest in
+                    done(.success(digest.map { JSON($0) } ?? .null))
+                }
+            }
+        case (.findMemoryKill(let id), _):
+            host.work.diskJob {
+                KernelLog.hasMemoryKill(in: id)
+            } done: {
+                done(.success(JSON($0)))
+            }
+        case (.engine, nil), (.findIndex, nil), (.ensureNetworks, nil), (.saveOutput, nil):
             done(.failure(.unreachable(runner.unavailable ?? "")))
         case (.checkMounts(let mounts), _): PodmanMounts.check(mounts, on: host, done: done)
         case (.wait(let delay), _): host.time.after(delay) { done(.done) }
@@ -146,6 +167,20 @@ final class ContainerTask: KeptTask {
     }
 
     // MARK: - System calls
+
+    /// Keeps the memory of a running container with secrets out of swap space, where the host allows that.
+    func forbidSwap() {
+        guard launch.limits.forbidsSwap, launch.spec.program?.secrets.isEmpty == false, let id = runningContainer,
+            let program, let command = SwapLimit(process: program.pid)?.forbidSwap(container: id), !systemdForbidsSwap
+        else { return }
+        // After a failure, the runner's next sweep tries again.
+        HostPrograms(host: host).run(command) { [weak self] in self?.systemdForbidsSwap = $0.failure == nil }
+    }
+
+    private func rememberEngine() -> String? {
+        do { try runner.finder.rememberEngine() } catch { return "\(error)" }
+        return nil
+    }
 
     /// Brings the sources of the task's mounts up to date, and returns the reason if that fails.
     private func prepareSources() -> String? {
@@ -167,6 +202,9 @@ final class ContainerTask: KeptTask {
         program = try? host.processes.adoptProcess(pid: pid, startTime: nil)
         guard let program else { return .missing }
         if let reason = MountTable.current(of: pid).flatMap(layout.covered) ?? layout.wrongFolderReason(in: pid) {
+            return .wronglyMounted(reason)
+        }
+        if let reason = SmallFile.text("/proc/\(pid)/uid_map").flatMap(launch.wrongOwnerReason) {
             return .wronglyMounted(reason)
         }
         return .found(RecordedProcess(pid: program.pid, startTime: program.startTime), hasWatchdog: false)

@@ -17,6 +17,10 @@ package final class Engine {
     /// The API version of every request.
     let version: APIVersion
     let isPodman: Bool
+    var product: String { isPodman ? "Podman" : "Docker" }
+    /// Such as `28.5.2`.
+    private(set) var release = ""
+    private var info: EngineInfo?
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
     private(set) var sharesKernel = true
     private let sockets: any Sockets
@@ -76,7 +80,7 @@ package final class Engine {
     package static func find(
         at socket: SocketAddress, sockets: any Sockets, time: any Time, done: @escaping Answer<Engine>
     ) {
-        performRequest(HTTPRequest(.get, "version"), at: socket, prefix: "", sockets, time, silence: .seconds(10)) {
+        performRequest(HTTPRequest(.get, "version"), at: socket, prefix: "", sockets, time, silence: .seconds(30)) {
             result in
             switch result {
             case .success(let answer):
@@ -89,9 +93,22 @@ package final class Engine {
                 let isPodman = parts.contains("Podman Engine")
                 let engine = Engine(socket: socket, version: version, isPodman: isPodman, sockets: sockets, time: time)
                 engine.sharesKernel = parts.contains { part in plainRuntimes.contains { part.contains($0) } }
+                engine.release = (answer["Version"]?.string ?? "").asReason
                 done(.success(engine))
             case .failure(let error): done(.failure(error))
             }
+        }
+    }
+
+    /// The engine's settings. They are asked for once; later calls are answered from inside the call.
+    func readInfo(done: @escaping Answer<EngineInfo>) {
+        if let info { return done(.success(info)) }
+        requestJSON(HTTPRequest(.get, "info")) { [self] answer in
+            // An authorization plugin may forbid the request; the defaults are assumed then.
+            if case .failure(let error) = answer, error.status == nil { return done(.failure(error)) }
+            let found = EngineInfo(dockerJSON: (try? answer.get()) ?? .null)
+            if case .success = answer { info = found }
+            done(.success(found))
         }
     }
 
@@ -173,7 +190,8 @@ extension Engine {
             case .drained: break
             case .ended:
                 call = nil
-                done(progress.outcome.map { .null })
+                let outcome = progress.outcome
+                done(outcome.map { progress.digest.map { JSON($0) } ?? .null })
             case .failed(let error):
                 call = nil
                 done(.failure(error))

@@ -1,5 +1,5 @@
 import Bytes
-import Glibc
+import Containers
 import Model
 import Platform
 
@@ -8,94 +8,115 @@ import Platform
 ///     looking ──answers──▶ found ⟲ answers
 ///        ⟲ silent            └──silent──▶ looking
 ///
-/// Once an engine is found, only that engine is polled: it may come back at any moment.
-final class EngineFinder {
-    private let addresses: [SocketAddress]
-    private let sockets: any Sockets
-    private let time: any Time
-    private(set) var engine: Engine?
-    private(set) var limits = EngineLimits.of(0)
+/// Once an engine is found or remembered, only that engine is polled: it may come back at any moment. A poll is a ping;
+/// an engine is examined again only when another process answers.
+package final class EngineFinder {
+    /// Receives a line for the log whenever another engine is found or waited for.
+    package var inform: (String) -> Void = { _ in }
+    /// Called whenever `reason` changes.
+    var changed: () -> Void = {}
+    /// The last usable engine; it may be away.
+    private(set) var contact: EngineContact?
     /// The reason why no engine is usable; `nil`: an engine is usable.
     private(set) var reason: String?
-    private var changed: () -> Void = {}
+
+    private let host: any Host
+    private let options: ContainerRunner.Options
+    private var remembered: RememberedEngine?
+    private var awaited: RememberedEngine?
+    /// The engines that answered their last ping, usable or not.
+    private var examined: [SocketAddress: EngineContact] = [:]
     private var isKnown: Bool
+    private(set) var isPolling = false
     private var waiting: [() -> Void] = []
+    private var lastLine = ""
 
-    /// The interval between polls.
-    private static let pause = Duration.seconds(5)
+    /// The interval between polls. A Podman that its socket has started ends after 5 s without a request.
+    private static let pause = Duration.seconds(2)
 
-    init(_ addresses: [SocketAddress], sockets: any Sockets, time: any Time) {
-        self.addresses = addresses
-        self.sockets = sockets
-        self.time = time
-        isKnown = addresses.isEmpty
+    package init(host: any Host, options: ContainerRunner.Options) {
+        self.host = host
+        self.options = options
+        remembered = RememberedEngine(in: options.stateDirectory)
+        awaited = options.awaitedEngine
+        isKnown = options.sockets.isEmpty
         reason =
-            addresses.isEmpty
+            options.sockets.isEmpty
             ? "containers are turned off on this node (--engine none)" : "still looking for a container engine"
     }
 
-    func startPolling(_ changed: @escaping () -> Void) {
-        self.changed = changed
-        if !addresses.isEmpty { probeSockets(at: addresses[...], "") }
+    /// The socket of the node's engine, also while that is away.
+    var socket: SocketAddress? { contact?.engine.socket ?? awaited?.socket }
+
+    /// A second call changes nothing.
+    package func startPolling() {
+        guard !isPolling, !options.sockets.isEmpty else { return }
+        isPolling = true
+        pollEngines()
     }
 
-    func whenKnown(_ body: @escaping () -> Void) {
-        if isKnown { time.atEndOfTurn(body) } else { waiting.append(body) }
+    /// Calls `body` once it is known whether there is an engine.
+    package func whenKnown(_ body: @escaping () -> Void) {
+        if isKnown { host.time.after(.zero, body) } else { waiting.append(body) }
     }
+
+    /// Binds the node to its present engine, before that gets a container. Only the first call waits for the disk.
+    func rememberEngine() throws(SystemError) {
+        guard let engine = contact?.engine else { return }
+        let present = RememberedEngine(product: engine.product, socket: engine.socket)
+        guard present != remembered else { return }
+        let path = RememberedEngine.path(in: options.stateDirectory)
+        try host.files.replace(path, with: Bytes(utf8: present.text), mode: 0o600)
+        remembered = present
+        awaited = options.awaitedEngine
+    }
+
+    // MARK: - Polling
+
+    private func pollEngines() { probeSockets((socket.map { [$0] } ?? options.sockets)[...], reasons: []) }
 
     /// Tries the sockets in order.
-    private func probeSockets(at rest: ArraySlice<SocketAddress>, _ reasons: String) {
-        guard let socket = rest.first else { return recordProbeResult(nil, "no container engine answers: \(reasons)") }
-        Engine.find(at: socket, sockets: sockets, time: time) { [weak self] result in
+    private func probeSockets(_ rest: ArraySlice<SocketAddress>, reasons: [String]) {
+        guard let socket = rest.first else { return finishPoll(describeAbsence(reasons.joined(separator: "; "))) }
+        EngineContact.make(at: socket, known: examined[socket], on: host) { [weak self] result in
             guard let self else { return }
-            switch result {
-            case .success(let found): inspectEngineProcess(found, at: socket)
-            case .failure(let error):
-                probeSockets(
-                    at: rest.dropFirst(), reasons.isEmpty ? "\(socket): \(error)" : "\(reasons); \(socket): \(error)")
+            examined[socket] = try? result.get()
+            if let why = refusal(of: result) {
+                return probeSockets(rest.dropFirst(), reasons: reasons + ["\(socket): \(why)"])
             }
+            contact = examined[socket]
+            finishPoll(nil)
         }
     }
 
-    /// Identifies the engine's process from the peer credentials of a connection to its socket.
-    private func inspectEngineProcess(_ found: Engine, at socket: SocketAddress) {
-        sockets.connect(socket, timeout: Self.pause) { [weak self] result in
-            guard let self else { return }
-            guard case .success(let connection) = result else {
-                return recordProbeResult(nil, "no container engine answers")
-            }
-            let pid = connection.credentials?.pid ?? 0
-            connection.abort()
-            limits = EngineLimits.of(pid)
-            recordProbeResult(found, Self.isInOtherMountNamespace(pid) ? Self.apart : nil)
+    private func refusal(of result: Result<EngineContact, EngineError>) -> String? {
+        switch result {
+        case .failure(let error): "\(error)"
+        case .success(let found) where awaited != nil && awaited?.product != found.engine.product:
+            "\(found.engine.product) answers there"
+        case .success(let found): found.refusal
         }
     }
 
-    private static let apart =
-        "the container engine runs in a separate mount namespace and can't see the files "
-        + "of this daemon's tasks; start both in the host's namespace (no PrivateMounts= or similar)"
-
-    /// Whether process `pid` is in a different mount namespace. Unknown counts as no: the check of the running
-    /// container will catch it.
-    static func isInOtherMountNamespace(_ pid: Int32) -> Bool {
-        guard pid > 0, let theirs = try? Folder("/proc/\(pid)/ns"), let ours = try? Folder("/proc/self/ns"),
-            let their = theirs.target(of: "mnt")
-        else { return false }
-        return their != ours.target(of: "mnt")
+    private func describeAbsence(_ reasons: String) -> String {
+        guard let awaited else {
+            return "no container engine \(examined.isEmpty ? "answers" : "is usable"): \(reasons)"
+        }
+        return "waiting for \(awaited.product), which has this node's volumes (--engine chooses another): \(reasons)"
     }
 
-    private func recordProbeResult(_ found: Engine?, _ reason: String?) {
-        let wasReason = self.reason
-        if let found { engine = found }
-        self.reason = reason
+    private func finishPoll(_ newReason: String?) {
+        let oldReason = exchange(&reason, with: newReason)
         isKnown = true
-        let all = waiting
-        waiting = []
-        for each in all { each() }
-        if reason != wasReason { changed() }
-        time.after(Self.pause) { [weak self] in
-            guard let self else { return }
-            probeSockets(at: engine.map { [$0.socket][...] } ?? addresses[...], "")
+        if let engine = contact?.engine {
+            logOnce("the container engine is \(engine.product) \(engine.release) at \(engine.socket)")
+        } else if let newReason, awaited != nil || !examined.isEmpty {
+            logOnce(newReason)
         }
+        for body in exchange(&waiting, with: []) { body() }
+        if newReason != oldReason { changed() }
+        host.time.after(Self.pause) { [weak self] in self?.pollEngines() }
     }
+
+    private func logOnce(_ line: String) { if exchange(&lastLine, with: line) != line { inform(line) } }
 }

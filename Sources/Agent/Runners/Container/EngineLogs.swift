@@ -68,7 +68,7 @@ final class EngineLogs: LogReading {
         case .drained: break
         case .ended:
             waiting += output.flushLines()
-            last = .ended
+            last = output.engineError.map { .failed(.refused(status: head.status, $0)) } ?? .ended
             if !head.isGood, case .failure(let error) = Engine.decodeResponse(head, refusal) { last = .failed(error) }
         case .failed(let error): last = .failed(error)
         }

@@ -1,8 +1,10 @@
 import Bytes
+import DockerJSON
 import HTTP
 
 /// Splits the stream in which the engine multiplexes standard output and error when there is no terminal. Each frame is
-/// an eight-byte header (1 or 2 for the stream, three zeros, a big-endian length), then that many bytes.
+/// an eight-byte header (1 or 2 for the stream, three zeros, a big-endian length), then that many bytes. Docker
+/// sends its own errors as stream 3.
 struct OutputDemultiplexer {
     struct Piece: Equatable {
         var bytes: Bytes
@@ -12,9 +14,15 @@ struct OutputDemultiplexer {
     }
 
     private var header: [UInt8] = []
-    private var isError = false
+    private var stream: UInt8 = 1
+    private var complaint: [UInt8] = []
     private var isFirst = true
     private var left = 0
+
+    private static let complaintBytes = 4096
+
+    /// The error with which the engine has broken off the output.
+    var engineError: String? { complaint.isEmpty ? nil : String(decoding: complaint, as: UTF8.self).asReason }
 
     /// - Throws: for an invalid header; the demultiplexer must not be used after that.
     mutating func demultiplex(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
@@ -30,7 +38,11 @@ struct OutputDemultiplexer {
                 let bytes = rest.slice(0..<min(left, rest.count))
                 rest = rest.slice(bytes.count..<rest.count)
                 left -= bytes.count
-                pieces.append(Piece(bytes: bytes, isError: isError, isFirst: isFirst))
+                if stream == 3 {
+                    complaint += bytes.slice(0..<min(bytes.count, Self.complaintBytes - complaint.count))
+                } else {
+                    pieces.append(Piece(bytes: bytes, isError: stream == 2, isFirst: isFirst))
+                }
                 isFirst = false
             }
         }
@@ -38,10 +50,10 @@ struct OutputDemultiplexer {
     }
 
     private mutating func beginFrame() throws(HTTPError) {
-        guard header[0] <= 2, header[1...3].allSatisfy({ $0 == 0 }) else {
+        guard header[0] <= 3, header[1...3].allSatisfy({ $0 == 0 }) else {
             throw HTTPError("the program's output stream has invalid framing")
         }
-        isError = header[0] == 2
+        stream = header[0]
         isFirst = true
         left = header[4...].reduce(0) { $0 << 8 | Int($1) }
         header = []

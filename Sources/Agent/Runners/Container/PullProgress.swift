@@ -2,6 +2,7 @@ import Bytes
 import Containers
 import DockerJSON
 import HTTP
+import Model
 import Text
 
 /// The engine's progress reports during a pull: one JSON object per line. An `error` in any of them fails the pull.
@@ -9,6 +10,8 @@ import Text
 /// The HTTP status is sent before the outcome is known, so it shows only immediate failures.
 struct PullProgress {
     var head = HTTPHead()
+    /// The digest to which Docker resolved the tag.
+    private(set) var digest: String?
     private var line: [UInt8] = []
     private var isLineTooLong = false
     private var error: String?
@@ -34,9 +37,11 @@ struct PullProgress {
             isLineTooLong = false
         }
         guard !isLineTooLong, let said = try? JSON.read(line) else { return }
+        let words = (said["status"]?.string ?? "").split(separator: " ").map { String($0) }
+        if words.count == 2, words[0] == "Digest:", ImageName.isDigest(words[1]) { digest = words[1] }
         // `error` is deprecated from API 1.48 on.
         let detail = said["errorDetail"]?["message"]?.string
-        if let text = said["error"]?.string ?? detail ?? (head.isGood ? nil : said["message"]?.string) { error = text }
+        if let text = detail ?? said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
     }
 
     /// The result of the pull; read once, at the end.

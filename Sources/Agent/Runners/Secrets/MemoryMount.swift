@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 
-/// The kinds of in-memory file system, and how to mount and recognise them.
+/// The kinds of in-memory file system, and how to recognise and enlarge them.
 enum MemoryMount {
     enum Kind: Equatable {
         /// tmpfs whose pages are never swapped out; Linux 6.4 and later.
@@ -13,30 +13,6 @@ enum MemoryMount {
     }
 
     static let detach: Int32 = 2  // MNT_DETACH
-    /// Enough for three generations with the maximum number of files, each at the maximum depth.
-    private static let maxInodes = 131_072
-
-    /// Mounts the best available kind at `folder`.
-    static func mount(
-        at folder: String, capacity: Int, demand: SecretsFileSystem.Demand, allowsPrograms: Bool, context: String?
-    ) throws(RunnerError) -> Kind {
-        let flags = UInt(2 | 4 | (allowsPrograms ? 0 : 8))  // MS_NOSUID, MS_NODEV, MS_NOEXEC
-        func mount(_ type: String, at folder: String, options: String) -> Bool {
-            unsafe options.withCString { unsafe Glibc.mount(type, folder, type, flags, $0) } == 0
-        }
-        var common = "mode=0755"
-        if let context { common += ",context=\"\(context)\"" }
-        let sized = "\(common),size=\(capacity),nr_inodes=\(maxInodes)"
-        if mount("tmpfs", at: folder, options: "\(sized),noswap") { return .locked }
-        let first = errno
-        if mount("ramfs", at: folder, options: common) { return .ram }
-        guard demand == .preferred else {
-            throw .unsupported(
-                "can't mount unswappable memory: tmpfs with noswap failed (\(first)), ramfs failed (\(errno))")
-        }
-        guard mount("tmpfs", at: folder, options: sized) else { throw .system("mount tmpfs at \(folder)", errno) }
-        return .plain
-    }
 
     /// Raises the size of the tmpfs at `folder` to `bytes`; ramfs has no size.
     static func grow(_ folder: String, to bytes: Int) throws(RunnerError) {
@@ -74,7 +50,7 @@ enum MemoryMount {
     }
 
     /// Whether the host has swap space now. Unknown counts as yes.
-    private static var hasSwap: Bool {
+    static var hasSwap: Bool {
         guard let text = SmallFile.text("/proc/swaps") else { return true }
         return text.split(separator: "\n").count > 1
     }

@@ -68,6 +68,10 @@ package final class MemoryTaskFiles: TaskFiles {
         systems[task].map { Self.protection($0.protection) } ?? .unspecified
     }
 
+    package func maySwap(process pid: Int32) -> Bool {
+        MemoryMount.hasSwap && SwapLimit(process: pid)?.isSwapless == false
+    }
+
     package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
         let system = try mountedSystem(of: task)
         discardStagedFiles(task)

@@ -65,13 +65,13 @@ package final class SecretsFileSystem {
     ///
     /// - Throws: `RunnerError.unsupported` when `demand` cannot be met; `system` when the kernel refuses.
     package static func mount(
-        at folder: String, capacity: Int, demand: Demand, allowsPrograms: Bool = false, context: String? = nil
+        at folder: String, capacity: Int, demand: Demand, allowsPrograms: Bool = false
     ) throws(RunnerError) -> SecretsFileSystem {
         guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .system("make \(folder)", errno) }
         let kind: MemoryMount.Kind
         do {
-            kind = try MemoryMount.mount(
-                at: folder, capacity: capacity, demand: demand, allowsPrograms: allowsPrograms, context: context)
+            kind = try MemoryMounter.ofHost.mount(
+                at: folder, capacity: capacity, demand: demand, allowsPrograms: allowsPrograms)
         } catch {
             _ = unsafe rmdir(folder)
             throw error

@@ -233,6 +233,7 @@ extension VersionChange {
 extension ServiceSpec {
     fileprivate var level: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        if task.container?.unpinned == true { return FeatureLevel.returns }
         let isPlain =
             job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil
             && (task.container != nil || task.networks.isEmpty) && program.sysctls.pairs.isEmpty && program.dns == nil
@@ -244,7 +245,7 @@ extension ServiceSpec {
 extension PutPiece {
     fileprivate var level: UInt32? {
         switch piece {
-        case .service(let put): put.spec?.level
+        case .service(let put): put.spec?.task?.container?.lookup ?? 0 > 0 ? FeatureLevel.returns : put.spec?.level
         case .secret, .config: nil
         case nil: network == nil ? nil : FeatureLevel.networks
         }

@@ -179,10 +179,13 @@ public struct Protection: WireEnum {
     public static let weak = Protection(rawValue: 2)
     /// May be swapped.
     public static let insecure = Protection(rawValue: 3)
+    /// A task's files are never swapped, but its program's own memory may be.
+    public static let filesOnly = Protection(rawValue: 4)
     public static let names: [(Int32, String)] = [
         (0, "PROTECTION_UNSPECIFIED"),
         (1, "PROTECTION_SECURE"),
         (2, "PROTECTION_WEAK"),
         (3, "PROTECTION_INSECURE"),
+        (4, "PROTECTION_FILES_ONLY"),
     ]
 }

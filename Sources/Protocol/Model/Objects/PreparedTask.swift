@@ -6,6 +6,8 @@ public struct PreparedTask: Equatable, Sendable {
     public var imageDigest = ""
     /// Whether the tag was looked up at the registry and the image fetched, rather than found on the node.
     public var imageFetched = false
+    /// Why the tag was not resolved, so that the task runs the image that its node had; empty: no lookup failed.
+    public var imageWarning = ""
     /// The health check that the image itself defines.
     public var health: HealthCheck?
 

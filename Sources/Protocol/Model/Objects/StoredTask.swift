@@ -21,6 +21,8 @@ public struct TaskStatus: Message {
     public var started = Timestamp.zero
     /// Whether the tag was looked up at the registry and the image fetched for this task; a cached image may be stale.
     public var imageFetched = false
+    /// Why the tag was not resolved, so that the task runs the image that its node had; empty: no lookup failed.
+    public var imageWarning = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -38,6 +40,7 @@ public struct TaskStatus: Message {
         try coder.string(8, "image_digest", &imageDigest)
         try coder.uint64(9, "started", &started)
         try coder.bool(10, "image_fetched", &imageFetched)
+        try coder.string(11, "image_warning", &imageWarning)
         try coder.unknown(&unknown)
     }
 }

@@ -15,7 +15,16 @@ extension TaskSpec {
     /// absence does not replace the tasks.
     public mutating func keepOneOffRequests(of held: TaskSpec?) {
         forceUpdate = held?.forceUpdate ?? 0
-        if container?.image == held?.container?.image { container?.lookup = held?.container?.lookup ?? 0 }
+        guard let before = held?.container, container?.image == before.image else { return }
+        container?.lookup = before.lookup
+        container?.unpinned = before.unpinned
+    }
+
+    /// Like `keepOneOffRequests`, for a deployment, which may itself ask for a new lookup from level 8 on.
+    package mutating func keepOneOffRequests(of held: TaskSpec?, level: UInt32) {
+        let asked = container
+        keepOneOffRequests(of: held)
+        if level >= FeatureLevel.returns, asked?.lookup ?? 0 > container?.lookup ?? 0 { container = asked }
     }
 }
 

@@ -11,6 +11,8 @@ public struct ContainerSpec: Message {
     public var registry: SecretReference?
     /// Incremented to have the tag looked up again: a node then fetches the image even if it has one of that name.
     public var lookup: UInt64 = 0
+    /// The tag is not pinned to a digest: each node runs the image that it has under that name.
+    public var unpinned = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -22,6 +24,7 @@ public struct ContainerSpec: Message {
         try coder.map(2, "labels", &labels)
         try coder.message(3, "registry", &registry)
         try coder.uint64(4, "lookup", &lookup)
+        try coder.bool(5, "unpinned", &unpinned)
         try coder.unknown(&unknown)
     }
 }

@@ -44,6 +44,7 @@ final class SimulatedContainerTask {
             }
         }
         needs.mounts = simulation.pick([nil, volumes])
+        needs.isForPodman = needs.mounts != nil
         self.needs = needs
         lifetime = simulation.pick([nil, nil, nil, simulation.below(50), simulation.below(5000)])
         stopSignal = simulation.pick([2, 15])

@@ -66,9 +66,8 @@ final class SimulatedEngine {
 
     private func serve(_ request: EngineRequest) -> EngineAnswer {
         switch request {
-        case .inspectImage(let name):
+        case .inspectImage(let name), .inspectPodmanImage(let name):
             return images.contains(name) ? .success(["RepoDigests": ["app@sha256:1", "app@sha256:2"]]) : Self.missing
-        case .inspectPodmanImage: return .success(["Digest": "sha256:2"])
         case .pullImage(let name): images.insert(name)
         case .createVolume(let mount): volumes.insert(mount.source)
         case .listContainers(let label): return listContainers { label == $0.task.label }

@@ -1,0 +1,20 @@
+import Text
+
+/// The settings of an engine that matter to a task's files and image, from its answer to `info`.
+package struct EngineInfo: Sendable {
+    package var isRootless: Bool
+    /// The host's IDs of a container's user 0 and group 0.
+    package var rootOwner: (uid: UInt32, gid: UInt32) = (0, 0)
+    /// The folder in which Podman keeps the manifests of its images.
+    package var imagesFolder: String
+
+    package init(dockerJSON answer: JSON) {
+        let options = (answer["SecurityOptions"]?.array ?? []).compactMap { $0.string }
+        let root = answer["DockerRootDir"]?.string ?? ""
+        isRootless = options.contains("name=rootless") || answer["Rootless"]?.bool == true
+        imagesFolder = "\(root)/\(answer["Driver"]?.string ?? "")-images"
+        // Docker tells its map only in the name of its folder: /var/lib/docker/165536.165536.
+        let numbers = (root.split(separator: "/").last ?? "").split(separator: ".").compactMap { UInt32($0) }
+        if options.contains("name=userns"), numbers.count == 2 { rootOwner = (numbers[0], numbers[1]) }
+    }
+}

@@ -1,0 +1,20 @@
+import Bytes
+import DockerJSON
+
+extension FuzzTarget {
+    /// A registry's response to `stack deploy`.
+    static let registries = FuzzTarget(
+        name: "registries", variants: 5,
+        seeds: {
+            [
+                "HTTP/2 401\r\nWWW-Authenticate: Bearer realm=\"https://a.test/t\",scope=\"a:pull,push\"\r\n\r\n",
+                "HTTP/1.1 307 Moved\r\nLocation: /b\r\n\r\nHTTP/1.1 200 OK\r\n\r\n{\"token\":\"t\"}",
+            ].map { Bytes(utf8: $0) }
+        },
+        run: { (input) throws(Broken) in
+            let response = RegistryResponse(parsing: unsafe String(decoding: input, as: UTF8.self))
+            for value in Array(response.headers.values) + Array((response.bearerChallenge ?? [:]).values) {
+                try Broken.unless(!value.utf8.contains(10), "a header spans lines")
+            }
+        })
+}
