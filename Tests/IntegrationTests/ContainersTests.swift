@@ -5,7 +5,7 @@ import Testing
 @Suite(
     .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ContainersTests {
-    private func cluster(_ name: String, _ engine: RealEngine) throws -> TestCluster {
+    func cluster(_ name: String, _ engine: RealEngine) throws -> TestCluster {
         let cluster = try TestCluster(name)
         for node in ["m1", "w1"] { try cluster.start(node, ["--engine", engine.address]) }
         try cluster.form(managers: ["m1"], workers: ["w1"])

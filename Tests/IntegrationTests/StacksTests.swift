@@ -296,7 +296,8 @@ struct StacksTests {
         // Pruned, and removed.
         try stack.write("more.yml", Self.values)
         let pruned = try stack.deploy("-c", more, "--prune", "--detach")
-        #expect(pruned.code == 0 && pruned.errors == "Removing service shop_agent\n", "\(pruned.all)")
+        #expect(
+            pruned.code == 0 && pruned.errors.hasPrefix("Removing service shop_agent\nUnchanged tags"), "\(pruned.all)")
         #expect(try cluster.must("m1", "stack", "services", "shop", "--format", "{{.Name}}") == "shop_peer\nshop_web")
         try cluster.must("m1", "stack", "rm", "shop")
         #expect(try !cluster.must("m1", "network", "ls").contains("shop_"))

@@ -12,7 +12,9 @@ import Text
 
     /// The credentials as an engine decodes them.
     private func credentials(_ text: String, _ registry: String) throws -> JSON? {
-        guard let box = try logins(text).credentials(for: registry) else { return nil }
+        guard let box = try logins(text).login(for: registry, warn: { Issue.record("\($0)") })?.engineHeader else {
+            return nil
+        }
         let header = unsafe box.borrow { unsafe String(decoding: $0, as: UTF8.self) }
         #expect(
             header.utf8.allSatisfy { (0x21...0x7e).contains($0) && $0 != UInt8(ascii: "+") && $0 != UInt8(ascii: "/") })
@@ -32,6 +34,8 @@ import Text
             "serveraddress": "https://index.docker.io/v1/", "username": "ann", "password": "pass:word",
         ]
         #expect(try credentials(text, "docker.io") == docker)
+        #expect(try credentials(text, "index." + ImageName.usualRegistry) == docker)
+        #expect(try credentials(#"{"credsStore": ""}"#, "a.b") == nil)
         let local: JSON = ["serveraddress": "127.0.0.1:5000", "username": "bob", "password": "?>?>"]
         #expect(try credentials(text, "127.0.0.1:5000") == local)
         #expect(try credentials(text, "quay.io") == ["serveraddress": "https://quay.io/v2/", "identitytoken": "t"])
@@ -42,12 +46,26 @@ import Text
     }
 
     @Test(arguments: [
-        #"{"auths": {"a.b": {}}, "credsStore": "desktop"}"#, #"{"credHelpers": {"https://a.b/x": "desktop"}}"#,
+        #"{"auths": {"a.b": {}}, "credsStore": "absent"}"#, #"{"credHelpers": {"https://a.b/x": "absent"}}"#,
     ])
-    func `a login in a credential helper is reported, not ignored`(_ text: String) throws {
-        let failure = #expect(throws: Failure.self) { try logins(text).credentials(for: "a.b") }
-        #expect(failure?.why.contains("docker-credential-desktop") == true)
+    func `a login in a missing credential helper is reported, not ignored`(_ text: String) throws {
+        let failure = #expect(throws: Failure.self) { try logins(text).login(for: "a.b") { _ in } }
+        #expect(failure?.message.contains("docker-credential-absent") == true)
         if text.contains("credHelpers") { #expect(try credentials(text, "docker.io") == nil) }
+    }
+
+    @Test func `a public image needs no working helper`() throws {
+        var warnings: [String] = []
+        let login = try logins(#"{"credsStore": "absent"}"#).login(for: "a.b") { warnings.append($0) }
+        #expect(login == nil)
+        #expect(warnings == ["docker-credential-absent did not give the login to a.b: it is not in PATH"])
+    }
+
+    @Test func `a registry's own helper goes before the store`() throws {
+        var all = try logins(#"{"credsStore": "store", "credHelpers": {"a.b": "own", "c.d": ""}}"#)
+        all.askHelper = { (name, server) throws(Failure) in RegistryLogin(server: server, user: name, secret: "s") }
+        let users = try ["a.b", "c.d", "e.f"].map { registry in try all.login(for: registry) { _ in }?.user }
+        #expect(users == ["own", nil, "store"])
     }
 
     @Test func `invalid JSON is refused without being quoted`() {

@@ -31,6 +31,26 @@ final class RealRegistry {
         try hear("moved")
     }
 
+    /// Makes the registry refuse every further manifest with 429.
+    func limitRate() throws {
+        try input.fileHandleForWriting.write(contentsOf: Data("limit\n".utf8))
+        try hear("limited")
+    }
+
+    /// The variables of a user whose login is in a credential helper, which is written to `folder`.
+    func helperLogin(user: String, password: String, in folder: String) throws -> [String: String] {
+        let script = """
+            #!/bin/sh
+            [ "$1 $(cat)" = "get \(host)" ] || { echo credentials not found in native keychain; exit 1; }
+            echo '{"Username": "\(user)", "Secret": "\(password)"}'
+            """
+        let helper = "\(folder)/docker-credential-test"
+        try Data(script.utf8).write(to: URL(filePath: helper))
+        try FileManager.default.setAttributes([.posixPermissions: 0o700], ofItemAtPath: helper)
+        try Data(#"{"credsStore": "test"}"#.utf8).write(to: URL(filePath: "\(folder)/config.json"))
+        return ["DOCKER_CONFIG": folder, "PATH": "\(folder):/usr/bin:/bin"]
+    }
+
     /// The digest to which the tag now points.
     func digest(user: String, password: String) throws -> String {
         let answer = try run(

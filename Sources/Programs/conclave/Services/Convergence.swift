@@ -33,6 +33,8 @@ struct Convergence {
     private var wholeSince: UInt64?
     /// The reason for the rollback, as the update gave it when the rollback began.
     private var reason = ""
+    /// The reasons why the service's tasks run an image that was not resolved, each with the first such node.
+    private var imageWarnings: [String: String] = [:]
 
     private init(_ reference: String, isRollback: Bool, isForced: Bool) {
         self.isForced = isForced
@@ -69,6 +71,11 @@ struct Convergence {
             if followed.allSatisfy({ $0.verdict != nil }) { break }
             usleep(pollMicroseconds)
         }
+        for service in followed {
+            for (warning, node) in service.imageWarnings.sorted(by: { $0.key < $1.key }) {
+                session.printWarning("service \(service.name) on \(node): \(warning)")
+            }
+        }
         var code: Int32 = 0
         for case .failed(let failure, let exitCode)? in followed.map(\.verdict) {
             session.reportFailure(failure)
@@ -95,6 +102,11 @@ struct Convergence {
             ? ServiceProgress(shown, tasks, wasAsked: isRollback, now: Session.wallClock)
             : ServiceProgress(job: shown, tasks, run: awaitedRun(of: shown.service), now: Session.wallClock)
         self.progress = progress
+        let current = Set(progress.lines.map(\.task))
+        let warnings = tasks.filter { current.contains($0.task?.id ?? .none) }.map {
+            ($0.task?.status?.imageWarning ?? "", $0.nodeName)
+        }
+        imageWarnings = Dictionary(warnings.filter { !$0.0.isEmpty }) { first, _ in first }
         if !progress.rollback.isEmpty { reason = progress.rollback }
         note = ""
         switch progress.outcome {
@@ -143,7 +155,7 @@ struct Convergence {
         wholeSince = since
         let passed = Self.now() - since
         guard passed < verify else {
-            note = "Service \(name) converged"
+            note = "Service \(name) converged" + (imageWarnings.isEmpty ? "" : ", but its image was not resolved")
             verdict = .converged
             return
         }

@@ -31,6 +31,9 @@ enum StackCommands {
             Several compose files are merged, and later files override earlier ones. Variables come from the environment, \
             then from a .env file beside the first compose file. Secrets and configs whose files changed get new versions, which \
             reach the running tasks together, in one rollout. If any part of the stack is refused, nothing is changed.
+
+            A service whose image name is unchanged keeps its image. --resolve-image always updates the services whose \
+            tags have moved, changed looks up only new names, and never leaves new names unpinned.
             """,
         examples: [
             Example("conclave stack deploy -c compose.yml shop", "Create services named shop_web, shop_db and so on"),
@@ -40,7 +43,7 @@ enum StackCommands {
             files, ignore, .truth("prune", nil, "Remove services that are no longer in the compose files"),
             .truth("wait", nil, "Wait until the tasks run"),
             .truth("detach", "d", "Do not wait (the default); --detach=false is --wait"),
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
+            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, ImageResolution.flag, Flags.dryRun,
             .truth("force", nil, "Allow an older value of a secret, an ended certificate or an exposed value"),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in

@@ -14,6 +14,7 @@ struct StackDeployment {
     private let session: Session
     private let networks: StackNetworks
     private var upload: PieceUpload
+    private var keepsImage = false
 
     init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
         throws(Failure)
@@ -43,6 +44,7 @@ struct StackDeployment {
         } else {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
+        if keepsImage { session.printNote("Unchanged tags keep their images; --resolve-image always looks them up") }
         return rollout
     }
 
@@ -93,7 +95,7 @@ struct StackDeployment {
                 try upload.stagePiece(.config(put))
             }
         }
-        for service in try withLogins() {
+        for service in try withImages() {
             let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try upload.stagePiece(.service(put))
@@ -115,11 +117,11 @@ struct StackDeployment {
         }
     }
 
-    // MARK: Logins
+    // MARK: Images
 
     /// The services, each with the login to its image's registry: this user's, stored as a secret of the stack, or the
-    /// one that the service already has.
-    private mutating func withLogins() throws(Failure) -> [ServiceSpec] {
+    /// one that the service already has. Their tags are treated as `--resolve-image` says.
+    private mutating func withImages() throws(Failure) -> [ServiceSpec] {
         let held = try StackCommands.stackServices(stack, session)
         var logins: [String: SecretReference] = [:]
         if session.parsed.has("with-registry-auth") {
@@ -128,15 +130,19 @@ struct StackDeployment {
                 logins[registry] = try stageLogin(registry)
             }
         }
-        return definition.services.map { service in
-            var service = service
-            guard var container = service.task?.container else { return service }
-            let before = held.first { $0.spec?.name == service.name }?.spec?.task?.container
-            RegistryAuth.carryOverLogin(before, in: &container)
+        let byName = Dictionary(held.map { ($0.spec?.name ?? "", $0) }) { first, _ in first }
+        var resolution = ImageResolution(session)
+        var services = definition.services
+        for (index, service) in definition.services.enumerated() {
+            guard var container = service.task?.container else { continue }
+            RegistryAuth.carryOverLogin(byName[service.name]?.spec?.task?.container, in: &container)
             if let login = logins[ImageName(container.image).registry] { container.registry = login }
-            service.task?.container = container
-            return service
+            try resolution.applyMode(to: &container, held: byName[service.name])
+            services[index].task?.container = container
         }
+        for warning in resolution.warnings { session.printWarning(warning) }
+        keepsImage = resolution.keepsImage
+        return services
     }
 
     private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
@@ -250,8 +256,10 @@ struct StackDeployment {
                     old[name] == nil ? "Creating \(kind) \(name)" : "Updating \(kind) \(name) (version \(version))")
             }
         }
+        let earlier = Dictionary(before.services.map { ($0.id, $0) }) { first, _ in first }
+        let remaining = Set(after.services.map(\.id))
         for service in after.services {
-            guard let held = before.services.first(where: { $0.id == service.id }) else {
+            guard let held = earlier[service.id] else {
                 session.printNote("Creating service \(service.name)")
                 continue
             }
@@ -259,7 +267,7 @@ struct StackDeployment {
                 session.printNote("Updating service \(service.name) (id: \(service.id))")
             }
         }
-        for service in before.services where !after.services.contains(where: { $0.id == service.id }) {
+        for service in before.services where !remaining.contains(service.id) {
             session.printNote("Removing service \(service.name)")
         }
     }

@@ -21,7 +21,8 @@ enum TaskCommands {
             Show tasks in detail: each task's spec, state and node, and the versions of its secrets.
 
             Protection shows how well the task's secrets are protected from being swapped to disk: secure (they are \
-            never swapped out), weak (they could be, but the host has no swap) or insecure.
+            never swapped out), files-only (the program's own copies may be), weak (they could be, \
+            but the host has no swap) or insecure.
             """,
         examples: [
             Example("conclave task inspect web.1", "Show everything about one task"),

@@ -63,7 +63,8 @@ enum TaskListing {
             let name = isBare ? "\(task.serviceID).\(task.position)" : task.name
             let digest = task.imageDigest.isEmpty ? ImageName(status.imageDigest).digest : task.imageDigest
             let program = ServiceCommands.program(task.spec, digest: digest, full: isFull)
-            let reason = undelivered(shown) ?? reason(task, now: session.now)
+            let reason =
+                undelivered(shown) ?? [reason(task, now: session.now), status.imageWarning].first { !$0.isEmpty } ?? ""
             let error = reason.isEmpty ? "" : "\"\(reason.printable)\""
             listing.append(
                 id: task.id.description,

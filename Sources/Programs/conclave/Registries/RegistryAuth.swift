@@ -65,12 +65,12 @@ enum RegistryAuth {
     /// The user's login to `registry`; prints a note if there is none.
     static func credentials(for registry: String, _ session: Session) throws(Failure) -> SecretBox? {
         let logins = try RegistryLogins.ofUser()
-        let login = try logins.credentials(for: registry)
+        let login = try logins.login(for: registry, warn: session.printWarning)
         if login == nil {
             session.printNote(
                 "\(logins.path.printable) has no login to \(registry.printable); images are pulled from it without one")
         }
-        return login
+        return login?.engineHeader
     }
 
     /// The name of the secret that holds the login; the colon before a port becomes a dash.
@@ -89,7 +89,8 @@ enum RegistryAuth {
 
     /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.
     static func carryOverLogin(_ held: ContainerSpec?, in container: inout ContainerSpec) {
-        let isSame = held.map { ImageName($0.image).registry } == ImageName(container.image).registry
+        func host(_ spec: ContainerSpec) -> String { RegistryLogins.host(ImageName(spec.image).registry) }
+        let isSame = held.map(host) == host(container)
         container.registry = isSame ? held?.registry : nil
     }
 }
