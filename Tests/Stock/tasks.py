@@ -26,8 +26,12 @@ def main_job(guest):
     listing = f"conclave service ps -q --filter desired-state=running {' '.join(guest.runners)}"
     tasks = guest.must(listing)
     guest.check("a task's start logs no kernel error", refusals, f"^{before}$")
+    podman = "systemctl show -P MainPID podman.service"
+    engine_process = guest.must(podman)
     guest.must("echo key-2 | conclave secret update --wait api -")
     guest.check("a bad value is rolled back", "echo oops | conclave secret update --wait api -; echo $?", "\n11$")
+    if guest.engine == "podman":
+        guest.check("Podman stays up behind its socket", podman, f"^{engine_process}$")
     guest.must("systemctl restart conclaved")
     for runner in guest.runners:
         guest.check(f"{runner}: the program was told of the new value", f"cat /srv/marks/{runner}", "^key-2$")
@@ -79,6 +83,8 @@ def swap(guest):
     press = "echo 1G >memory.reclaim"
     for name, _, _ in services:
         guest.check(f"{name}: no swap after a reload", in_group(name, "cat memory.swap.max"), "^0$", soon=True)
+        guest.check(f"{name}: the task is called secure", f"conclave task inspect {name}.1", '"Protection": "secure"')
+        guest.check(f"{name}: Podman's own limit of processes is off", in_group(name, "cat pids.max"), r"^(?!2048$)\w+$")
         guest.ask(in_group(name, press))
     guest.ask(f"for group in /sys/fs/cgroup/system.slice/{{conclaved,run-*}}.service; do cd $group; {press}; done; sync")
     report(guest.holds("swap", control), "the memory of an ordinary program is found in swap")

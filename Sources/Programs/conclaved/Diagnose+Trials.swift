@@ -44,7 +44,7 @@ extension Diagnose {
     private static func tryEngine(in folder: String, _ options: DaemonOptions, on host: LinuxEnvironment) -> (
         name: String, failure: String
     ) {
-        let sockets = options.containerOptions.sockets
+        let sockets = options.containerOptions.searchedSockets
         let isExpected = sockets.contains { socket in
             guard sockets.count > 1, case .unix(let path) = socket else { return true }
             return unsafe access(path, F_OK) == 0

@@ -8,7 +8,7 @@ import Text
 /// Finds the engine as a daemon does, and has it run a `TrialTask` from an empty image that is imported for the moment.
 package final class EngineTrial {
     package struct Outcome: Equatable {
-        /// `docker` or `podman`; `nil`: no engine has answered.
+        /// `docker` or `podman`; `nil`: no usable engine has answered.
         package var engine: String?
         /// `nil`: a container has run.
         package var failure: String?
