@@ -108,6 +108,7 @@ final class LocalNode {
         var description = NodeFacts.describe(
             files: parts.environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: parts.version)
         description.hostname = identity.name
+        description.userIDs = parts.agentOptions.users.describedCount
         description.network = parts.networks?.description
         let agent = AgentDriver(
             environment: parts.environment, runners: parts.runners, taskFiles: parts.taskFiles,
