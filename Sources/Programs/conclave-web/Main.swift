@@ -68,7 +68,9 @@ struct Main {
                     throw parsed.failure("unknown shell \(parsed.arguments[0])")
                 }
                 return text
-            case .serve, nil: try serve(try settings.complete(parsed, environment: environmentVariable))
+            case .serve, nil:
+                try settings.checkVariables(programEnvironment())
+                try serve(try settings.complete(parsed, environment: environmentVariable))
             }
         }
     }
