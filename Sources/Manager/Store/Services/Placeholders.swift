@@ -111,13 +111,13 @@ package struct Placeholders {
     private mutating func fill(_ text: inout String, _ what: String) throws(Failure) { text = try fill(text, what) }
 
     private mutating func fill(_ text: String, _ what: String) throws(Failure) -> String {
-        guard Self.isTemplate(text, .placeholders) else { return text }
+        guard Self.isTemplate(text) else { return text }
         guard text.utf8.count <= StoreLimits.templateBytes else {
             throw Self.failure(what, "a text with placeholders has at most \(StoreLimits.templateBytes) bytes")
         }
         parsedBytes += text.utf8.count
         do throws(TextError) {
-            let template = try Template(text)
+            let template = try Template(text, .placeholders)
             guard !template.hasLoops else { throw .template("{{range}} can't be used here") }
             guard allowsConditions || template.isPlain else {
                 throw .template("{{if}} and {{with}} can't be used here until all managers are upgraded")
