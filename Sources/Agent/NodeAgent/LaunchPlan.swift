@@ -9,12 +9,10 @@ struct LaunchPlan: Sendable {
     /// The default `PATH` of a task.
     static let path = LaunchLimits.searchPath
 
-    /// The task's user: the one that its service names, or else the service's own user from the node's range.
+    /// A host program's user: the one that its service names, or else the service's own user from the node's range.
     ///
     /// - Throws: when a named user or group does not exist, or is not allowed.
     func user(of task: StoredTask, in files: any Files) throws(SystemError) -> UserTable.User {
-        // A container has its own users; its files belong to its user 0, as in Swarm.
-        if task.spec?.container != nil { return UserTable.User(uid: 0, gid: 0) }
         let named = task.spec?.program?.user ?? ""
         let own = options.users.user(ordinal: task.userOrdinal, base: task.userBase)
         guard readsUserTable(task) else { return own }
@@ -105,6 +103,8 @@ struct LaunchPlan: Sendable {
         _ published: [PublishedFile], of spec: TaskSpec?, uid: UInt32, gid: UInt32
     ) throws(SystemError) -> [TaskFile] {
         let usualMode: UInt32 = spec?.container == nil ? 0o400 : 0o444
+        // A container's IDs are counted from those of its user 0.
+        let base: (uid: UInt32, gid: UInt32) = spec?.container == nil ? (0, 0) : (uid, gid)
         var files: [TaskFile] = []
         for file in published {
             let content: TaskFile.Content =
@@ -117,19 +117,22 @@ struct LaunchPlan: Sendable {
                 files.append(
                     TaskFile(
                         path: location.path, in: location.tree, content: content,
-                        uid: try Self.owner(file.target.uid, else: uid),
-                        gid: try Self.owner(file.target.gid, else: gid),
+                        uid: try Self.owner(file.target.uid, above: base.uid, else: uid),
+                        gid: try Self.owner(file.target.gid, above: base.gid, else: gid),
                         mode: mode))
             }
         }
         return files
     }
 
-    private static func owner(_ text: String, else own: UInt32) throws(SystemError) -> UInt32 {
+    private static func owner(_ text: String, above base: UInt32, else own: UInt32) throws(SystemError) -> UInt32 {
         if text.isEmpty { return own }
         guard let number = UserTable.number(text) else {
             throw SystemError("write a task's files", detail: "the owner \(text) is not a number")
         }
-        return number
+        guard number <= UInt32.max - base else {
+            throw SystemError("write a task's files", detail: "the owner \(text) is outside the range of IDs")
+        }
+        return base + number
     }
 }

@@ -215,7 +215,7 @@ extension ReplicatedStore {
         try Self.checkOwner(held.spec?.labels, stack, "service", spec.name)
         var command = UpdateService()
         command.id = held.id
-        spec.task?.keepOneOffRequests(of: held.spec?.task)
+        spec.task?.keepOneOffRequests(of: held.spec?.task, level: at.level)
         command.spec = spec
         _ = try updateService(command, at)
         return held.id

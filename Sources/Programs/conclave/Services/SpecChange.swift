@@ -113,6 +113,7 @@ enum SpecChange {
                 let isSame = ImageName(image) == ImageName(container.image)
                 container.lookup = isSame && ImageName(image).digest == nil ? container.lookup &+ 1 : 0
                 container.image = image
+                container.unpinned = false
             }
             RegistryAuth.carryOverLogin(task.container, in: &container)
             changeLabels(&container.labels, "container-label", session)
