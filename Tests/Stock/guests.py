@@ -61,7 +61,7 @@ class Guest:
     def _poll(self, line, pattern, seconds):
         end = time.monotonic() + seconds
         while not (found := re.search(pattern, output := self.ask(line), re.DOTALL)) and time.monotonic() < end:
-            time.sleep(3)
+            time.sleep(6)
         return bool(found), f"{self.name}$ {line}\n{output}"
 
     def check(self, claim, line, pattern, soon=False):

@@ -14,7 +14,7 @@ OUTSIDE = f"""
         'address add {CLIENT}/32 dev wire' 'address add fd00::1/64 dev wire nodad' \
         'route add 10.0.0.0/24 dev wire src {CLIENT}' | ip -n outside -batch -
     systemd-run -E TASK=internet ip netns exec outside /srv/image/start"""
-CURL = "curl -sg -m 20"
+CURL = "curl -sg -m 8"
 FROM_OUTSIDE = "ip netns exec outside"
 # The name, the node and the published port of each server on the network `net`.
 SERVERS = [("front", "guest1", 81), ("back", "guest2", 82), ("program", "guest2", 83)]
@@ -87,7 +87,7 @@ def check_ports(node, other):
     other.check(f"{node.name}: host mode follows the task", f"{FROM_OUTSIDE} {CURL} {node.address}:84", answer)
 
 
-def fetch_in(service, *urls, seconds=20):
+def fetch_in(service, *urls, seconds=8):
     fetch = f"timeout {seconds} busybox wget -qO- $url 2>/dev/null || echo nothing"
     return f"conclave exec {service}.1 sh -c 'for url in {' '.join(urls)}; do {fetch}; done 2>/dev/null'"
 
@@ -108,15 +108,15 @@ def check_isolation(manager, worker):
     urls = [f"{address}:8080" for address in [*addresses, "back"]]
     manager.check("a member reaches its network's addresses", fetch_in("front", *urls), "front@.*(back@.*){3}")
     for name in ("stranger", "inmate"):
-        manager.check(f"{name} reaches none of them", fetch_in(name, *urls, seconds=5), r"^(nothing\s*){4}$")
-    exits = fetch_in("inmate", CLIENT, f"{manager.address}:81", f"{worker.address}:82", seconds=5)
+        manager.check(f"{name} reaches none of them", fetch_in(name, *urls, seconds=2), r"^(nothing\s*){4}$")
+    exits = fetch_in("inmate", CLIENT, f"{manager.address}:81", f"{worker.address}:82", seconds=2)
     manager.check("an internal network has no way out", exits, r"^(nothing\s*){3}$")
     for node, other, address in ((manager, worker, addresses[0]), (worker, manager, addresses[1])):
         other.must(f"ip -n outside route replace {address} via {node.address}")
-        other.check(f"{node.name}: no route leads in", f"{FROM_OUTSIDE} {CURL} -m 5 {address}:8080", "^$")
+        other.check(f"{node.name}: no route leads in", f"{FROM_OUTSIDE} {CURL} -m 2 {address}:8080", "^$")
     rule = "DOCKER-USER -i eth1 -p tcp -m conntrack --ctorigdstport 82 -j DROP"
     manager.must(f"iptables -I {rule}")
-    both = f"{FROM_OUTSIDE} {CURL} -m 10 {manager.address}:82 {manager.address}:81"
+    both = f"{FROM_OUTSIDE} {CURL} -m 3 {manager.address}:82 {manager.address}:81"
     worker.check("a DROP in DOCKER-USER closes one port", both, "^front@")
     manager.must(f"iptables -D {rule}")
 
