@@ -172,7 +172,7 @@ private struct JoinedCores {
         case .cleanUp(let task): toAgent.append(.runner(task, .cleaned))
         case .verify(let task, let generation, _, _), .notify(let task, let generation, _):
             toAgent.append(.runner(task, .actionEnded(generation: generation, CommandResult())))
-        case .hangUp, .discard, .forget, .remember, .wakeAt, .view: break
+        case .hangUp, .discard, .forget, .remember, .wakeAt, .view, .releaseHost: break
         }
     }
 }
