@@ -11,6 +11,8 @@ TOP = Path(__file__).resolve().parents[2]
 PATIENCE = 180 * int(os.environ.get("CONCLAVE_TIME_SCALE", "1"))
 # A program that waits without work, and can take signals meanwhile.
 IDLE = "while true; do sleep 100000 & wait; done"
+# Changes the next boot without reloading systemd, which takes long under emulation.
+SYSTEMCTL = "SYSTEMCTL_SKIP_SYSV=1 systemctl --no-reload"
 failures = []
 
 
@@ -85,7 +87,7 @@ class Guest:
         """Leaves the guest as the only node of a new cluster, with its engine."""
         if self._call("on", "true")[0]:
             self.control("boot")
-        self.must(f"systemctl is-enabled -q {self.units} || systemctl enable {self.units}; systemctl start {self.units}")
+        self.must(f"{SYSTEMCTL} enable --now {self.units}")
         if not self.is_installed:
             self._install()
         self.must(f"""

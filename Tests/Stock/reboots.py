@@ -3,7 +3,7 @@
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from guests import IDLE, report
+from guests import IDLE, SYSTEMCTL, report
 from tasks import SERVER
 
 # Notes each signal and survives it. Its clean-up takes longer than Docker waits when it is stopped itself.
@@ -21,7 +21,7 @@ def clean_reboot(guest):
     guest.must("echo key-1 | conclave secret create api -")
     for runner in guest.runners:
         guest.create(f"polite-{runner}", runner, "--secret api --restart-condition on-failure", POLITE)
-        guest.create(f"stubborn-{runner}", runner, "--stop-signal SIGUSR1 --stop-grace-period 30s", STUBBORN)
+        guest.create(f"stubborn-{runner}", runner, "--stop-signal SIGUSR1 --stop-grace-period 25s", STUBBORN)
     guest.create("once", "process", "--restart-condition none", f"echo run >>/mnt/once; {POLITE}")
     guest.create("job", guest.engine, "--mode replicated-job", f"echo run >>/mnt/job; {POLITE}")
     services = [f"{kind}-{runner}" for kind in ("polite", "stubborn") for runner in guest.runners]
@@ -55,7 +55,7 @@ def power_cut(guest):
     for runner in guest.runners:
         guest.create(runner, runner, "--secret api --restart-condition on-failure", SERVER)
     guest.wait_running(*guest.runners)
-    guest.must(f"systemctl disable {guest.units}; sync")
+    guest.must(f"{SYSTEMCTL} disable {guest.units}; sync")
     writes = "for n in $(seq 400); do echo value-$n | conclave secret create s$n - && echo stored $n; done"
     with ThreadPoolExecutor() as pool:
         writer = pool.submit(guest.ask, writes)
@@ -69,7 +69,7 @@ def power_cut(guest):
         listing = f"conclave service ps --no-trunc {runner}"
         guest.check(f"{runner}: the task has ended with its host", listing, r"host[^\n]* restarted", soon=True)
     guest.check("no container counts while the engine is off", "conclave service ls", rf"{guest.engine} +\w+ +0/1")
-    guest.must(f"systemctl enable --now {guest.units}")
+    guest.must(f"{SYSTEMCTL} enable --now {guest.units}")
     guest.create("reader", "process", " ".join(f"--secret s{number}" for number in stored), SERVER)
     guest.wait_running("reader", *guest.runners)
     values = guest.must("conclave exec reader.1 sh -c 'cat /run/secrets/s*'").split()

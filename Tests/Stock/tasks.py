@@ -56,7 +56,7 @@ def limits(guest):
     """limits hold, also after systemd's reload, and a kill for memory is named"""
     for runner in guest.runners:
         guest.create(runner, runner, "--limit-memory 64m --limit-cpu 0.5 --limit-pids 40", f": {runner}; {SERVER}")
-        greed = "sleep 5; exec dd if=/dev/zero of=/dev/null bs=100M count=1"
+        greed = "sleep 2; exec dd if=/dev/zero of=/dev/null bs=100M count=1"
         guest.create(f"greedy-{runner}", runner, "--limit-memory 32m --restart-condition none", greed)
     guest.wait_running(*guest.runners)
     for runner in guest.runners:
