@@ -95,7 +95,7 @@ extension ReplicatedStore {
             status.error = task.status?.error ?? ""
         }
         task.status = status
-        // An ended task never runs again: its successor is a separate task.
+        // An ended task is not started again: its successor is a separate task.
         if task.hasEnded, task.desired < .shutdown { task.desired = .shutdown }
     }
 
