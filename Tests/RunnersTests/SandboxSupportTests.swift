@@ -30,7 +30,7 @@ struct SandboxSupportTests {
 
     @Test(arguments: [
         ("echo 'bwrap: Unknown option --perms' >&2; exit 1", "install version 0.5.0"),
-        (SandboxSupportTests.powerless, "Operation not permitted"), ("", "is not installed"),
+        (SandboxSupportTests.powerless, "capabilities"), ("", "is not installed"),
     ])
     func `a runner that can't start a task is unavailable until the host is mended`(script: String, reason: String)
         throws
@@ -38,10 +38,10 @@ struct SandboxSupportTests {
         if !script.isEmpty { try install(script) }
         let node = try triedNode()
         #expect(node.runner.unavailable?.contains(reason) == true, "\(node.runner.unavailable ?? "")")
-        var changes = 0
-        node.runner.startRunner(keeping: []) { changes += 1 }
+        var isOffered = false
+        node.runner.startRunner(keeping: []) { [weak node] in isOffered = node?.runner.unavailable == nil }
         try install(Self.sound)
-        node.wait { changes > 0 }
+        node.wait { isOffered }
         #expect(node.runner.unavailable == nil)
     }
 

@@ -1,5 +1,6 @@
 """A guest with the package and one engine, and the checks that scenarios make."""
 
+import hashlib
 import os
 import re
 import shlex
@@ -109,10 +110,10 @@ class Guest:
             touch /srv/imported""",
             image,
         )
-        self.must(
-            "cat >new.deb; cmp -s new.deb installed.deb || dpkg --install new.deb; mv new.deb installed.deb",
-            self.package.read_bytes(),
-        )
+        package = self.package.read_bytes()
+        digest = hashlib.sha256(package).hexdigest()
+        if self.ask("cat installed") != digest:
+            self.must(f"cat >conclave.deb; dpkg --install conclave.deb; echo {digest} >installed", package)
         self.is_installed = True
 
     def wait_for_runners(self):

@@ -81,8 +81,11 @@ package final class SandboxSupport {
     }
 
     private static func explain(_ failure: String) -> String {
-        failure.contains("Unknown option")
-            ? "bubblewrap is too old (\(failure.prefix(100))); install version 0.5.0 or later"
-            : "a trial of the sandbox failed: \(failure.prefix(200))"
+        guard !failure.contains("Unknown option") else {
+            return "bubblewrap is too old (\(failure.prefix(100))); install version 0.5.0 or later"
+        }
+        let isDenied = failure.contains("Permission denied") || failure.contains("not permitted")
+        return "a trial of the sandbox failed: \(failure.prefix(150))"
+            + (isDenied ? "; bwrap and its child need root's capabilities: check the security policy" : "")
     }
 }
