@@ -177,8 +177,11 @@ extension Session {
     /// Labels from `key` and `key=value` words.
     func labels(_ words: [String]) -> StringMap {
         var labels = StringMap()
-        for word in words {
-            let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        let pairs = words.map {
+            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        }
+        // In this order each pair is appended. The sort is stable, so the last value of a key wins.
+        for parts in pairs.sorted(by: { $0[0].utf8.lexicographicallyPrecedes($1[0].utf8) }) {
             labels[parts[0]] = parts.count == 2 ? parts[1] : ""
         }
         return labels
