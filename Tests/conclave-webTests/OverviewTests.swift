@@ -94,6 +94,18 @@ final class OverviewTests {
         #expect(rows("Problems") == ["service web runs 0 of 1 tasks|conclave service ps --no-trunc web"])
     }
 
+    @Test func `a task that stops for an update is a problem only when that takes long`() {
+        task.task?.desired = .shutdown
+        #expect(overview.problems == [])
+        now = Timestamp(seconds: 301)
+        #expect(overview.problems.count == 1)
+    }
+
+    @Test func `events keep their order when their table is cut`() {
+        let events = ["ready", "down"].map { state in ClusterEvent { ($0.event, $0.state) = ("update", state) } }
+        #expect(rows("Last events", ["rows": "1"], of: Overview(sample: sample, events: events))[0].contains("ready"))
+    }
+
     @Test func `a worker that is down is no problem once it is drained`() {
         sample.nodes = [ShownNode { $0.node = Node { $0.status = NodeStatus { $0.state = .down } } }]
         #expect(overview.problems.count == 1)

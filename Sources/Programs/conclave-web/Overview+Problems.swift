@@ -69,16 +69,23 @@ extension Overview {
             }
             return Problem(
                 tone: .bad, text: "node \(node.name) went down \(ago(node.status?.since ?? now))",
-                advice: "ssh \(node.status?.address ?? node.name) journalctl -u conclaved")
+                advice: "ssh \(SocketAddress(node.address)?.host ?? node.name) journalctl -u conclaved")
         }
     }
 
-    /// Whether a service has too few tasks, even with those that are starting for the first time without an error.
+    /// Whether a service has too few tasks, even with those that are being replaced, or start without an error.
     func lacksTasks(_ shown: ShownService) -> Bool {
         guard shown.running < shown.desired else { return false }
-        let sound = tasksByService[shown.service?.id ?? .none, default: []].compactMap(\.task).count { task in
-            let isYoung = now < (task.meta?.created ?? .zero).adding(milliseconds: Self.startMilliseconds)
-            return task.isActive && (task.state == .running || isYoung && task.failures == 0 && task.shownError.isEmpty)
+        func isRecent(_ time: Timestamp?) -> Bool { now < (time ?? .zero).adding(milliseconds: Self.startMilliseconds) }
+        let live = tasksByService[shown.service?.id ?? .none, default: []].compactMap(\.task).filter { !$0.hasEnded }
+        let taken = Set(live.filter(\.isActive).map(\.name))
+        let sound = live.count { task in
+            // An update creates a task's successor only once the task has stopped.
+            guard task.isActive else {
+                return task.desired == .shutdown && isRecent(task.meta?.updated) && !taken.contains(task.name)
+            }
+            return task.state == .running
+                || isRecent(task.meta?.created) && task.failures == 0 && task.status?.error.isEmpty != false
         }
         return sound < shown.desired
     }

@@ -48,7 +48,8 @@ extension Overview {
             }
         }
         return PageTable(
-            "Errors", ["Task", "State", "Node", "Since", "Error"], empty: withoutTasks("No task has an error."), rows)
+            "Errors", ["Task", "State", "Node", "Since", "Error"], empty: withoutTasks("No task has an error."),
+            isByTime: true, rows)
     }
 
     private func fileTable(_ service: Service) -> PageTable {

@@ -101,12 +101,13 @@ extension Overview {
         let names = Dictionary(sample.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
         let rows = tasks.compactMap { shown -> [Cell]? in
             guard let task = shown.task, !task.hasEnded else { return nil }
+            let error = task.shownError
             let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
             return [
                 task.nameCell,
                 Cell(task.state.dockerWord.lowercased(), task.state == .running ? .good : .busy), Cell(shown.nodeName),
                 Cell(ago(task.status?.since ?? now)),
-                Cell(task.shownError.isEmpty ? held.prefix(4).joined(separator: ", ") : task.shownError),
+                Cell(error.isEmpty ? held.prefix(4).joined(separator: ", ") : error),
             ]
         }
         return PageTable(
@@ -125,6 +126,7 @@ extension Overview {
         }
         return PageTable(
             "Last events", ["Object", "Event", "By", "When"], empty: "Nothing has happened since this manager started.",
+            isByTime: true,
             rows)
     }
 }

@@ -7,10 +7,13 @@ struct PageTable {
     private let headings: [String]
     /// Shown in place of a table without rows.
     private let empty: String
+    /// Whether the rows always keep their order.
+    private let isByTime: Bool
     /// Each row with the text that a filter searches.
     private let rows: [(cells: [Cell], text: String)]
 
-    init(_ title: String, _ headings: [String], empty: String, _ rows: [[Cell]]) {
+    init(_ title: String, _ headings: [String], empty: String, isByTime: Bool = false, _ rows: [[Cell]]) {
+        self.isByTime = isByTime
         self.title = title
         self.headings = headings
         self.empty = empty
@@ -21,7 +24,7 @@ struct PageTable {
     func json(for query: PageQuery) -> JSON {
         // `String.contains` compares by characters, which is too slow for thousands of rows at each key press.
         var found = rows.filter { row in query.words.allSatisfy { unsafe strstr(row.text, $0) != nil } }.map(\.cells)
-        if found.count > query.rows {
+        if found.count > query.rows, !isByTime {
             let groups = Dictionary(grouping: found) { row in row.reduce(0) { max($0, $1.tone.urgency) } }
             found = groups.sorted { $0.key > $1.key }.flatMap(\.value)
         }
