@@ -14,7 +14,7 @@ import Wire
 
 @Suite struct ContainerPartsTests {
     @Test func `the last message of a pull decides its outcome however the bytes are split`() {
-        let text = #"{"status":"Pulling"}"# + "\n" + #"{"error":"no such host","errorDetail":{"message":"x"}}"# + "\n"
+        let text = #"{"status":"Pulling"}"# + "\n" + #"{"error":"x","errorDetail":{"message":"no such host"}}"# + "\n"
         for size in 1...text.utf8.count {
             var progress = PullProgress()
             progress.head.status = 200

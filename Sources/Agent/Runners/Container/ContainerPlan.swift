@@ -70,7 +70,7 @@ struct ContainerPlan {
 
     private var labels: JSON {
         var labels = JSONObject()
-        for (name, value) in container.labels { labels[name] = JSON(value) }
+        for (name, value) in container.labels { labels.append(name, JSON(value)) }
         labels[EngineLabel.task] = JSON("\(launch.task)")
         labels[EngineLabel.node] = JSON(node)
         labels[EngineLabel.name] = JSON(launch.name)
