@@ -127,7 +127,7 @@ INPUTS: dict[str, tuple[int, Recipe]] = {
     "constraints": (60, option("constraint", "node.labels.k#==v")),
     "ports": (4000, option("publish", "#:#")),
     "ports without a number": (2700, lambda count: stack_service(ports=numbered("#", count))),
-    "hosts": (10_000, option("host", "h#:10.0.0.1")),
+    "hosts": (10_000, lambda count: service(*numbered("--add-host=h#:10.0.0.1", count), "nginx")),
     "groups": (10_000, option("group", "#")),
     "sysctls": (250, option("sysctl", "net.k#=1")),
     "devices": (250, option("device", "/dev/d#")),

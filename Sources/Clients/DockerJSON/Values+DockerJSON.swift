@@ -15,7 +15,7 @@ extension StringMap {
     /// Labels or options as an object, sorted by key.
     package var dockerJSON: JSON {
         var object = JSONObject()
-        for pair in pairs { object[pair.key] = .string(pair.value) }
+        for pair in pairs { object.append(pair.key, .string(pair.value)) }
         return .object(object)
     }
 }
