@@ -134,7 +134,7 @@ INPUTS: dict[str, tuple[int, Recipe]] = {
     "search domains": (250, option("dns-search", "d#.example")),
     "stack: services": (2000, lambda n: stack(services={name: {"image": "nginx"} for name in numbered("w#", n)})),
     "stack: secrets": (2000, secrets),
-    "stack: networks": (400, networks),
+    "stack: networks": (2000, networks),
     "stack: aliases": (10_000, lambda count: stack_service(networks={"default": {"aliases": numbered("a#", count)}})),
     "stack: ports": (4000, lambda count: stack_service(ports=numbered("#:#/udp", count))),
     "stack: variables": (40_000, lambda count: stack_service(environment=numbered("A#=${UNSET:-1}", count))),

@@ -14,6 +14,7 @@ extension Network: StoredObject {
             if let old { store.indexes.networks.byName[old.name] = nil }
             if let new { store.indexes.networks.byName[new.name] = id }
         }
+        store.indexes.networks.replaceSubnet(old?.subnet, with: new?.subnet)
         store.indexes.footprint.replace(spec: old?.spec, new?.spec)
         store.networks[id] = new
     }
@@ -35,6 +36,17 @@ struct NetworkIndexes: Sendable {
     var liveTasks: [NetworkID: Int] = [:]
     /// By `PortConfig.indexKey`.
     var publishers = OrderedMap<CompositeKey<UInt32, ServiceID>, Present>()
+
+    /// The networks' subnets, ascending: a stack may bring thousands, and each needs a gap between the others.
+    private(set) var subnets: [Subnet] = []
+
+    mutating func replaceSubnet(_ old: Subnet?, with new: Subnet?) {
+        guard old != new else { return }
+        if let old, let place = subnets.firstIndex(of: old) { subnets.remove(at: place) }
+        guard let new else { return }
+        let before = subnets.lastIndex { $0 < new } ?? -1
+        subnets.insert(new, at: before + 1)
+    }
 
     mutating func replace(_ old: Service?, _ new: Service?) {
         if let old { count(old, isAdded: false) }

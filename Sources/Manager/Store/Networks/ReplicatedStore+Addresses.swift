@@ -18,10 +18,16 @@ extension ReplicatedStore {
     /// Gives the network the subnet of its spec, or else a free one.
     func allocateSubnet(of network: inout Network, beside others: [Network]) throws(Failure) {
         let (id, name) = (network.id, network.name)
-        let taken = (networks.values + others).filter { $0.id != id && $0.subnet != nil }
+        var taken = indexes.networks.subnets
+        if let own = networks[id]?.subnet, let place = taken.firstIndex(of: own) { taken.remove(at: place) }
+        taken += others.filter { $0.id != id }.compactMap(\.subnet)
         let subnet: Subnet
         if let wanted = Subnet(network.spec?.subnet ?? "") {
-            if let other = taken.first(where: { $0.subnet?.overlaps(wanted) == true }) {
+            if taken.contains(where: { $0.overlaps(wanted) }),
+                let other = (networks.values + others).first(where: {
+                    $0.id != id && $0.subnet?.overlaps(wanted) == true
+                })
+            {
                 throw Failure(
                     .conflict, "network \(name) (\(wanted)) overlaps network \(other.name) (\(other.subnet ?? wanted))",
                     try: "another subnet, or none: the cluster then chooses one")
@@ -34,7 +40,7 @@ extension ReplicatedStore {
             }
             subnet = wanted
         } else {
-            subnet = try freeSubnet(for: name, avoiding: taken.compactMap(\.subnet))
+            subnet = try freeSubnet(for: name, avoiding: taken)
         }
         network.base = subnet.base.rawValue
         network.prefix = subnet.prefix
