@@ -73,7 +73,7 @@ def stack(**sections: object) -> Commands:
 
 
 def stack_service(**keys: object) -> Commands:
-    return stack(services={"web": {"image": "nginx", **keys}})
+    return stack(services={"web": dict(keys, image="nginx")})
 
 
 def variables(count: int) -> str:

@@ -195,7 +195,8 @@ package struct GreedyUser {
         case 3: spec.update = spec.update.map { chance.withExtremeNumbers($0, odds: 3) }
         default:
             let room = StoreLimits.specBytes - spec.encodedSize - 512
-            program.environment.append("B=" + String(repeating: "b", count: room))
+            // No word may have 128 KiB, and the environment has less room than the spec.
+            program.arguments = Array(repeating: String(repeating: "b", count: room / 16), count: 16)
         }
         task.program = program
         spec.task = task
@@ -221,7 +222,7 @@ package struct GreedyUser {
         ]
         program.ulimits = [
             make {
-                $0.name = "nofile"
+                $0.name = "memlock"
                 $0.hard = -1
             }
         ]

@@ -222,8 +222,12 @@ extension ReplicatedStore {
         let known = Set(held.map { LaunchRules($0).faults.map(\.message) } ?? [])
         guard let fault = faults.first(where: { !known.contains($0.message) }), let task = spec.task else { return }
         // What apply would refuse anyway keeps its message and its code.
-        try TaskRules.checkTaskSpec(task)
-        _ = try Placeholders(tryOut: spec, level: level).filled(task.program ?? ProgramSpec())
+        do throws(Failure) {
+            try TaskRules.checkTaskSpec(task)
+            _ = try Placeholders(tryOut: spec, level: level).filled(task.program ?? ProgramSpec())
+        } catch {
+            throw error.bounded
+        }
         throw fault
     }
 }
