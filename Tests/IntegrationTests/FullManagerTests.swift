@@ -43,7 +43,8 @@ struct FullManagerTests {
         for number in 0..<200 where !cluster.log("m3").contains("the disk is full") {
             try cluster.conclave("m1", "secret", "create", "s\(number)", "-", input: value)
         }
-        try cluster.must("m1", "secret", "create", "last", "-", input: "v")
+        // A lag within one window of appends would fit the space that the log reserves for a new leader's entry.
+        for number in 0..<12 { try cluster.must("m1", "secret", "create", "late\(number)", "-", input: value) }
         let leader = try #require(try cluster.leader("m1"))
         let other = leader == "m1" ? "m2" : "m1"
         cluster.kill(leader)

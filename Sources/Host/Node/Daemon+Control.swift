@@ -103,7 +103,7 @@ extension Daemon {
             if isRemoved {
                 status.state = Failure.nodeRemoved.message
                 status.warnings = ["\(status.state); try: \(Failure.nodeRemoved.advice)"]
-                status.members = []
+                for place in status.members.indices { status.members[place].need = "" }
                 status.leader = .none
             }
         } else if case .locked(let locked) = phase {
