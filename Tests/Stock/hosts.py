@@ -86,7 +86,9 @@ def late_engine(guest):
         guest.check("the service finds its volume", "conclave exec db.1 cat /data/table", "^rows$", soon=True)
         guest.check("Podman has got no container", "podman ps -aq | wc -l", "^0$")
         log = guest.must("journalctl -o cat _PID=$(systemctl show -P MainPID conclaved)")
-        report(re.search("(?s)waiting for Docker.*the container engine is Docker", log), "the log names the engine", log)
+        report(
+            re.search("(?s)waiting for Docker.*the container engine is Docker", log), "the log names the engine", log
+        )
 
 
 def rootless(guest):

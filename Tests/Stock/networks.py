@@ -155,7 +155,9 @@ def check_shutdown(manager, worker):
     manager.must("conclave node update --availability active guest1")
     worker.control("reboot")
     listing = "conclave service ps --no-trunc mover"
-    manager.check("a node that shuts down says so, and its task moves", listing, r"guest1 +Running +Running.*host.* shut")
+    manager.check(
+        "a node that shuts down says so, and its task moves", listing, r"guest1 +Running +Running.*host.* shut"
+    )
     worker.must(OUTSIDE)
     manager.must("ip neighbour flush dev eth1")
     manager.wait_running("back", "program")

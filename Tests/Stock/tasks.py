@@ -84,9 +84,13 @@ def swap(guest):
     for name, _, _ in services:
         guest.check(f"{name}: no swap after a reload", in_group(name, "cat memory.swap.max"), "^0$", soon=True)
         guest.check(f"{name}: the task is called secure", f"conclave task inspect {name}.1", '"Protection": "secure"')
-        guest.check(f"{name}: Podman's own limit of processes is off", in_group(name, "cat pids.max"), r"^(?!2048$)\w+$")
+        guest.check(
+            f"{name}: Podman's own limit of processes is off", in_group(name, "cat pids.max"), r"^(?!2048$)\w+$"
+        )
         guest.ask(in_group(name, press))
-    guest.ask(f"for group in /sys/fs/cgroup/system.slice/{{conclaved,run-*}}.service; do cd $group; {press}; done; sync")
+    guest.ask(
+        f"for group in /sys/fs/cgroup/system.slice/{{conclaved,run-*}}.service; do cd $group; {press}; done; sync"
+    )
     report(guest.holds("swap", control), "the memory of an ordinary program is found in swap")
     for device in ("swap", "disk"):
         report(not guest.holds(device, value), f"the secret is not found in the guest's {device}")
