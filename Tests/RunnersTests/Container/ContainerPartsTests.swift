@@ -140,6 +140,15 @@ import Wire
         #expect(plan.refusal(credentials: nil)?.hasPrefix("Podman has no log driver fluentd") == true)
     }
 
+    @Test(arguments: [(1_000_000, 10_000_000), (8_000_000_000, 2_000_000_000)] as [(UInt64, UInt64)])
+    func `limits are fitted to what Docker takes`(asked: UInt64, given: UInt64) {
+        var launch = TaskLaunch()
+        launch.limits = TaskLimits(memoryBytes: 4 << 20, nanoCPUs: asked)
+        let plan = ContainerPlan(launch: launch, limits: EngineLimits(parsing: ""), node: "n", nanoCPUs: 2_000_000_000)
+        let host = plan.body()["HostConfig"]
+        #expect(host?["Memory"] == 6_291_456 && host?["NanoCpus"] == JSON(given))
+    }
+
     @Test func `a program's spec is passed to the engine`() {
         let body = plan { launch, program in
             program.command = ["/bin/sh"]

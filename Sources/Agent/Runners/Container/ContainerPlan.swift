@@ -14,6 +14,8 @@ struct ContainerPlan {
     let node: String
     var isForPodman = false
     var version = APIVersion(1, 41)
+    /// The host's processors, in billionths.
+    var nanoCPUs = UInt64.max
 
     var program: ProgramSpec { launch.spec.program ?? ProgramSpec() }
     var container: ContainerSpec { launch.spec.container ?? ContainerSpec() }
@@ -84,11 +86,14 @@ struct ContainerPlan {
             "ReadonlyRootfs": JSON(program.readOnly),
         ]
         if isForPodman { host["Binds"] = program.mounts.compactMap(PodmanMounts.bind).dockerJSON }
-        if let memory = launch.limits.memoryBytes {
+        // Docker refuses less than 6 MiB or a hundredth of a processor, and more processors than the host has.
+        if let memory = launch.limits.memoryBytes.map({ max($0, 6 << 20) }) {
             host["Memory"] = JSON(memory)
             if launch.limits.forbidsSwap { host["MemorySwap"] = JSON(memory) }
         }
-        if let processors = launch.limits.nanoCPUs { host["NanoCpus"] = JSON(processors) }
+        if let processors = launch.limits.nanoCPUs {
+            host["NanoCpus"] = JSON(min(max(processors, 10_000_000), nanoCPUs))
+        }
         // Podman has a limit of 2048 unless it is told otherwise.
         if isForPodman { host["PidsLimit"] = -1 }
         if let processes = launch.limits.processes { host["PidsLimit"] = JSON(processes) }

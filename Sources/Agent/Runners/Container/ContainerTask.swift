@@ -30,12 +30,15 @@ final class ContainerTask: KeptTask {
         mountedFiles = MountedFiles(layout.files, host: runner.host, options: runner.options)
     }
 
+    private static let nanoCPUs = UInt64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))) * 1_000_000_000
+
     private var host: any Host { runner.host }
     private var recordPath: String { "\(launch.stateDirectory)/container" }
     private var plan: ContainerPlan {
         ContainerPlan(
             launch: launch, limits: runner.limits, node: runner.options.stateDirectory,
-            isForPodman: runner.engine?.isPodman ?? false, version: runner.engine?.version ?? APIVersion(1, 41))
+            isForPodman: runner.engine?.isPodman ?? false, version: runner.engine?.version ?? APIVersion(1, 41),
+            nanoCPUs: Self.nanoCPUs)
     }
 
     /// The engine's ID of the container, while the task runs.
