@@ -39,15 +39,14 @@ struct FullManagerTests {
         }
         try expectNamed(by: "swarm rotate-keys -q", on: "m1")
 
-        let value = String(repeating: "v", count: 500_000)
-        for number in 0..<200 where !cluster.log("m3").contains("the disk is full") {
-            try cluster.conclave("m1", "secret", "create", "s\(number)", "-", input: value)
-        }
-        // A lag within one window of appends would fit the space that the log reserves for a new leader's entry.
-        for number in 0..<12 { try cluster.must("m1", "secret", "create", "late\(number)", "-", input: value) }
+        // A rotation compacts the others' logs, so m3 will need a snapshot, for which it has no space.
+        cluster.stop("m3")
+        try cluster.must("m1", "secret", "create", "missed", "-", input: "v")
+        try cluster.must("m1", "swarm", "rotate-keys", "--log")
         let leader = try #require(try cluster.leader("m1"))
         let other = leader == "m1" ? "m2" : "m1"
         cluster.kill(leader)
+        try cluster.start("m3")
         for node in [other, "m3"] {
             for command in ["secret ls", "node update --label-add a=b m1"] { try expectNamed(by: command, on: node) }
         }

@@ -24,7 +24,7 @@ extension Leadership {
     func hasKeys(_ node: NodeID) -> Bool { reconciler.hasConfirmedKeys(node, manager) }
 
     func keysReported(_ report: ClusterKeysStored) {
-        keyReports[report.nodeID] = (report.purged, report.full)
+        purged[report.nodeID] = report.purged
         guard report.commitment == manager.store.cluster?.keyringCommitment, !hasKeys(report.nodeID) else { return }
         stepReconciler(.keysStored(report.nodeID, commitment: report.commitment.copied()))
         stepKeyRotator(.tick)

@@ -19,8 +19,8 @@ package final class Leadership {
     var renewals: Renewals
     let renewalEffects = EffectQueue<Renewals.Effect>()
     var keyRotator: KeyRotator
-    /// How far each other manager has purged its disk, and whether that disk is full, by its last report.
-    var keyReports: [NodeID: (purged: Index, isFull: Bool)] = [:]
+    /// How far each other manager has purged its disk, by its last report.
+    var purged: [NodeID: Index] = [:]
     private var planner: Planner
     /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
     package var reportViolation: ((String) -> Void)?

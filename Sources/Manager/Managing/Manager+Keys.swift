@@ -53,8 +53,10 @@ extension Manager {
         }
     }
 
-    /// Whether a full disk holds up this manager's keys. Its log may work on: a segment's space is reserved in advance.
-    var lacksRoomForKeys: Bool { host?.lacksRoomForKeyring == true || member.lacksRoomForRotation }
+    /// Whether a full disk holds up this manager's keys or a leader's snapshot. The log reserves its space in advance.
+    var lacksRoomBesideLog: Bool {
+        host?.lacksRoomForKeyring == true || member.lacksRoomForRotation || member.transfers.lacksRoom
+    }
 
     /// Tells the leader what is on this disk, and the time.
     private func reportKeys() {
@@ -69,7 +71,7 @@ extension Manager {
             $0.commitment = storedCommitment
             $0.purged = keys.holder.keyring.purged
             $0.time = wallClock
-            $0.full = lacksRoomForKeys
+            $0.full = lacksRoomBesideLog
         }
         channelEnd.sendFrame(.clusterKeysStored, report.encoded())
     }
@@ -96,6 +98,7 @@ extension Manager {
     package func receiveKeysStored(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
         guard let report = try? ClusterKeysStored.decode(frame.body), report.nodeID == channelEnd.node else { return }
         links.noteClock(of: channelEnd.node, report.time)
+        if report.full { reportedFull.insert(report.nodeID) } else { reportedFull.remove(report.nodeID) }
         leadership?.keysReported(report)
     }
 

@@ -37,7 +37,7 @@ extension Manager {
                 shown.purged = keys.holder.keyring.purged
                 shown.hasKeys = keys.holder.keyring.lock == store.cluster?.lock
             } else if let leadership {
-                shown.purged = leadership.keyReports[shown.nodeID]?.purged ?? .zero
+                shown.purged = leadership.purged[shown.nodeID] ?? .zero
                 shown.hasKeys = leadership.hasKeys(shown.nodeID)
             }
             status.members.append(shown)

@@ -26,14 +26,14 @@ extension Manager: RequestView {
     package func isCaughtUp(_ other: MemberID) -> Bool { member.consensus.isCaughtUp(other) }
 
     package var fullManagers: [NodeID] {
-        guard member.consensus.isLeader else { return hasRoom && !lacksRoomForKeys ? [] : [identity.nodeID] }
+        guard member.consensus.isLeader else { return hasRoom && !lacksRoomBesideLog ? [] : [identity.nodeID] }
         return member.consensus.members.filter(isFull).compactMap { store.nodeID(of: $0.id) }
     }
 
     func isFull(_ other: MemberProgress) -> Bool {
         if other.isFull { return true }
-        guard other.id != identity.member else { return lacksRoomForKeys }
-        return store.nodeID(of: other.id).flatMap { leadership?.keyReports[$0] }?.isFull == true
+        guard other.id != identity.member else { return lacksRoomBesideLog }
+        return store.nodeID(of: other.id).map(reportedFull.contains) == true
     }
 
     package var linkedManagers: [NodeID] { links.managerPeers.filter(\.isOpen).map(\.node) }

@@ -88,6 +88,8 @@ package final class Manager {
     var storedCommitment = Bytes()
     /// Whether the leader's own lock policy is being written.
     var isStoringLock = false
+    /// The managers whose last report in this term named a full disk; a leader needs that before its work can begin.
+    var reportedFull: Set<NodeID> = []
     /// The leader that was last sent `ClusterKeysStored`, and when.
     var lastKeyReport: (channel: ChannelID, at: Moment)?
     /// Since when this manager has been elected without all of the cluster's keys.
@@ -330,6 +332,7 @@ extension Manager: MemberEvents {
             logger.info("member \(identity.member) no longer leads", ["term": "\(term)"])
             stopLeading()
         }
+        reportedFull = []
         stepRequests(.leaderChanged)
         leadIfReady()
     }

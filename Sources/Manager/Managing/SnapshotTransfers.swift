@@ -54,6 +54,8 @@ package final class SnapshotTransfers {
     private var lastOffer: UInt64 = 0
     /// The snapshot received so far; created on the loop, used on the snapshots' thread.
     private var receiver: SnapshotReceiver?
+    /// The applied index when a full disk last refused a snapshot.
+    private var refusedAt: Index?
     /// The received state, until consensus installs it.
     private var store: ReplicatedStore?
     /// The portion that storage is deciding on, and the callback for when it is consumed.
@@ -98,6 +100,9 @@ package final class SnapshotTransfers {
     }
 
     // MARK: - Receiving
+
+    /// Whether the disk has refused a snapshot that this member still needs.
+    var lacksRoom: Bool { refusedAt == member.consensus.applied }
 
     package func receiveOffer(
         _ offer: SnapshotOffer, from: MemberID, _ channelEnd: any SnapshotChannel, _ stream: UInt32
@@ -188,6 +193,7 @@ package final class SnapshotTransfers {
             member.stepStorage(.loaded(mark))
         case .failure(let error):
             member.logger.warning("a snapshot could not be received: \(error)")
+            refusedAt = error == .full ? member.consensus.applied : nil
             member.stepStorage(.notLoaded)
         }
     }
