@@ -41,18 +41,19 @@ struct FullManagerTests {
 
         // A rotation compacts the others' logs, so m3 will need a snapshot, for which it has no space.
         cluster.stop("m3")
-        try cluster.must("m1", "secret", "create", "missed", "-", input: "v")
+        try cluster.must("m1", "secret", "create", "missed", "-", input: String(repeating: "v", count: 500_000))
         try cluster.must("m1", "swarm", "rotate-keys", "--log")
-        let leader = try #require(try cluster.leader("m1"))
-        let other = leader == "m1" ? "m2" : "m1"
-        cluster.kill(leader)
+        // A running manager would still have the entries in its memory.
+        for node in ["m1", "m2"] { cluster.kill(node) }
         try cluster.start("m3")
-        for node in [other, "m3"] {
+        try cluster.shell("cat /dev/zero >>m3/state/fill || true")
+        try cluster.start("m2")
+        for node in ["m2", "m3"] {
             for command in ["secret ls", "node update --label-add a=b m1"] { try expectNamed(by: command, on: node) }
         }
         try cluster.shell("rm m3/state/fill")
         try cluster.waitUntil("no disk is full") {
-            try cluster.status(other, "{{range .Members}}{{.Full}},{{end}}") == "false,false,false,"
+            try cluster.status("m2", "{{range .Members}}{{.Full}},{{end}}") == "false,false,false,"
         }
     }
 
