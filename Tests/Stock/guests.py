@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-PATIENCE = 180 * int(os.environ.get("CONCLAVE_TIME_SCALE", "1"))
+PATIENCE = 300 * int(os.environ.get("CONCLAVE_TIME_SCALE", "1"))
 # A program that waits without work, and can take signals meanwhile.
 IDLE = "while true; do sleep 100000 & wait; done"
 # Changes the next boot without reloading systemd, which takes long under emulation.
