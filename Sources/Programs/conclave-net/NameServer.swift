@@ -15,6 +15,7 @@ final class NameServer {
     private let loop: EventLoop
     private let upstreams: Upstreams
     private var responder = Responder()
+    private var tableText: [UInt8] = []
     private var floods = FloodGuard()
     private var chance = SystemRandomNumberGenerator()
     private var connections: [UInt64: (connection: MessageConnection, lastQuery: Int64)] = [:]
@@ -29,8 +30,18 @@ final class NameServer {
         try server.listenForConnections(on: local)
         try server.listenForDatagrams(on: local)
         try Account().become(bindingLowPorts: false)
-        loop.run {
-            if let table = file.takeChange({ try NameTable(parsing: $0) }) { server.responder = Responder(table) }
+        loop.run { _ = file.takeChange { try server.replaceTable(with: $0) } }
+    }
+
+    /// A table takes several times the memory of its text, so the old one goes before the new one is made.
+    private func replaceTable(with text: [UInt8]) throws(TableError) {
+        responder = Responder()
+        do {
+            responder = Responder(try NameTable(parsing: text))
+            tableText = text
+        } catch {
+            if let last = try? NameTable(parsing: tableText) { responder = Responder(last) }
+            throw error
         }
     }
 
