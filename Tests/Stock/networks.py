@@ -76,7 +76,7 @@ def check_ports(node, other):
         fetch = f"{FROM_OUTSIDE} {CURL} {node.address}:{port}"
         other.check(f"{claim} shows the client's address", fetch, f"^{task} {CLIENT}$")
         for target, client in ((f"UDP4:{node.address}", CLIENT), (f"UDP6:{node.ipv6}", "")):
-            datagram = f"head -n 1 <(echo | {FROM_OUTSIDE} socat -t 10 - {target}:{port} 2>&1)"
+            datagram = f"head -n 1 <(exec 2>&1; echo | {FROM_OUTSIDE} socat -t 10 - {target}:{port})"
             other.check(f"{claim} answers {target}", datagram, f"^{task} {client}", soon=True)
         other.check(f"{claim} sends long answers out", f"{fetch}/?long {node.ipv6}:{port}/?long | wc -c", "^400000$")
         urls = " ".join(f"{address}:{port}/?long" for address in ("127.0.0.1", "[::1]", node.address, other.address))
