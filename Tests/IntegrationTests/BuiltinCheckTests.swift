@@ -19,6 +19,9 @@ struct BuiltinCheckTests {
         try checkEndedCertificates(site)
         try checkOneFile(site)
         try checkWholeService(site)
+        try site.expect("secret create untold ./one.crt")
+        try site.start("deaf", "--secret untold")
+        try site.update("untold ./renewed.crt", "no on-change tells service deaf of the new untold")
     }
 
     private struct Site {

@@ -85,6 +85,7 @@ extension HostFacts {
             sub peers { $tunnel ? map { split " ", $_, 2 } `wg show $tunnel $_[0] 2>/dev/null` : () }
             sub outcome {
                 my $out = IO::Socket::IP->new(PeerAddr => shift, Proto => "udp") or return $@;
+                return "open" if $tunnel && $out->peerhost eq $out->sockhost;
                 my $endpoint = IO::Socket::IP->join_addr($out->peerhost, $out->peerport);
                 my %keys = reverse peers("endpoints");
                 my $key = $keys{"$endpoint\n"};

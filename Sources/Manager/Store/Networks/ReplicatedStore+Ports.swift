@@ -39,7 +39,8 @@ extension ReplicatedStore {
             throw Failure(
                 .conflict,
                 "port '\(port.published)' is already in use by service '\(other.name)' (\(other.id)) as "
-                    + (theirs.isHostMode ? "a host-published port" : "an ingress port"))
+                    + (theirs.isHostMode ? "a host-published port" : "an ingress port"),
+                try: "another published port, or take this one from that service with --publish-rm")
         }
     }
 

@@ -58,13 +58,20 @@ extension ReplicatedStore {
     private func untoldCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state.isForward, rollout.state != .paused else { return [] }
         return rollout.steps.compactMap { step in
-            guard step.to != step.from, secrets[step.secretID]?.hook.isEmpty == false else { return nil }
+            // An old value that keeps working harms nobody; one that is retired or expires does.
+            guard step.to != step.from, let secret = secrets[step.secretID],
+                !secret.hook.isEmpty || secret[version: step.from]?.expires ?? .zero != .zero
+            else { return nil }
             let names = Set(untoldTasks(of: step.source).map(\.serviceName)).sorted()
             guard !names.isEmpty else { return nil }
             let fate =
-                level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false
-                ? "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
-                : "a program that does not read its file again loses its login when the old credential is retired"
+                if secret.hook.isEmpty {
+                    "a program that does not read its file again keeps the old value, which expires"
+                } else if level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
+                    "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
+                } else {
+                    "a program that does not read its file again loses its login when the old credential is retired"
+                }
             return "no on-change tells service\(names.count == 1 ? "" : "s") \(Self.list(names)) "
                 + "of the new \(step.name): \(fate)"
         }

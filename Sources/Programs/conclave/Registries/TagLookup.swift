@@ -31,6 +31,9 @@ struct TagLookup {
         if let refusal = RegistryRefusal(status: response.status) {
             return login == nil && refusal == .login ? .unknown("\(refusal)") : .refused(refusal)
         }
+        if response.status == 404 {
+            return .unknown("the registry has no such tag, so only a node that has it can run it")
+        }
         guard response.status == 200, let digest = response.headers["docker-content-digest"], ImageName.isDigest(digest)
         else { return .unknown("the registry answers with status \(response.status) and no digest") }
         return .digest(digest)
