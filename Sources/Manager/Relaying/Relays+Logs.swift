@@ -158,7 +158,9 @@ extension Relays {
         let store = view.store
         // An ended task's output is gone with its node.
         reader.suspended = reader.suspended.filter { id in
-            store.task(id).map { !$0.hasEnded || store.node($0.nodeID)?.status?.state == .ready } ?? false
+            store.task(id).map {
+                !$0.hasEnded || store.node($0.nodeID)?.status?.state == .ready || store.mayTakeBack($0)
+            } ?? false
         }
         let tasks = reader.service.map(store.tasks(of:)) ?? reader.knownTasks.sorted().compactMap(store.task)
         let readable = tasks.filter { task in

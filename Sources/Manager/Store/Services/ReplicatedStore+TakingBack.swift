@@ -7,7 +7,6 @@ import Wire
 extension ReplicatedStore {
     /// Makes orphaned tasks count again, in place of successors that have found no node.
     mutating func takeBackTasks(_ kept: [TaskID], from node: Node, _ at: ApplyContext) {
-        guard !node.isDrained else { return }
         let orphans = Set(kept).sorted().compactMap { tasks[$0] }.filter { isStillWanted($0, on: node) }
         let byService = Dictionary(grouping: orphans, by: \.serviceID)
         for service in byService.keys.sorted() {
@@ -30,9 +29,19 @@ extension ReplicatedStore {
         }
     }
 
+    /// Whether an orphaned task would be taken back if its node returned with it now.
+    package func mayTakeBack(_ task: StoredTask) -> Bool {
+        guard level >= FeatureLevel.returns, let node = nodes[task.nodeID], isStillWanted(task, on: node) else {
+            return false
+        }
+        return !tasks(of: task.serviceID).contains {
+            $0.slot == task.slot && $0.boundNode == task.boundNode && $0.hasReplaced(task)
+        }
+    }
+
     /// Whether the node could get such a task now: its word alone must not bring it a value (D1).
     private func isStillWanted(_ task: StoredTask, on node: Node) -> Bool {
-        guard task.state == .orphaned, task.desired == .shutdown, task.nodeID == node.id,
+        guard task.state == .orphaned, task.desired == .shutdown, task.nodeID == node.id, !node.isDrained,
             let service = services[task.serviceID], let spec = service.spec?.task, var own = task.spec
         else { return false }
         own.placement = spec.placement
