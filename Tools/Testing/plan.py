@@ -17,7 +17,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
 HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
-HEAVY += ["Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages"]
+HEAVY += ["Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Article", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 # These suites and modules begin first, so that no long one runs alone at the end.
 LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Race", "Leaving", "Planning"]

@@ -34,10 +34,10 @@ extension Diagnose {
     private static func trySandbox(in folder: String, _ options: DaemonOptions, on host: LinuxEnvironment) -> String {
         let support = SandboxSupport(host: host, options: options.processOptions)
         var isOver = false
-        support.beginTrials(in: "\(folder)/trial", as: options.taskUsers.range.lowerBound, patience: patience) {
+        support.beginTrials(in: "\(folder)/trial", as: options.taskUsers.range.lowerBound, patience: patience * 2) {
             isOver = true
         }
-        _ = host.loop.run(until: { isOver }, limit: patience)
+        guard host.loop.run(until: { isOver }, limit: patience) else { return "a trial of the sandbox does not end" }
         return support.isInstalled ? support.unavailable ?? "works" : ""
     }
 

@@ -21,6 +21,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
             .map { .unix(path: $0) }
         /// The daemon's state directory, which identifies it among the daemons that share an engine.
         package var stateDirectory: String
+        /// Where the engine is tried when it refuses to start tasks; `nil`: it is not.
+        package var trialFolder: String?
         /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true
         /// `false`: as on a kernel before 5.12.
@@ -36,6 +38,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let options: Options
     let networks: ContainerNetworks
     let finder: EngineFinder
+    let doubt: RuntimeDoubt?
     var tasks: [TaskID: ContainerTask] = [:]
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
@@ -47,11 +50,13 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package init(host: any Host, options: Options, finder: EngineFinder? = nil) {
         self.host = host
         self.options = options
-        self.finder = finder ?? EngineFinder(host: host, options: options)
+        let finder = finder ?? EngineFinder(host: host, options: options)
+        self.finder = finder
+        doubt = options.trialFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
 
-    package var unavailable: String? { finder.reason }
+    package var unavailable: String? { finder.reason ?? doubt?.reason }
 
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []

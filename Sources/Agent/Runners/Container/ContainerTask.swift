@@ -114,12 +114,15 @@ final class ContainerTask: KeptTask {
         case .killProgram: stepCore(.killSent(wasAlive: sendSignal(SIGKILL)))
         case .reportPrepared(let result): prepared.take()?(result.mapError(describe))
         case .report(let event):
+            if case .started = event { runner.doubt?.containerStarted() }
             if case .started(let pid) = event, let command = plan.loopbackResolver(pid: pid) {
                 // It fails only if the program has ended already.
                 HostPrograms(host: host).run(command) { _ in }
             }
             events(event)
-        case .reportRefusedStart(let reason): events(.failed(reason: layout.explain(startFailure: reason)))
+        case .reportRefusedStart(let reason):
+            runner.doubt?.startRefused(reason)
+            events(.failed(reason: layout.explain(startFailure: reason)))
         case .reportCleanUp(let failure):
             for done in exchange(&cleaned, with: []) {
                 done(failure.map { .failure(SystemError("remove a container", detail: $0)) } ?? .success(()))

@@ -32,9 +32,9 @@ package final class SandboxSupport {
     package var isInstalled: Bool { bubblewrap != nil }
 
     /// Makes the first trial, in `folder` and as `user`. Calls `done` when it is over, or has lasted for `patience`.
+    /// Until it is over, an installed bubblewrap is believed: a busy host must not lose tasks to a slow trial.
     package func beginTrials(in folder: String, as user: UInt32, patience: Duration, done: @escaping () -> Void) {
         trials = (folder, user)
-        unavailable = "a trial of the sandbox has not ended yet"
         isTrialDue = true
         var waiting: (() -> Void)? = done
         let timer = host.time.after(patience) { waiting.take()?() }
