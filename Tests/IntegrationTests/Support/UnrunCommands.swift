@@ -19,6 +19,7 @@ enum UnrunCommands {
         "Tools/scripts": "Tools/test runs it as a step of its own.",
         "Tools/hosts": "Pages only name it. BootedHosts runs it.",
         "Tools/rig": "Pages only name it. Rig runs it.",
+        "Tools/guest": "It emulates whole machines, for many minutes. Tools/soak runs it.",
         "Tools/engine": "Pages only name it. RealEngine runs it, and Tools/soak fetches with it.",
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
         "Tools/build": "Tools/test runs it as a step of its own.",
