@@ -158,12 +158,19 @@ struct SandboxTests {
     @Test func `no procfs of the host is visible, through a mount or at its own path`() throws {
         let cluster = try TestCluster("procfs", below: "/var/tmp")
         defer { cluster.tearDown() }
-        try cluster.shell("umask 022; mkdir -p jail/proc")
+        try cluster.shell("umask 022; mkdir -p jail/proc; ln -s /proc link")
         let jail = "\(cluster.base.path)/jail"
         let script = "mount -t proc proc \(jail)/proc && exec \"$@\""
         try cluster.start("m1", through: ["/usr/bin/unshare", "-m", "sh", "-c", script, "sh"])
         try cluster.form(managers: ["m1"])
-        for (number, source) in ["/proc", "/proc/self/root/usr", jail, "\(jail)/proc/1"].enumerated() {
+        for source in ["/proc", "/proc/self/root/usr"] {
+            let refused = try cluster.ask(
+                "service create -d --name no --mount type=bind,src=\(source),dst=/mnt --process -- true")
+            #expect(refused.code == 2 && refused.errors.contains("the host's processes"), "\(refused.all)")
+        }
+        // Only the node can tell where these lead.
+        let link = "\(cluster.base.path)/link"
+        for (number, source) in [link, "/usr/../proc", jail, "\(jail)/proc/1"].enumerated() {
             try create("s\(number)", ["--mount", "type=bind,source=\(source),target=/mnt"] + Self.sleep, in: cluster)
             #expect(try outcome(of: "s\(number)", in: cluster).contains("the host's processes"), "\(source)")
         }
