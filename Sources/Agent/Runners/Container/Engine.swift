@@ -21,6 +21,8 @@ package final class Engine {
     /// Such as `28.5.2`.
     private(set) var release = ""
     private var info: EngineInfo?
+    /// The creations that take turns; the first is under way.
+    private var creations: [(request: HTTPRequest, done: Answer<JSON>)] = []
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
     private(set) var sharesKernel = true
     private let sockets: any Sockets
@@ -169,11 +171,24 @@ extension Engine {
     func send(_ request: EngineRequest, credentials: SecretBox? = nil, done: @escaping Answer<JSON>) {
         switch request {
         case .pullImage: pull(request.http, credentials: credentials, done: done)
+        // Podman 4 locks a new container's volumes in any order, so two creations that share two can hang it for good.
+        case .createContainer where isPodman && release.hasPrefix("4."):
+            creations.append((request.http, done))
+            if creations.count == 1 { sendNextCreation() }
         case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
             .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork:
             requestJSON(request.http, done: done)
         case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork:
             requestAction(request.http, done: done)
+        }
+    }
+
+    private func sendNextCreation() {
+        guard let (request, done) = creations.first else { return }
+        requestJSON(request) { [self] answer in
+            creations.removeFirst()
+            sendNextCreation()
+            done(answer)
         }
     }
 
