@@ -43,11 +43,14 @@ import WireTools
 
     @Test func `the search finds a copy in unlocked memory`() async {
         await #expect(processExitsWith: .success) {
-            let canary = MaskedCanary()
-            let copy = unsafe canary.secret.borrow { unsafe [UInt8]($0) }
-            let found = try canary.count()
-            #expect(found.locked == 0 && found.elsewhere == 1, "\(found)")
-            #expect(copy.count == MaskedCanary.byteCount)
+            // The first round binds the symbols, during which the dynamic linker saves registers on the stack.
+            for isRehearsal in [true, false] {
+                let canary = MaskedCanary()
+                let copy = unsafe canary.secret.borrow { unsafe [UInt8]($0) }
+                let found = try canary.count()
+                #expect(isRehearsal || found.locked == 0 && found.elsewhere == 1, "\(found)")
+                #expect(copy.count == MaskedCanary.byteCount)
+            }
         }
     }
 
