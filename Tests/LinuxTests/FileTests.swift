@@ -1,4 +1,5 @@
 import Bytes
+import Foundation
 import Glibc
 import Platform
 import TestSupport
@@ -72,6 +73,19 @@ import Testing
         try disk.mount(readOnly: true)
         let refusal = #expect(throws: SystemError.self) { _ = try files.lock(disk["lock"]) }
         #expect(refusal?.code == EROFS && refusal?.detail == "Read-only file system")
+    }
+
+    @Test(.enabled(if: isRoot, needsRoot))
+    func `a read-only disk recovers although another namespace had it mounted`() throws {
+        let disk = try ScratchDisk(megabytes: 4)
+        try disk.unmount()
+        try disk.mount(readOnly: true)
+        let holder = try Process.run(
+            URL(filePath: "/usr/bin/unshare"), arguments: ["--mount", "setsid", "--fork", "sleep", "1"])
+        holder.waitUntilExit()
+        try disk.unmount()
+        try disk.mount()
+        #expect(throws: Never.self) { _ = try files.lock(disk["lock"]) }
     }
 
     @Test(.enabled(if: isRoot, needsRoot))

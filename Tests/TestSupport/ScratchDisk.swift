@@ -35,7 +35,24 @@ package final class ScratchDisk: Sendable {
         try whileBusy("made read-only") { unsafe Glibc.mount(nil, path, nil, flags, nil) }
     }
 
-    package func unmount() throws { try whileBusy("unmounted") { unsafe umount2(path, 0) } }
+    /// Unmounts the disk, and waits until its file system is gone. A sandbox that a daemon is trying has a copy of the
+    /// mount; a new mount would join that copy, failed or read-only as it is.
+    package func unmount() throws {
+        try whileBusy("unmounted") { unsafe umount2(path, 0) }
+        try whileBusy("released") {
+            guard isAttached else { return 0 }
+            errno = EBUSY
+            return -1
+        }
+    }
+
+    /// Whether a loop device has the image.
+    private var isAttached: Bool {
+        ((try? FileManager.default.contentsOfDirectory(atPath: "/sys/block")) ?? []).contains { device in
+            let backing = try? FileHandle(forReadingAtPath: "/sys/block/\(device)/loop/backing_file")?.readToEnd()
+            return backing == Data("\(folder["image"])\n".utf8)
+        }
+    }
 
     /// Retries `call` while the disk is busy: a child that another test is starting holds our open files until it
     /// execs.
