@@ -7,17 +7,20 @@ package enum Base64 {
     package static func text(_ bytes: Bytes) -> String {
         var output: [UInt8] = []
         output.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let rest = bytes.count - start
-            let group =
-                UInt32(bytes[start]) << 16 | (rest > 1 ? UInt32(bytes[start + 1]) << 8 : 0)
-                | (rest > 2 ? UInt32(bytes[start + 2]) : 0)
-            for index in 0..<4 {
-                output.append(
-                    index <= rest ? digits[Int(group >> UInt32(18 - 6 * index) & 63)] : UInt8(ascii: "="))
-            }
-        }
+        writeDigits(of: bytes) { output.append($0) }
         return String(decoding: output, as: UTF8.self)
+    }
+
+    static func writeDigits(of bytes: some Sequence<UInt8>, to put: (UInt8) -> Void) {
+        var rest = bytes.makeIterator()
+        while let first = rest.next() {
+            let (second, third) = (rest.next(), rest.next())
+            let group = Int(first) << 16 | Int(second ?? 0) << 8 | Int(third ?? 0)
+            put(digits[group >> 18])
+            put(digits[group >> 12 & 63])
+            put(second == nil ? UInt8(ascii: "=") : digits[group >> 6 & 63])
+            put(third == nil ? UInt8(ascii: "=") : digits[group & 63])
+        }
     }
 
     /// The bytes that `text` encodes, with or without padding; `nil` if it is not base64.

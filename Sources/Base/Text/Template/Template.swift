@@ -22,6 +22,11 @@ package struct Template: Sendable {
         /// The placeholders of a service's spec: no variables, and fewer functions. Managers of different releases must
         /// agree on them, so their results, errors and costs change only with a feature level.
         case placeholders
+        /// See `PayloadTemplate`. Managers must agree on which of these are valid, too.
+        case payload
+
+        /// Whether the dialect has variables, and Go's other functions and escapes.
+        var isFull: Bool { self != .placeholders }
     }
 
     let dialect: Dialect
@@ -30,6 +35,8 @@ package struct Template: Sendable {
     /// A part of a template.
     indirect enum Node: Sendable {
         case text(String)
+        /// A payload's text, by its place.
+        case span(Range<Int>)
         case output(Pipeline)
         case choice(Pipeline, then: [Node], otherwise: [Node])
         case with(Pipeline, then: [Node], otherwise: [Node])
@@ -46,6 +53,8 @@ package struct Template: Sendable {
         var calls: [Call]
         /// The variables that take the result; in a `range`, the element, or its key and the element.
         var variables: [Variable] = []
+        /// Known only in a payload.
+        var line = 1
     }
 
     /// The number of a variable's declaration. The reader resolves names, so scopes don't exist at run time.
@@ -75,11 +84,16 @@ package struct Template: Sendable {
         nodes = try reader.document()
     }
 
+    init(dialect: Dialect, nodes: [Node]) {
+        self.dialect = dialect
+        self.nodes = nodes
+    }
+
     /// Whether the template has no blocks.
     package var isPlain: Bool {
         nodes.allSatisfy { node in
             switch node {
-            case .text, .output, .jump: true
+            case .text, .span, .output, .jump: true
             case .choice, .with, .range: false
             }
         }
@@ -91,7 +105,7 @@ package struct Template: Sendable {
     private static func hasLoops(_ nodes: [Node]) -> Bool {
         nodes.contains { node in
             switch node {
-            case .text, .output, .jump: false
+            case .text, .span, .output, .jump: false
             case .choice(_, let then, let otherwise), .with(_, let then, let otherwise):
                 hasLoops(then) || hasLoops(otherwise)
             case .range: true

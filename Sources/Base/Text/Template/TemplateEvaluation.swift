@@ -1,9 +1,13 @@
+import Bytes
+
 /// A value on its way through a template.
 struct TemplateValue {
     /// What conditions, lengths and `json` see.
     var exact: JSON
     /// The printed form, if the value has control characters of the template itself, which are not escaped.
     var composed: JSON?
+    /// The content of a secret or config, or a text made from one; `exact` only stands in for it.
+    var locked: SecretBox?
 
     var printed: JSON { composed ?? exact.printable }
 }
@@ -16,6 +20,8 @@ struct TemplateEvaluation {
         case printed
         /// Each field stands for its heading.
         case headings((String) -> String)
+        /// The text that the spans refer to, and what it may name.
+        case payload(SecretBox, PayloadTemplate.Inputs)
     }
 
     private let template: Template
@@ -27,6 +33,11 @@ struct TemplateEvaluation {
     /// Set from a `break` or `continue` until its `range` has seen it.
     private var jump: Template.Jump?
     private var output = ""
+    /// The locked parts of the result, each with its place in `output`.
+    private(set) var insertions: [(offset: Int, part: LockedPart)] = []
+    private(set) var line = 1
+
+    static let overBudget = TextError.template("the output is too long")
 
     /// The cost of one part of a `--format`, and of one turn of a loop, so that loops without output end too.
     private static let stepBytes = 32
@@ -53,13 +64,19 @@ struct TemplateEvaluation {
     // MARK: - Blocks
 
     private mutating func renderNodes(_ nodes: [Template.Node], _ value: TemplateValue) throws(TextError) {
-        if template.dialect == .format { try spendBudget(Self.stepBytes * nodes.count) }
+        if template.dialect.isFull { try spendBudget(Self.stepBytes * nodes.count) }
         for node in nodes where jump == nil {
             switch node {
             case .text(let text): try appendOutput(.string(text))
+            case .span(let range): if case .payload(let text, _) = purpose { try insertPart(LockedPart(text, range)) }
             case .output(let pipeline):
                 let result = try evaluate(pipeline, value, lenient: false)
-                if pipeline.variables.isEmpty { try appendOutput(isPrinted ? result.printed : result.exact) }
+                guard pipeline.variables.isEmpty else { continue }
+                if let locked = result.locked {
+                    try insertPart(LockedPart(locked))
+                } else {
+                    try appendOutput(isPrinted ? result.printed : result.exact)
+                }
             case .choice(let condition, let then, let otherwise):
                 let holds = TemplateFunctions.isTrue(try evaluate(condition, value, lenient: true).exact)
                 try renderNodes(holds ? then : otherwise, value)
@@ -108,10 +125,15 @@ struct TemplateEvaluation {
         output += text
     }
 
-    private mutating func spendBudget(_ bytes: Int) throws(TextError) { try Self.spend(bytes, of: &left) }
+    private mutating func insertPart(_ part: LockedPart) throws(TextError) {
+        try spendBudget(part.range.count)
+        insertions.append((output.utf8.count, part))
+    }
+
+    mutating func spendBudget(_ bytes: Int) throws(TextError) { try Self.spend(bytes, of: &left) }
 
     static func spend(_ bytes: Int, of left: inout Int) throws(TextError) {
-        guard bytes <= left else { throw .template("the output is too long") }
+        guard bytes <= left else { throw overBudget }
         left -= bytes
     }
 
@@ -122,6 +144,7 @@ struct TemplateEvaluation {
         _ pipeline: Template.Pipeline, _ value: TemplateValue, lenient: Bool
     ) throws(TextError) -> TemplateValue {
         var result: TemplateValue?
+        line = pipeline.line
         for call in pipeline.calls { result = try evaluate(call, after: result, value, lenient) }
         for variable in pipeline.variables { variables[variable] = result }
         return result ?? TemplateValue(exact: .null)
@@ -130,8 +153,11 @@ struct TemplateEvaluation {
     private mutating func evaluate(
         _ call: Template.Call, after previous: TemplateValue?, _ value: TemplateValue, _ lenient: Bool
     ) throws(TextError) -> TemplateValue {
-        let stopsEarly = template.dialect == .format && (call.function == "and" || call.function == "or")
+        let stopsEarly = template.dialect.isFull && (call.function == "and" || call.function == "or")
         var arguments: [TemplateValue] = []
+        if template.dialect == .payload {
+            try spendBudget(PayloadTemplate.Limits.operandCost * (call.operands.count + 1))
+        }
         for operand in call.operands {
             let argument = try evaluate(operand, value, lenient)
             if stopsEarly, TemplateFunctions.isTrue(argument.exact) == (call.function == "or") { return argument }
@@ -140,6 +166,11 @@ struct TemplateEvaluation {
         if let previous { arguments.append(previous) }
         guard let function = call.function, !stopsEarly else { return arguments[arguments.count - 1] }
         if isHeading, !Self.shapingHeadings.contains(function) { return arguments[0] }
+        if case .payload(_, let inputs) = purpose {
+            var functions = PayloadFunctions(inputs: inputs, left: left)
+            defer { left = functions.left }
+            if let result = try functions.callFunction(function, arguments) { return result }
+        }
         let isComposed = isPrinted && (function == "println" || arguments.contains { $0.composed != nil })
         if function == "printf" {
             return TemplateValue(
@@ -195,9 +226,13 @@ struct TemplateEvaluation {
             guard case .object(let object) = value else {
                 throw .template("there is no field .\(name) in \(TemplateFunctions.goText(value).truncated(to: 40))")
             }
-            let known = object.isEmpty ? "none" : object.keys.map { "." + $0 }.joined(separator: " ")
-            throw .template("there is no field .\(name); there are: \(known)")
+            throw Self.missingField(name, among: object.keys)
         }
         return TemplateValue(exact: value)
+    }
+
+    static func missingField(_ name: String, among keys: [String]) -> TextError {
+        let known = keys.isEmpty ? "none" : keys.map { "." + $0 }.joined(separator: " ")
+        return .template("there is no field .\(name); there are: \(known)")
     }
 }

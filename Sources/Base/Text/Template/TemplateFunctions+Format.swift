@@ -1,4 +1,4 @@
-/// The functions that only `--format` has, or that differ there.
+/// The functions that placeholders lack, or that differ there.
 extension TemplateFunctions {
     /// An argument of `print` or `println`.
     static func operandText(_ value: JSON) -> String { value == .null ? "<nil>" : goText(value) }
@@ -39,13 +39,17 @@ extension TemplateFunctions {
         else {
             throw .template("slice needs a string or a list, a start and an end")
         }
+        let range = try sliceRange(positions, count: count)
+        if let list = value.array { return .array(Array(list[range])) }
+        return .string(String(decoding: Array(goText(value).utf8)[range], as: UTF8.self))
+    }
+
+    static func sliceRange(_ positions: [JSON], count: Int) throws(TextError) -> Range<Int> {
         let bounds = positions.map { Int(clamping: $0.integer ?? -1) }
         guard bounds == bounds.sorted(), bounds.allSatisfy({ (0...count).contains($0) }) else {
             throw .template("slice needs ascending positions from 0 to \(count), not \(goText(.array(positions)))")
         }
-        let range = (bounds.first ?? 0)..<(bounds.count > 1 ? bounds[1] : count)
-        if let list = value.array { return .array(Array(list[range])) }
-        return .string(String(decoding: Array(goText(value).utf8)[range], as: UTF8.self))
+        return (bounds.first ?? 0)..<(bounds.count > 1 ? bounds[1] : count)
     }
 
     /// Splits at a separator of any length; an empty one splits into Unicode scalars.

@@ -12,7 +12,9 @@ enum TemplateFunctions {
 
     /// How many arguments a function takes.
     static func arity(_ name: String, _ dialect: Template.Dialect) throws(TextError) -> ClosedRange<Int> {
-        let arities = dialect == .format ? commonArities + formatArities : commonArities
+        let arities =
+            commonArities + (dialect.isFull ? formatArities : [])
+            + (dialect == .payload ? PayloadFunctions.arities : [])
         if let known = arities.first(where: { $0.0 == name }) { return known.1 }
         let names = arities.map(\.0).sorted().joined(separator: " ")
         throw .template("function \"\(name)\" not defined; there are: \(names)")
@@ -22,12 +24,12 @@ enum TemplateFunctions {
     static func callFunction(_ name: String, _ arguments: [JSON], _ dialect: Template.Dialect) throws(TextError) -> JSON
     {
         switch name {
-        case "print" where dialect == .format: return .string(spaced(arguments))
+        case "print" where dialect.isFull: return .string(spaced(arguments))
         case "println": return .string(arguments.map(operandText).joined(separator: " ") + "\n")
         case "title": return .string(title(try string(name, arguments[0])))
         case "pad": return .string(try pad(try string(name, arguments[0]), arguments[1], arguments[2]))
         case "slice": return try slice(arguments[0], Array(arguments.dropFirst()))
-        case "split" where dialect == .format:
+        case "split" where dialect.isFull:
             return .array(parts(of: try string(name, arguments[0]), between: try string(name, arguments[1])))
         case "and": return arguments.first { !isTrue($0) } ?? arguments[arguments.count - 1]
         case "or": return arguments.first(where: isTrue) ?? arguments[arguments.count - 1]
@@ -65,7 +67,7 @@ enum TemplateFunctions {
         case "upper", "lower", "title": return 3 * bytes
         case "pad": return arguments.reduce(bytes) { $0 + Int(UInt32(clamping: $1.integer ?? 0)) }
         // Each byte may become an element, and be compared with the whole separator.
-        case "split" where dialect == .format: return bytes * (MemoryLayout<JSON>.stride + estimatedBytes(arguments[1]))
+        case "split" where dialect.isFull: return bytes * (MemoryLayout<JSON>.stride + estimatedBytes(arguments[1]))
         case "join":
             let list = arguments[0].array
             let separator = list == nil ? arguments[0] : arguments[1]
@@ -75,7 +77,7 @@ enum TemplateFunctions {
     }
 
     /// The size of the strings in a value, with their punctuation.
-    private static func estimatedBytes(_ value: JSON) -> Int {
+    static func estimatedBytes(_ value: JSON) -> Int {
         switch value {
         case .null, .bool, .integer, .number: 24
         case .string(let text): text.utf8.count + 2

@@ -1,8 +1,9 @@
 /// Reads a template: first into texts and actions, then each action into words.
 struct TemplateReader {
-    private enum Piece {
+    enum Piece {
         case text(String)
-        case action(String)
+        case span(Range<Int>)
+        case action(String, line: Int = 1)
     }
     /// The token that ended a list of nodes.
     private enum End {
@@ -17,10 +18,16 @@ struct TemplateReader {
     private var scope: [String: Template.Variable] = [:]
     private var declarations = 0
     private var isInLoop = false
+    /// The line of the action that was read last.
+    private(set) var line = 1
 
     init(_ text: String, _ dialect: Template.Dialect) throws(TextError) {
+        self.init(try Self.splitIntoPieces(text), dialect)
+    }
+
+    init(_ pieces: [Piece], _ dialect: Template.Dialect) {
+        self.pieces = pieces
         self.dialect = dialect
-        pieces = try Self.splitIntoPieces(text)
     }
 
     mutating func document() throws(TextError) -> [Template.Node] {
@@ -92,10 +99,12 @@ struct TemplateReader {
             defer { cursor += 1 }
             switch pieces[cursor] {
             case .text(let text): nodes.append(.text(text))
-            case .action(let action):
+            case .span(let range): nodes.append(.span(range))
+            case .action(let action, let line):
+                self.line = line
                 let trimmed = action.trimmed
                 if trimmed.hasPrefix("/*"), trimmed.hasSuffix("*/") { continue }
-                if dialect == .format, let jump = Template.Jump(rawValue: trimmed) {
+                if dialect.isFull, let jump = Template.Jump(rawValue: trimmed) {
                     guard isInLoop else { throw .template("{{\(trimmed)}} is outside {{range}}") }
                     nodes.append(.jump(jump))
                     continue
@@ -226,7 +235,7 @@ struct TemplateReader {
                 throw .template("only a function takes arguments")
             }
         }
-        return Template.Pipeline(calls: calls)
+        return Template.Pipeline(calls: calls, line: line)
     }
 }
 

@@ -29,13 +29,13 @@ enum TemplateWord: Equatable {
             case "$":
                 rest.removeFirst()
                 let name = String(rest.prefix(while: \.isNameCharacter))
-                guard name.isEmpty || dialect == .format else { throw .template("variables are not supported") }
+                guard name.isEmpty || dialect.isFull else { throw .template("variables are not supported") }
                 rest = rest.dropFirst(name.count)
                 words.append(name.isEmpty ? .field(root: true, path(&rest)) : .variable(name, path(&rest)))
-            case "," where dialect == .format, "=" where dialect == .format:
+            case "," where dialect.isFull, "=" where dialect.isFull:
                 words.append(first == "," ? .comma : .assign)
                 rest.removeFirst()
-            case ":" where dialect == .format && rest.hasPrefix(":="):
+            case ":" where dialect.isFull && rest.hasPrefix(":="):
                 words.append(.declare)
                 rest.removeFirst(2)
             case "\"", "`": words.append(.literal(.string(try string(&rest, dialect))))
@@ -86,7 +86,7 @@ enum TemplateWord: Equatable {
                 text.append(character)
                 continue
             }
-            if dialect == .format, let scalar = escapedScalar(&rest) {
+            if dialect.isFull, let scalar = escapedScalar(&rest) {
                 text.unicodeScalars.append(scalar)
                 continue
             }
