@@ -8,6 +8,7 @@ extension TaskStatus {
         var status = self
         status.message = message.abridged
         status.error = error.abridged
+        status.folder = folder?.bounded
         status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
         status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
         // The warning shares the room of unknown fields, among which an earlier version keeps it.

@@ -120,6 +120,8 @@ public struct TaskChange: Message {
     public var status: TaskStatus?
     /// Removes the task; ignored while the task is alive.
     public var remove = false
+    /// Raises `StoredTask.renewed`.
+    public var renewed = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -133,6 +135,7 @@ public struct TaskChange: Message {
         try coder.enumeration(4, "desired", &desired)
         try coder.message(5, "status", &status)
         try coder.bool(6, "remove", &remove)
+        try coder.uint64(7, "renewed", &renewed)
         try coder.unknown(&unknown)
     }
 }

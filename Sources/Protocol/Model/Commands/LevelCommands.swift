@@ -43,6 +43,7 @@ extension Command {
         case .bootstrap(let bootstrap): bootstrap.cluster?.level ?? 0
         case .raiseLevel(let raise): raise.level
         case .recordExec: FeatureLevel.audit
+        case .rotationResult: FeatureLevel.drivers
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks
         default: FeatureLevel.lowest
         }

@@ -71,8 +71,9 @@ public indirect enum Command: OneOf {
     case createNetwork(CreateNetwork)
     case removeNetwork(RemoveNetwork)
     case moveNetwork(MoveNetwork)
+    case rotationResult(RotationResult)
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
         try coder.message(16, "bootstrap", &value, Self.bootstrap) {
             if case .bootstrap(let message) = $0 { message } else { nil }
@@ -163,6 +164,9 @@ public indirect enum Command: OneOf {
         }
         try coder.message(77, "move_network", &value, Self.moveNetwork) {
             if case .moveNetwork(let message) = $0 { message } else { nil }
+        }
+        try coder.message(78, "rotation_result", &value, Self.rotationResult) {
+            if case .rotationResult(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -71,6 +71,8 @@ public struct HookResult: Message {
     public var since = Index.zero
     /// Empty: the hook succeeded.
     public var error = ""
+    /// The hook's login was refused. Level 9.
+    public var refused = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -82,6 +84,7 @@ public struct HookResult: Message {
         try coder.uint64(2, "version", &version)
         try coder.uint64(3, "since", &since)
         try coder.string(4, "error", &error)
+        try coder.bool(5, "refused", &refused)
         try coder.unknown(&unknown)
     }
 }

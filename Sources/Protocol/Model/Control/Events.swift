@@ -28,7 +28,7 @@ public struct ClusterEvent: Message {
     public var index = Index.zero
     /// When the leader proposed the entry.
     public var time = Timestamp.zero
-    /// `cluster`, `config`, `network`, `node`, `rollout`, `secret`, `service` or `task`.
+    /// `cluster`, `config`, `folder`, `grant`, `network`, `node`, `rollout`, `secret`, `service` or `task`.
     public var type = ""
     /// `create`, `update` or `remove`.
     public var event = ""

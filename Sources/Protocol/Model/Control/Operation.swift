@@ -25,6 +25,8 @@ public indirect enum Operation: OneOf {
     case replaceService(ReplaceService)
     case deleteService(DeleteObject)
     case listTasks(ListTasks)
+    case listGrants(ListObjects)
+    case deleteGrant(DeleteObject)
     case putPiece(PutPiece)
     case deployStack(DeployStack)
     case watchEvents(WatchEvents)
@@ -34,6 +36,7 @@ public indirect enum Operation: OneOf {
     case changeCluster(ChangeCluster)
     case getUnlockKey(GetUnlockKey)
     case unlockNode(UnlockNode)
+    case claimFolder(ClaimFolder)
     case listRollouts(ListObjects)
     case changeRollout(ChangeRollout)
     case previewChange(PreviewChange)
@@ -43,7 +46,7 @@ public indirect enum Operation: OneOf {
     case deleteNetwork(DeleteObject)
     case convertNetwork(ConvertNetwork)
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
         try coder.message(16, "get_status", &value, Self.getStatus) {
             if case .getStatus(let message) = $0 { message } else { nil }
@@ -159,6 +162,15 @@ public indirect enum Operation: OneOf {
         try coder.message(83, "convert_network", &value, Self.convertNetwork) {
             if case .convertNetwork(let message) = $0 { message } else { nil }
         }
+        try coder.message(88, "list_grants", &value, Self.listGrants) {
+            if case .listGrants(let message) = $0 { message } else { nil }
+        }
+        try coder.message(89, "delete_grant", &value, Self.deleteGrant) {
+            if case .deleteGrant(let message) = $0 { message } else { nil }
+        }
+        try coder.message(96, "claim_folder", &value, Self.claimFolder) {
+            if case .claimFolder(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -173,6 +185,7 @@ extension Operation {
         case .leaveCluster: Row(.here, .changes, .leave, .daemon)
         case .restoreCluster: Row(.here, .changes, .create, .daemon)
         case .unlockNode: Row(.here, .reads, .unlock, .daemon)
+        case .claimFolder: Row(.here, .reads, .claim, .daemon)
 
         case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
         case .changeCluster(let change): Row(.leader, .changes, .update, .cluster, level: change.level)
@@ -189,15 +202,28 @@ extension Operation {
         case .deleteNode: Row(.leader, .changes, .remove, .node)
 
         case .listSecrets(let list): Row(.leader, .lists(list), .view, .secret)
-        case .putSecret: Row(.leader, .changes, .create, .secret)
+        case .putSecret(let put) where put.concernsRotation:
+            Row(.leader, .changes, .create, .secret, level: FeatureLevel.drivers)
+        case .replaceSecret(let replace) where replace.concernsRotation:
+            Row(.leader, .changes, .update, .secret, level: FeatureLevel.drivers)
+        case .putSecret(let put): Row(.leader, .changes, .create, .secret, level: put.spec?.templating?.level)
         case .replaceSecret(let replace): Row(.leader, .changes, .update, .secret, level: replace.change?.level)
         case .deleteSecret: Row(.leader, .changes, .remove, .secret)
 
         // A config that is asked for by name comes with its data.
         case .listConfigs(let list): Row(.leader, .lists(list), list.references.isEmpty ? .view : .read, .config)
-        case .putConfig: Row(.leader, .changes, .create, .config)
+        case .putConfig(let put): Row(.leader, .changes, .create, .config, level: put.spec?.templating?.level)
         case .replaceConfig(let replace): Row(.leader, .changes, .update, .config, level: replace.change?.level)
         case .deleteConfig: Row(.leader, .changes, .remove, .config)
+
+        case .listGrants(let list): Row(.leader, .lists(list), .view, .grant, level: FeatureLevel.consumers)
+        case .putService(let put) where put.spec?.isGrant == true:
+            Row(.leader, .changes, .create, .grant, level: FeatureLevel.consumers)
+        case .replaceService(let replace) where replace.spec?.isGrant == true:
+            Row(.leader, .changes, .update, .grant, level: FeatureLevel.consumers)
+        case .deleteGrant: Row(.leader, .changes, .remove, .grant, level: FeatureLevel.consumers)
+        case .listTasks(let list) where !list.grants.isEmpty:
+            Row(.leader, .lists(byName: false), .view, .grant, level: FeatureLevel.consumers)
 
         case .listServices(let list): Row(.leader, .lists(list), .view, .service)
         case .putService(let put): Row(.leader, .changes, .create, .service, level: put.spec?.level)
@@ -226,6 +252,10 @@ extension ChangeCluster {
     fileprivate var level: UInt32? { compromised.isEmpty ? nil : FeatureLevel.sets }
 }
 
+extension Driver {
+    fileprivate var level: UInt32? { self == .golang ? FeatureLevel.consumers : nil }
+}
+
 extension VersionChange {
     fileprivate var level: UInt32? { along.isEmpty && !retire ? nil : FeatureLevel.sets }
 }
@@ -233,6 +263,7 @@ extension VersionChange {
 extension ServiceSpec {
     fileprivate var level: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        if self.task.nodeLevel > 0 { return self.task.nodeLevel }
         if task.container?.unpinned == true { return FeatureLevel.returns }
         let isPlain =
             job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil
@@ -245,8 +276,10 @@ extension ServiceSpec {
 extension PutPiece {
     fileprivate var level: UInt32? {
         switch piece {
+        case .secret(let put) where put.concernsRotation: FeatureLevel.drivers
         case .service(let put): put.spec?.task?.container?.lookup ?? 0 > 0 ? FeatureLevel.returns : put.spec?.level
-        case .secret, .config: nil
+        case .secret(let put): put.spec?.templating?.level
+        case .config(let put): put.spec?.templating?.level
         case nil: network == nil ? nil : FeatureLevel.networks
         }
     }

@@ -4,14 +4,16 @@ package enum Origin: Equatable, Sendable {
     case client(uid: UInt32, gid: UInt32)
     /// A user of the monitor socket.
     case monitor(uid: UInt32, gid: UInt32)
-    /// A connection to either socket for which the kernel gave no credentials.
+    /// A user of the volume plugin's socket.
+    case plugin(uid: UInt32, gid: UInt32)
+    /// A connection to a socket for which the kernel gave no credentials.
     case unidentified
     /// This daemon itself, which records a backup or an unlock, or leaves its cluster.
     case daemon
     case manager(NodeID)
     case worker(NodeID)
 
-    /// The one decision on who may ask for what: requests, exec, logs and usage, on both sockets and on links.
+    /// The one decision on who may ask for what: requests, exec, logs and usage, on all sockets and on links.
     ///
     /// Every user of the control socket is an administrator, and a manager speaks for the actor that it names.
     ///
@@ -22,6 +24,9 @@ package enum Origin: Equatable, Sendable {
         case .monitor:
             if permission.action == .view { return }
             throw Failure(.denied, "the monitor socket only shows the cluster's state", try: "the control socket")
+        case .plugin:
+            if permission.action == .claim { return }
+            throw Failure(.denied, "the plugin's socket only hands out granted folders", try: "the control socket")
         case .worker:
             // A leaving manager that has lost its vote is a worker according to its row, and still asks to leave.
             if permission == Permission(.leave, .daemon) { return }
@@ -37,7 +42,7 @@ package enum Origin: Equatable, Sendable {
     package var node: NodeID? {
         switch self {
         case .manager(let node), .worker(let node): node
-        case .client, .monitor, .unidentified, .daemon: nil
+        case .client, .monitor, .plugin, .unidentified, .daemon: nil
         }
     }
 }

@@ -7,13 +7,15 @@ package struct Permission: Equatable, Sendable {
         case read
         case create, update, remove, exec
         case join, leave, unlock
+        /// Asks a node to hold a granted folder; shows nothing of its content.
+        case claim
     }
 
     package enum Object: Sendable {
         /// The daemon that is asked, and its membership of a cluster.
         case daemon
         case cluster, keys, backup, audit, events
-        case node, secret, config, service, stack, rollout, network
+        case node, secret, config, service, stack, rollout, network, grant
         case task, logs, usage
     }
 

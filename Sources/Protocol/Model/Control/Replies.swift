@@ -53,13 +53,14 @@ public indirect enum Answer: OneOf {
     case tasks(TaskList)
     case token(ShownToken)
     case joined(Joined)
+    case folder(ClaimedFolder)
     case events(EventList)
     case rollouts(RolloutList)
     case preview(ChangePreview)
     case audit(AuditPage)
     case networks(NetworkList)
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
         try coder.message(16, "status", &value, Self.status) {
             if case .status(let message) = $0 { message } else { nil }
@@ -99,6 +100,9 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(32, "networks", &value, Self.networks) {
             if case .networks(let message) = $0 { message } else { nil }
+        }
+        try coder.message(40, "folder", &value, Self.folder) {
+            if case .folder(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -359,6 +363,8 @@ public struct ShownSecret: Message {
     public var rollout = RolloutState.unspecified
     /// The way back for the set that it was last changed with, itself included; empty in a list of all.
     public var set: [RolloutStep] = []
+    /// The secrets whose hooks or drivers get this one; shortened like `services`.
+    public var seedOf: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -375,6 +381,7 @@ public struct ShownSecret: Message {
         try coder.uint64(7, "exposed_nodes", &exposedNodes)
         try coder.enumeration(8, "rollout", &rollout)
         try coder.messages(9, "set", &set)
+        try coder.strings(10, "seed_of", &seedOf)
         try coder.unknown(&unknown)
     }
 }
@@ -453,6 +460,10 @@ public struct ShownService: Message {
     public var completed: UInt64 = 0
     /// Zero: the service has no schedule.
     public var nextRun = Timestamp.zero
+    /// The consumers of a grant's folders.
+    public var consumers: UInt64 = 0
+    /// The number of a grant's nodes.
+    public var nodes: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -465,6 +476,8 @@ public struct ShownService: Message {
         try coder.uint64(3, "desired", &desired)
         try coder.uint64(4, "completed", &completed)
         try coder.uint64(5, "next_run", &nextRun)
+        try coder.uint64(6, "consumers", &consumers)
+        try coder.uint64(7, "nodes", &nodes)
         try coder.unknown(&unknown)
     }
 }

@@ -45,7 +45,7 @@ extension Reply {
             for case .networks(let page)? in more { list.networks += page.networks }
             sort(&list.networks) { $0.network?.name }
             result = .networks(list)
-        case .status?, .token?, .joined?, .events?, .preview?, .audit?, nil: break
+        case .status?, .token?, .joined?, .folder?, .events?, .preview?, .audit?, nil: break
         }
     }
 }
@@ -56,6 +56,7 @@ extension StoredTask {
         if left.serviceName != right.serviceName { return left.serviceName.precedesNaturally(right.serviceName) }
         if left.slot != right.slot { return left.slot < right.slot }
         if left.boundNode != right.boundNode { return left.boundNode < right.boundNode }
+        if left.volume != right.volume { return left.volume.precedesNaturally(right.volume) }
         let (leftMade, rightMade) = (left.meta?.created ?? .zero, right.meta?.created ?? .zero)
         return leftMade == rightMade ? left.id > right.id : leftMade > rightMade
     }

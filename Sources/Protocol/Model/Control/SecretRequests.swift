@@ -38,6 +38,10 @@ public struct ReplaceSecret: Message {
     public var keep: UInt32?
     /// Absent: unchanged.
     public var hook: String?
+    /// Absent: unchanged; without a name: none. Level 9.
+    public var driver: Driver?
+    /// Absent: unchanged. Level 9.
+    public var rotation: RotationSpec?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -53,6 +57,8 @@ public struct ReplaceSecret: Message {
         try coder.message(6, "change", &change)
         try coder.uint32(7, "keep", &keep)
         try coder.string(8, "hook", &hook)
+        try coder.message(9, "driver", &driver)
+        try coder.message(10, "rotation", &rotation)
         try coder.unknown(&unknown)
     }
 }

@@ -55,6 +55,8 @@ public struct ListTasks: Message {
     public var secret = ""
     /// Likewise.
     public var config = ""
+    /// References to grants, whose folders are otherwise listed only by `secret` or `config`.
+    public var grants: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -68,6 +70,7 @@ public struct ListTasks: Message {
         try coder.messages(4, "filters", &filters)
         try coder.string(5, "secret", &secret)
         try coder.string(6, "config", &config)
+        try coder.strings(7, "grants", &grants)
         try coder.unknown(&unknown)
     }
 }

@@ -2,10 +2,11 @@
 ///
 /// Level 2 renews certificates and rotates keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
 /// user IDs of the first release's services, level 6 keeps sets together, level 7 has networks, ports and jobs,
-/// and level 8 has the rules for nodes that go and return. `proto/README.md`, "Levels".
+/// level 8 has the rules for nodes that go and return, and level 9 has variables, templates, grants and fetched values.
+/// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 8
+    package static let own: UInt32 = 9
     /// The lowest level at which this version works together with earlier ones during an upgrade.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
@@ -15,4 +16,8 @@ package enum FeatureLevel {
     package static let networks: UInt32 = 7
     /// Tasks are taken back, a node's limits are checked at the request, and former members inherit nothing.
     package static let returns: UInt32 = 8
+    /// Variables from secrets, templates and grants.
+    package static let consumers: UInt32 = 9
+    /// Scheduled rotations, values from drivers, and the secrets and options of hooks.
+    package static let drivers: UInt32 = 9
 }

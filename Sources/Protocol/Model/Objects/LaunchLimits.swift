@@ -5,6 +5,8 @@ package enum LaunchLimits {
     /// Arguments and variables with their pointers may take a quarter of the stack's limit, within these bounds.
     package static let executionBytes = (128 << 10)...(6 << 20)
     package static let usualStackBytes: Int64 = 8 << 20
+    /// All variables from secrets and configs, each with its name and final zero: the buffer in `Helper/variables.h`.
+    package static let hiddenVariablesBytes = 1 << 20
     /// `PATH_MAX`, less the final zero.
     package static let pathBytes = 4095
     /// `PID_MAX_LIMIT`, the most that a control group takes.

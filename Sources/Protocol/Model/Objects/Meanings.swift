@@ -9,7 +9,8 @@ extension Config {
 }
 
 extension Service {
-    public var name: String { spec?.name ?? "" }
+    /// For a grant: `grant:` and its name.
+    public var name: String { spec?.qualifiedName ?? "" }
     /// Whether there is a previous spec and everything that it names still exists.
     package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
 }
@@ -41,7 +42,7 @@ extension StoredTask {
     /// a node.
     package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
     /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
-    public var name: String { "\(serviceName).\(position)" }
+    public var name: String { isOfGrant ? folderName : "\(serviceName).\(position)" }
     /// The part of the name behind the dot: the slot, or the node of a global service's task.
     package var position: String { slot > 0 ? "\(slot)" : boundNode.description }
 

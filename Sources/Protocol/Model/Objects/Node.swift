@@ -50,12 +50,14 @@ public struct NodeDescription: Message {
     public var isShuttingDown = false
     /// The number of user IDs that the node has for services; 0: one for each ordinal.
     public var userIDs: UInt32 = 0
+    /// The feature level of the node's program; 0: below 9.
+    public var level: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "hostname", &hostname)
         try coder.string(2, "os", &os)
@@ -71,6 +73,7 @@ public struct NodeDescription: Message {
         try coder.message(12, "network", &network)
         try coder.bool(13, "is_shutting_down", &isShuttingDown)
         try coder.uint32(14, "user_ids", &userIDs)
+        try coder.uint32(15, "level", &level)
         try coder.unknown(&unknown)
     }
 }
@@ -153,12 +156,14 @@ public struct Node: Message {
     public var unlockedAt = Timestamp.zero
     /// Selects the node's address in the tunnel; 0 below level 7.
     public var networkNumber: UInt32 = 0
+    /// Reported as compromised, and drained ever since: it is outside every grant. Level 9.
+    public var isCompromised = false
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
@@ -190,6 +195,7 @@ public struct Node: Message {
         try coder.string(30, "refused_promotion", &refusedPromotion)
         try coder.uint64(31, "unlocked_at", &unlockedAt)
         try coder.uint32(32, "network_number", &networkNumber)
+        try coder.bool(33, "is_compromised", &isCompromised)
         try coder.unknown(&unknown)
     }
 }

@@ -18,6 +18,12 @@ extension HealthCheck {
     /// Whether there is anything to check.
     public var isOn: Bool { !test.isEmpty && test[0] != "NONE" }
 
+    /// The program that carries the check out, and its arguments.
+    package var arguments: [String] {
+        test.first == "CMD-SHELL"
+            ? ["/bin/sh", "-c", test.dropFirst().joined(separator: " ")] : Array(test.dropFirst())
+    }
+
     /// This check, with unset fields taken from the image's check.
     public func withDefaults(_ image: HealthCheck?) -> HealthCheck {
         guard let image else { return self }

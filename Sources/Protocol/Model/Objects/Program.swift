@@ -11,6 +11,8 @@ public struct FileTarget: Message {
     public var gid = ""
     /// Permission bits; 0: the runner's default.
     public var mode: UInt32 = 0
+    /// The environment variable that has the content, in place of a file; the other fields are then empty. Level 9.
+    public var variable = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -22,6 +24,7 @@ public struct FileTarget: Message {
         try coder.string(2, "uid", &uid)
         try coder.string(3, "gid", &gid)
         try coder.uint32(4, "mode", &mode)
+        try coder.string(5, "variable", &variable)
         try coder.unknown(&unknown)
     }
 }
@@ -221,6 +224,8 @@ public struct ProgramSpec: Message {
     /// The size of `/dev/shm`; 0: the runner's default.
     public var shmBytes: UInt64 = 0
     public var oomScoreAdjustment: Int32 = 0
+    /// Derived from `environment` when the spec is stored. Level 9.
+    public var variableTemplates: [VariableTemplate] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -255,6 +260,7 @@ public struct ProgramSpec: Message {
         try coder.messages(25, "devices", &devices)
         try coder.uint64(26, "shm_bytes", &shmBytes)
         try coder.int32(27, "oom_score_adjustment", &oomScoreAdjustment)
+        try coder.messages(30, "variable_templates", &variableTemplates)
         try coder.unknown(&unknown)
     }
 }

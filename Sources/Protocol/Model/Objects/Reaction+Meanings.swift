@@ -7,7 +7,8 @@ extension Reaction {
 
     /// `none`, `restart`, `signal:HUP` or `exec:PATH ARG…`.
     public var onChangeText: String {
-        if restart { return "restart" }
+        if restart || command == [Self.restartConsumers] { return "restart" }
+        if command == [Self.reloadConsumers] { return "reload" }
         if !signal.isEmpty { return "signal:\(signal)" }
         return command.isEmpty ? "none" : "exec:" + command.joined(separator: " ")
     }
@@ -55,7 +56,8 @@ extension Reaction {
             reaction.command = command
             reaction.restart = restart
         }
-        if reaction.verify.isEmpty, !reaction.restart { reaction.verify = verify }
+        // A check that was written for files that change in place is not run for one that restarts the task.
+        if reaction.verify.isEmpty, restart || !reaction.restart { reaction.verify = verify }
         if reaction.timeoutMilliseconds == 0 { reaction.timeoutMilliseconds = timeoutMilliseconds }
         return reaction.unlessEmpty
     }

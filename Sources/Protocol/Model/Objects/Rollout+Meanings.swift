@@ -78,6 +78,7 @@ extension RolloutPosition {
         serviceID = task.serviceID
         slot = task.slot
         nodeID = task.boundNode
+        volume = task.volume
     }
 
     /// Stands for every position of a service, including those that it gets later.
@@ -88,7 +89,9 @@ extension RolloutPosition {
 
     /// Orders positions, whatever their batches.
     package static func < (left: Self, right: Self) -> Bool {
-        (left.serviceID, left.slot, left.nodeID) < (right.serviceID, right.slot, right.nodeID)
+        (left.serviceID, left.slot, left.nodeID, left.volume) < (
+            right.serviceID, right.slot, right.nodeID, right.volume
+        )
     }
 }
 
@@ -106,6 +109,8 @@ extension DeliveryStage {
 }
 
 extension HeldVersion {
+    package var failureText: String { output.isEmpty ? error : "\(error): \(output)" }
+
     /// The version in the task's file, and what has gone wrong: `v1, refused v2`.
     package var holdingText: String {
         guard shown != 0 else { return "none yet" }

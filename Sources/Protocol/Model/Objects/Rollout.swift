@@ -93,6 +93,10 @@ public struct VersionChange: Message {
     public var force = false
     /// Retires every credential of a secret that nothing uses, before it is removed. Level 6.
     public var retire = false
+    /// The leader generates or obtains a value as soon as it can. Level 9.
+    public var rotate = false
+    /// Set by the leader: the first time of the schedule that comes with the change. Level 9.
+    public var nextRotation = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -109,6 +113,8 @@ public struct VersionChange: Message {
         try coder.messages(7, "along", &along)
         try coder.bool(8, "force", &force)
         try coder.bool(9, "retire", &retire)
+        try coder.bool(10, "rotate", &rotate)
+        try coder.uint64(11, "next_rotation", &nextRotation)
         try coder.unknown(&unknown)
     }
 }
@@ -173,6 +179,8 @@ public struct RolloutPosition: Message {
     public var nodeID = NodeID.none
     /// The index in `Rollout.batches`.
     public var batch: UInt32 = 0
+    /// For a grant.
+    public var volume = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -184,6 +192,7 @@ public struct RolloutPosition: Message {
         try coder.uint64(2, "slot", &slot)
         try coder.bytes(3, "node_id", &nodeID)
         try coder.uint32(4, "batch", &batch)
+        try coder.string(5, "volume", &volume)
         try coder.unknown(&unknown)
     }
 }
@@ -260,7 +269,7 @@ public struct Rollout: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)

@@ -32,6 +32,7 @@ public struct SecretSpec: Message {
     public var keep: UInt32 = 0
     /// The name of a folder on the managers with the programs `prepare` and `retire`; empty: no hooks.
     public var hook = ""
+    public var rotation: RotationSpec?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -45,6 +46,7 @@ public struct SecretSpec: Message {
         try coder.message(4, "templating", &templating)
         try coder.uint32(5, "keep", &keep)
         try coder.string(6, "hook", &hook)
+        try coder.message(7, "rotation", &rotation)
         try coder.unknown(&unknown)
     }
 }
@@ -78,6 +80,10 @@ public struct StoredVersion: Message {
     public var set = Index.zero
     /// The version that it replaced in that entry.
     public var replaced: UInt64 = 0
+    /// Present if the content is a template. Level 9.
+    public var template: TemplateNames?
+    /// Absent unless a driver gave the value.
+    public var obtained: Obtained?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -99,6 +105,8 @@ public struct StoredVersion: Message {
         try coder.bool(12, "exposed", &exposed)
         try coder.uint64(13, "set", &set)
         try coder.uint64(14, "replaced", &replaced)
+        try coder.message(15, "obtained", &obtained)
+        try coder.message(20, "template", &template)
         try coder.unknown(&unknown)
     }
 }
@@ -109,21 +117,26 @@ public struct Secret: Message {
     public var id = SecretID.none
     public var meta: Meta?
     public var spec: SecretSpec?
-    /// Ascending.
+    /// Ascending; empty until a driver has given the first value.
     public var versions: [StoredVersion] = []
     public var standing: Standing?
+    public var rotation: RotationStatus?
+    /// The name of the secret whose driver gives this one its values; empty: none does. Level 9.
+    public var head = ""
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
         try coder.message(3, "spec", &spec)
         try coder.messages(4, "versions", &versions)
         try coder.message(5, "standing", &standing)
+        try coder.message(6, "rotation", &rotation)
+        try coder.string(7, "head", &head)
         try coder.unknown(&unknown)
     }
 }

@@ -64,7 +64,7 @@ package struct SourceReference: Sendable {
     /// 0: the reference follows the rollouts.
     package let pin: UInt64
     package let target: FileTarget?
-    package fileprivate(set) var reaction: Reaction?
+    package internal(set) var reaction: Reaction?
 
     package init(_ secret: SecretReference) {
         source = .secret(secret.secretID)
@@ -90,8 +90,15 @@ extension TaskSpec? {
         var files =
             (self?.program?.secrets ?? []).map(SourceReference.init)
             + (self?.program?.configs ?? []).map(SourceReference.init)
-        guard let shared = self?.program?.reaction else { return files }
-        for index in files.indices { files[index].reaction = shared.overridden(by: files[index].reaction) }
+        let shared = self?.program?.reaction
+        let named = Set(self?.program?.variableTemplates.flatMap(\.named) ?? [])
+        for index in files.indices {
+            if files[index].target?.isVariable == true || named.contains(UInt32(index)) {
+                files[index].reaction = .ofVariable(files[index].reaction, shared: shared)
+            } else if let shared {
+                files[index].reaction = shared.overridden(by: files[index].reaction)
+            }
+        }
         return files
     }
 

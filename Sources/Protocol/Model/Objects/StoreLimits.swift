@@ -39,6 +39,16 @@ package enum StoreLimits {
     package static let maxVersionsPinned = 1024
     /// A version's note, and the reason why its hook failed: all versions of a secret must fit in one record.
     package static let noteBytes = 256
+    /// A driver's options and handle, which each version keeps; and the versions at which rotations stop, so that all of
+    /// them fit in one record.
+    package static let optionBytes = 4096
+    package static let handleBytes = 512
+    package static let rotatedVersions = 128
+    /// The seeds of one secret, and the members of its set: each is a file of every run.
+    package static let seeds = 16
+    package static let members = 32
+    /// The values of one set together: their envelopes must fit in one entry.
+    package static let setBytes = 1_000_000
     /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
     package static let endedRollouts = 256
     package static let rolloutFailures = 16

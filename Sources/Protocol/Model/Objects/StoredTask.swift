@@ -23,12 +23,14 @@ public struct TaskStatus: Message {
     public var imageFetched = false
     /// Why the tag was not resolved, so that the task runs the image that its node had; empty: no lookup failed.
     public var imageWarning = ""
+    /// For a grant's task; absent: its node does not know the consumers yet.
+    public var folder: FolderStatus?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "state", &state)
         try coder.uint64(2, "since", &since)
@@ -41,6 +43,7 @@ public struct TaskStatus: Message {
         try coder.uint64(9, "started", &started)
         try coder.bool(10, "image_fetched", &imageFetched)
         try coder.string(11, "image_warning", &imageWarning)
+        try coder.message(12, "folder", &folder)
         try coder.unknown(&unknown)
     }
 }
@@ -56,7 +59,7 @@ public struct StoredTask: Message {
     public var slot: UInt64 = 0
     /// None: not yet assigned.
     public var nodeID = NodeID.none
-    /// Copied from the service; it never changes.
+    /// Copied from the service; only that of a grant's task ever changes.
     public var spec: TaskSpec?
     /// Spec revision of the service that the task was made from.
     public var serviceRevision = Index.zero
@@ -82,12 +85,16 @@ public struct StoredTask: Message {
     public var networks: [TaskNetwork] = []
     /// The spec's ports with their numbers, given with its node.
     public var ports: [PortConfig] = []
+    /// For a grant's task: as in `GrantPosition`.
+    public var volume = ""
+    /// For a grant's task: no consumer is left that saw a version which was replaced up to this entry.
+    public var renewed = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
@@ -109,6 +116,8 @@ public struct StoredTask: Message {
         try coder.uint64(18, "job_iteration", &jobIteration)
         try coder.messages(19, "networks", &networks)
         try coder.messages(20, "ports", &ports)
+        try coder.string(21, "volume", &volume)
+        try coder.uint64(22, "renewed", &renewed)
         try coder.unknown(&unknown)
     }
 }

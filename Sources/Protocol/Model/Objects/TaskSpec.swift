@@ -137,12 +137,14 @@ public struct TaskSpec: Message {
     public var ports: [PortConfig] = []
     /// Level 7.
     public var logging: LogDriver?
+    /// The task is a folder; `program` has only its files and their reaction.
+    public var grant: GrantSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "program", &program)
         try coder.message(2, "container", &container)
@@ -156,13 +158,14 @@ public struct TaskSpec: Message {
         try coder.enumeration(11, "memory", &memory)
         try coder.messages(12, "ports", &ports)
         try coder.message(13, "logging", &logging)
+        try coder.message(14, "grant", &grant)
         try coder.unknown(&unknown)
     }
 }
 
 extension TaskSpec {
     /// The kind of runner that the spec needs, as `NodeDescription.runners` names it.
-    public var runner: String { container == nil ? "process" : "container" }
+    public var runner: String { grant != nil ? GrantSpec.runner : container == nil ? "process" : "container" }
 
     /// All secrets that a task is given: its secret files, then the credentials for its image's registry.
     public var secrets: [SecretReference] {

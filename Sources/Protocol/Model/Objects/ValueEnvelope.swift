@@ -22,6 +22,8 @@ package struct ValueEnvelope: Message {
     package var certificateEnd = Timestamp.zero
     /// The public half of a generated key pair; 32 bytes.
     package var publicKey = Bytes()
+    /// Present if the value is a template.
+    package var template: TemplateNames?
     package var unknown = UnknownFields()
 
     package static let suite1: UInt32 = 1
@@ -39,6 +41,7 @@ package struct ValueEnvelope: Message {
         try coder.bytes(33, "digest", &digest)
         try coder.uint64(34, "certificate_end", &certificateEnd)
         try coder.bytes(35, "public_key", &publicKey)
+        try coder.message(40, "template", &template)
         try coder.unknown(&unknown)
     }
 }

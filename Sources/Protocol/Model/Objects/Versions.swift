@@ -132,6 +132,12 @@ public struct SourceVersion: Message {
     public var returning = false
     /// The version's rollout is under way, so a task that starts with the version verifies it once its program runs.
     public var trial = false
+    /// The version for which the task will be replaced once it has verified it; never shown. 0: none.
+    public var next: UInt64 = 0
+    /// Which of these versions are templates. Only in assignments, like the next field.
+    public var templates: [UInt64] = []
+    /// The references that share this template's reactions, counted as in `VariableTemplate`.
+    public var named: [UInt32] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -146,6 +152,9 @@ public struct SourceVersion: Message {
         try coder.uint64(5, "attempt", &attempt)
         try coder.bool(6, "returning", &returning)
         try coder.bool(7, "trial", &trial)
+        try coder.uint64(8, "next", &next)
+        try coder.uint64s(12, "templates", &templates)
+        try coder.uint32s(13, "named", &named)
         try coder.unknown(&unknown)
     }
 }

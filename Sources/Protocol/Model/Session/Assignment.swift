@@ -104,8 +104,9 @@ public indirect enum AssignedThing: OneOf {
     case removedConfig(RemovedConfig)
     case versions(AssignedVersions)
     case networkRow(NetworkRow)
+    case grantRefusals(GrantRefusals)
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
         try coder.message(1, "task", &value, Self.task) {
             if case .task(let message) = $0 { message } else { nil }
@@ -130,6 +131,9 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(8, "network_row", &value, Self.networkRow) {
             if case .networkRow(let message) = $0 { message } else { nil }
+        }
+        try coder.message(9, "grant_refusals", &value, Self.grantRefusals) {
+            if case .grantRefusals(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -224,6 +228,8 @@ public struct HeldVersion: Message {
     public var verified = Timestamp.zero
     public var swapped = Timestamp.zero
     public var notified = Timestamp.zero
+    /// The file shows `version` filled in.
+    public var isTemplate = false
 
     @inlinable
     public init() {}
@@ -246,6 +252,7 @@ public struct HeldVersion: Message {
         try coder.uint64(14, "verified", &verified)
         try coder.uint64(15, "swapped", &swapped)
         try coder.uint64(16, "notified", &notified)
+        try coder.bool(20, "is_template", &isTemplate)
         coder.dropUnknown()
     }
 }
@@ -318,6 +325,8 @@ public struct ReportTasks: Message {
     public var number: UInt64 = 0
     public var tasks: [TaskReport] = []
     public var held: [HeldVersion] = []
+    /// Absent: unchanged.
+    public var demands: GrantDemands?
 
     @inlinable
     public init() {}
@@ -328,6 +337,7 @@ public struct ReportTasks: Message {
         try coder.uint64(2, "number", &number)
         try coder.messages(3, "tasks", &tasks)
         try coder.messages(4, "held", &held)
+        try coder.message(5, "demands", &demands)
         coder.dropUnknown()
     }
 }
@@ -355,6 +365,8 @@ public struct ReportTasksAnswer: Message {
 public struct AssignedVersions: Message {
     public var taskID = TaskID.none
     public var versions: [SourceVersion] = []
+    /// For a task with templates: `.Service`, `.Node` and `.Task`, as JSON.
+    public var templateContext = ""
 
     @inlinable
     public init() {}
@@ -363,6 +375,7 @@ public struct AssignedVersions: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.messages(2, "versions", &versions)
+        try coder.string(6, "template_context", &templateContext)
         coder.dropUnknown()
     }
 }

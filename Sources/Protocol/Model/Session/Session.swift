@@ -12,6 +12,8 @@ public struct Register: Message {
     public var tasks: [TaskReport] = []
     /// Every value that the agent holds.
     public var held: [HeldVersion] = []
+    /// Absent: the node holds no folders, or does not know its demands yet.
+    public var demands: GrantDemands?
 
     @inlinable
     public init() {}
@@ -23,6 +25,7 @@ public struct Register: Message {
         try coder.bytes(3, "seal_key", &sealKey)
         try coder.messages(4, "tasks", &tasks)
         try coder.messages(5, "held", &held)
+        try coder.message(6, "demands", &demands)
         coder.dropUnknown()
     }
 }

@@ -1,0 +1,128 @@
+import Wire
+
+/// The bounds of grants. A node chooses its folders and names its consumers, and may be hostile.
+package enum GrantLimits {
+    /// A quarter of the tasks that a node can hold.
+    package static let positionsPerNode = 256
+    /// The secrets and configs of a node's folders, and the bytes of their specs, which every manager keeps.
+    package static let filesPerNode = 4096
+    package static let specBytesPerNode = 4 << 20
+    /// A folder counts against its node's bounds for at least this long, which limits the entries that a node can cause.
+    package static let countedMilliseconds: UInt64 = 10_000
+    /// With the grant's name, a volume's name must fit into a file name.
+    package static let volumeBytes = 128
+    /// Every folder's task holds the list; more nodes are chosen by a label.
+    package static let namedNodes = 64
+    /// The consumers and failed versions in a folder's status, which stays below 2 KiB.
+    package static let listed = 8
+    static let consumerNameBytes = 96
+}
+
+extension GrantSpec {
+    package static let runner = "grant"
+    /// No service's name has a colon, so this gives grants a name space of their own.
+    package static let prefix = "grant:"
+}
+
+extension String {
+    /// `db` for `grant:db`; `nil` for the name of a service.
+    package var grantName: String? { hasPrefix(GrantSpec.prefix) ? String(dropFirst(GrantSpec.prefix.count)) : nil }
+
+    /// `service web` or `grant db`, for a `Service.name`.
+    package var asServiceOrGrant: String { grantName.map { "grant \($0)" } ?? "service \(self)" }
+}
+
+extension ServiceSpec {
+    package var isGrant: Bool { task?.grant != nil }
+    /// The name among services and grants together.
+    package var qualifiedName: String { isGrant ? GrantSpec.prefix + name : name }
+}
+
+extension Service {
+    package var isGrant: Bool { spec?.isGrant == true }
+}
+
+extension StoredTask {
+    /// Whether the task is a folder of a grant; also known for a task without its spec.
+    package var isOfGrant: Bool { serviceName.hasPrefix(GrantSpec.prefix) }
+    package var grantPosition: GrantPosition? { serviceName.grantName.map { GrantPosition(grant: $0, volume: volume) } }
+
+    /// `grant:db.NODE`, or `grant:db@VOLUME.NODE`.
+    var folderName: String { "\(serviceName)\(volume.isEmpty ? "" : "@")\(volume).\(boundNode.short)" }
+}
+
+extension GrantHold {
+    /// Whether a node with these demands has the plain folder without asking for it.
+    package func isAlways(for demands: GrantDemands) -> Bool {
+        self == .always || self == .unspecified && !demands.hasPlugin
+    }
+
+    package var word: String { self == .always ? "always" : self == .onDemand ? "on-demand" : "auto" }
+}
+
+extension Reaction {
+    // The commands that a node carries out by itself on a folder's consumers.
+    package static let reloadConsumers = "builtin:reload"
+    package static let restartConsumers = "builtin:restart"
+    package static let checkConsumers = "builtin:health"
+}
+
+extension GrantPosition: Comparable {
+    package init(grant: String, volume: String = "") {
+        self.init()
+        self.grant = grant
+        self.volume = volume
+    }
+
+    /// Whether a grant and a volume can have these names, which are then safe as parts of a path.
+    package var isValid: Bool {
+        Self.isName(grant, with: "-_", bytes: StoreLimits.serviceNameBytes)
+            && (volume.isEmpty || Self.isName(volume, with: "-_.", bytes: GrantLimits.volumeBytes))
+    }
+
+    private static func isName(_ text: String, with marks: String, bytes: Int) -> Bool {
+        (1...bytes).contains(text.utf8.count)
+            && text.utf8.enumerated().allSatisfy { place, unit in
+                (0x30...0x39).contains(unit) || (0x61...0x7a).contains(unit | 0x20)
+                    || place > 0 && marks.utf8.contains(unit)
+            }
+    }
+
+    public static func < (left: Self, right: Self) -> Bool { (left.grant, left.volume) < (right.grant, right.volume) }
+}
+
+extension GrantDemands {
+    /// The demands that are heeded: valid, distinct, sorted, and not too many.
+    package var bounded: GrantDemands {
+        var demands = self
+        demands.positions = Set(positions.prefix(GrantLimits.positionsPerNode).filter(\.isValid)).sorted()
+        return demands
+    }
+}
+
+extension Consumer {
+    package init(name: String, started: Timestamp = .zero) {
+        self.init()
+        self.name = name
+        self.started = started
+    }
+}
+
+extension FolderStatus {
+    var bounded: FolderStatus {
+        var status = self
+        status.consumers = consumers.prefix(GrantLimits.listed).map {
+            Consumer(name: $0.name.prefix(bytes: GrantLimits.consumerNameBytes), started: $0.started)
+        }
+        // The counts of all folders are added up.
+        status.count = min(count, UInt64(UInt32.max))
+        status.failure = failure.prefix(bytes: Limits.sentenceBytes / 2)
+        status.failedWith = failedWith.prefix(GrantLimits.listed).map { given in
+            var version = SourceVersion(given.source, given.version)
+            version.attempt = given.attempt
+            return version
+        }
+        status.unknown = UnknownFields()
+        return status
+    }
+}

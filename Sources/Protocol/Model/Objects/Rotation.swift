@@ -1,0 +1,119 @@
+import Wire
+
+/// When the cluster gives a secret a new value, and what the secret's hooks or driver need for that. Level 9.
+/// `RotationSpec` in `proto/model.proto`.
+@frozen
+public struct RotationSpec: Message {
+    /// `30d` or cron's syntax; `expiry`: only at two thirds of a life; `never`. Empty: `expiry` with a driver, else
+    /// `never`.
+    public var schedule = ""
+    /// How the versions that a rotation makes are rolled out.
+    public var rollout: RolloutSpec?
+    /// The names of the secrets that the programs get, by the names of their files.
+    public var seeds = StringMap()
+    public var hookOptions = StringMap()
+    /// The names of the set's other secrets, by the driver's fields.
+    public var members = StringMap()
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "schedule", &schedule)
+        try coder.message(2, "rollout", &rollout)
+        try coder.map(3, "seeds", &seeds)
+        try coder.map(4, "hook_options", &hookOptions)
+        try coder.map(5, "members", &members)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// How far a secret's rotations have come. Level 9. `RotationStatus` in `proto/model.proto`.
+@frozen
+public struct RotationStatus: Message {
+    /// The entry that last recorded a run or changed the settings; the result of an earlier run is refused.
+    public var turn = Index.zero
+    /// The schedule's next time; 0: none.
+    public var next = Timestamp.zero
+    /// When a rotation last completed, or found the same content.
+    public var last = Timestamp.zero
+    /// When the rotation became due that has been asked for or begun, and has not ended; 0: there is none.
+    public var owed = Timestamp.zero
+    /// The entry of a request that no run has answered yet; 0: there is none.
+    public var asked = Index.zero
+    /// The options of the request that is owed.
+    public var request: VersionChange?
+    /// The rotation's rollout, while it is under way.
+    public var rolloutID = RolloutID.none
+    /// Failed runs in a row.
+    public var failures: UInt32 = 0
+    /// A failed run, or a renewal that brought nothing, is not repeated before this time.
+    public var retry = Timestamp.zero
+    /// Why the last run failed; at most 1,024 bytes.
+    public var error = ""
+    /// The driver's remark, or why the last rotation's version is not in use; at most 1,024 bytes.
+    public var warning = ""
+    /// How values are generated without a driver.
+    public var recipe = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "turn", &turn)
+        try coder.uint64(2, "next", &next)
+        try coder.uint64(3, "last", &last)
+        try coder.uint64(4, "owed", &owed)
+        try coder.uint64(5, "asked", &asked)
+        try coder.message(6, "request", &request)
+        try coder.bytes(7, "rollout_id", &rolloutID)
+        try coder.uint32(8, "failures", &failures)
+        try coder.uint64(9, "retry", &retry)
+        try coder.string(10, "error", &error)
+        try coder.string(11, "warning", &warning)
+        try coder.string(12, "recipe", &recipe)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// What a driver said about a version. Level 9. `Obtained` in `proto/model.proto`.
+@frozen
+public struct Obtained: Message {
+    /// The driver and its options at that time; absent in a set's members.
+    public var driver: Driver?
+    /// Names the credential for `prepare` and `retire`; at most 512 bytes. Empty: neither runs.
+    public var handle = ""
+    /// `prepare` makes the credential. Otherwise a handle names a lease, which exists already.
+    public var prepares = false
+    /// All earlier values stopped working when this one was made.
+    public var sole = false
+    /// A later version is `sole`.
+    public var revoked = false
+    /// When the value stops working; 0: never.
+    public var expires = Timestamp.zero
+    /// When the driver is asked again; 0: only as the schedule says.
+    public var renews = Timestamp.zero
+    /// The seeds that a lease was taken with, and may end with.
+    public var seeds: [SourceVersion] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.message(1, "driver", &driver)
+        try coder.string(2, "handle", &handle)
+        try coder.bool(3, "prepares", &prepares)
+        try coder.bool(4, "sole", &sole)
+        try coder.bool(5, "revoked", &revoked)
+        try coder.uint64(6, "expires", &expires)
+        try coder.uint64(7, "renews", &renews)
+        try coder.messages(8, "seeds", &seeds)
+        try coder.unknown(&unknown)
+    }
+}
