@@ -17,13 +17,13 @@ import Wire
         return hand.run(.createSecret(command), sealed: [1]).failure
     }
 
-    @Test func `a driver must have a name and must exist`() {
+    @Test func `a driver must have a name and takes no value`() {
         #expect(created { $0.driver = Driver() }?.message == "secret driver must have a name")
         let failure = created { spec in
             spec.driver = Driver()
             spec.driver?.name = "vault"
         }
-        #expect(failure == Failure(.notFound, "plugin \"vault\" not found"))
+        #expect(failure?.message == "When using secret driver secret data must be empty")
     }
 
     @Test func `creating the same secret or config twice is a conflict`() {

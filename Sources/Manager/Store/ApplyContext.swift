@@ -13,5 +13,8 @@ struct ApplyContext {
     /// The entry's `min_level`: the rules by which it is applied.
     var level = FeatureLevel.own
     /// Whether ports are compared later: a stack may pass a port from one of its services to another.
-    var defersPortCheck = false
+    /// So are templates and the services that use them, which a stack changes together.
+    var defersCrossChecks = false
+    /// Whether the command is only tried out, so that no driver has given a new secret its value.
+    var isPreview = false
 }

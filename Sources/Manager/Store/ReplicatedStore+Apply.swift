@@ -147,7 +147,7 @@ extension ReplicatedStore {
         var trial = self
         let at = ApplyContext(
             index: index.next, time: proposal.time, actor: proposal.actor, sealed: sealed,
-            footprintBytes: Int(StoreLimits.footprintBytes), level: level)
+            footprintBytes: Int(StoreLimits.footprintBytes), level: level, isPreview: true)
         _ = try trial.executeCommand(command, at)
         return (trial, trial.changes)
     }

@@ -20,6 +20,7 @@ extension ReplicatedStore {
         case .updateConfig(let command): return try updateConfig(command, at)
         case .steerRollout(let command): return try steerRollout(command, at)
         case .hookResult(let command): return recordHookResult(command, at)
+        case .rotationResult(let command): return try recordRotation(command, at)
         case .createService(let command): return try createService(command, at)
         case .updateService(let command): return try updateService(command, at)
         case .removeService(let command): return try removeService(command, at)
@@ -59,6 +60,10 @@ extension ReplicatedStore {
             return auditRecord("secret.create", .secret(create.id), at, else: create.spec?.name)
         case .updateSecret(let update) where update.change?.retire == true && at.level >= FeatureLevel.sets:
             return auditRecord("secret.retire", .secret(update.id), at)
+        case .updateSecret(let update) where update.change?.rotate == true && at.level >= FeatureLevel.drivers:
+            return auditRecord("secret.rotate", .secret(update.id), at)
+        case .rotationResult(let result):
+            return outcome.version == 0 ? nil : auditRecord("secret.update", .secret(result.secretID), at, version)
         case .updateSecret(let update):
             return auditRecord(
                 update.change?.rollback == true ? "secret.rollback" : "secret.update", .secret(update.id), at, version)
@@ -71,7 +76,7 @@ extension ReplicatedStore {
         case .removeConfig(let remove): return auditRecord("config.remove", .config(remove.id), at)
         case .createService(let create):
             return auditRecord(
-                "service.create", .service(create.id), at, usedSecrets(create.id), else: create.spec?.name)
+                "service.create", .service(create.id), at, usedSecrets(create.id), else: create.spec?.qualifiedName)
         case .updateService(let update):
             return auditRecord(
                 update.rollback ? "service.rollback" : "service.update", .service(update.id), at, usedSecrets(update.id)

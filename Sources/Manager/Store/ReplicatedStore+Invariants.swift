@@ -6,6 +6,11 @@ extension ReplicatedStore {
         var names: Set<String> = []
         for (id, secret) in secrets {
             guard secret.id == id, names.insert(secret.name.folded).inserted else { return "S2: secret \(id)" }
+            let related = secret.rotationSpec.seedNames + secret.rotationSpec.memberNames + [secret.head]
+            guard related.allSatisfy({ $0.isEmpty || self.secret(named: $0) != nil }) else {
+                return "S3: secret \(id) names a secret that is gone"
+            }
+            if secret.isObtained, secret.versions.isEmpty, serviceIDs(using: secret.source).isEmpty { continue }
             if let fault = brokenVersions(of: secret) { return fault }
         }
         names = []

@@ -147,9 +147,9 @@ extension ReplicatedStore {
     }
 
     package func findService(_ reference: String) throws(Failure) -> Service {
-        if let id = ServiceID(reference), let found = services[id] { return found }
-        if let id = indexes.services.byName[reference.folded], let found = services[id] { return found }
-        return try findByPrefix("service", reference, services)
+        if let id = ServiceID(reference), let found = services[id], !found.isGrant { return found }
+        if let id = indexes.services.byName[reference.folded], let found = services[id], !found.isGrant { return found }
+        return try findByPrefix("service", reference, services) { !$0.isGrant }
     }
 
     /// The rows with this name, ignoring case, by ID: a manager that joined again leaves its old row behind.
@@ -205,7 +205,7 @@ extension ReplicatedStore {
     private func missingTask(_ reference: String) -> Failure? {
         let stem = reference[..<(reference.lastIndex(of: ".") ?? reference.endIndex)]
         guard let id = indexes.services.byName[reference.folded] ?? indexes.services.byName[stem.folded],
-            let service = services[id]?.spec?.name
+            services[id]?.isGrant == false, let service = services[id]?.spec?.name
         else { return nil }
         let names = Set(tasks(of: id).filter(\.isActive).map(\.name)).sorted { $0.precedesNaturally($1) }
         let list = names.prefix(5).joined(separator: ", ") + (names.count > 5 ? ", …" : "")
@@ -218,16 +218,17 @@ extension ReplicatedStore {
 
     /// The one object whose ID begins with `reference` or is among `named`.
     func findByPrefix<Kind, Object: Sendable>(
-        _ kind: String, _ reference: String, _ map: OrderedMap<ID<Kind>, Object>, named: [ID<Kind>] = []
+        _ kind: String, _ reference: String, _ map: OrderedMap<ID<Kind>, Object>, named: [ID<Kind>] = [],
+        where isOfKind: (Object) -> Bool = { _ in true }
     ) throws(Failure) -> Object {
         var found = Set(named)
         let length = reference.utf8.count
         if (leastIDPrefix...25).contains(length),
             let low = ID<Kind>(reference + String(repeating: "0", count: 25 - length))
         {
-            map.scan(from: low) { id, _ in
+            map.scan(from: low) { id, object in
                 guard id.description.hasPrefix(reference) else { return false }
-                found.insert(id)
+                if isOfKind(object) { found.insert(id) }
                 return true
             }
         }

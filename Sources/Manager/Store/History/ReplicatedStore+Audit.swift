@@ -75,6 +75,9 @@ extension ReplicatedStore {
         else wanted: String? = nil
     ) -> AuditRecord {
         let name = changes.first { $0.object == object }?.name ?? auditTexts(of: object)?.name ?? wanted ?? ""
+        if object.kind == .service, at.level >= FeatureLevel.consumers, let grant = name.grantName {
+            return AuditRecord("grant\(action.drop { $0 != "." })", at, name: grant, id: object.id, detail: detail)
+        }
         return AuditRecord(action, at, name: name, id: object.id, detail: detail)
     }
 

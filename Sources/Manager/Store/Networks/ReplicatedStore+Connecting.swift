@@ -16,7 +16,7 @@ extension ReplicatedStore {
         var connected = ConnectedService(service: service)
         guard at.level >= FeatureLevel.networks, let spec = service.spec, let task = spec.task else { return connected }
         connected.service.ports = try numberedPorts(of: service)
-        if !at.defersPortCheck { try checkPortsAreFree(connected.service) }
+        if !at.defersCrossChecks { try checkPortsAreFree(connected.service) }
         connected.service.virtualAddresses = []
         var isInCluster = false
         for name in task.networkNames {
@@ -63,7 +63,7 @@ extension ReplicatedStore {
     /// ports that others have taken meanwhile, and its status says so.
     mutating func putRolledBack(_ service: Service, _ at: ApplyContext) {
         var lenient = at
-        lenient.defersPortCheck = true
+        lenient.defersCrossChecks = true
         var connected = (try? connecting(service, lenient)) ?? ConnectedService(service: service)
         let lost = connected.service.ports.filter { holder(of: $0, besides: service.id) != nil }
         if let first = lost.first {

@@ -101,7 +101,9 @@ extension ReplicatedStore {
         default:
             break
         }
+        if node.spec?.availability != .drain { node.isCompromised = false }
         put(node, at, spec: command.spec != nil)
+        revokeFolders(on: node.id, at)
         return outcome
     }
 

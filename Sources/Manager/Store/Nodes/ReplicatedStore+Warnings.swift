@@ -34,17 +34,23 @@ extension ReplicatedStore {
         }
         let held = releasableSources.lazy.compactMap(versioned).compactMap { object -> String? in
             if let service = keptCredentials(of: object).first?.task.serviceName {
-                return "an old credential of \(object.name) stays valid, since service \(service) is not told of "
-                    + "changes and may still use it: conclave service update --force \(service)"
+                let cure = service.grantName.map { "restart the consumers that conclave grant ps \($0) lists" }
+                return
+                    "an old credential of \(object.name) stays valid, since \(service.asServiceOrGrant) is not told of "
+                    + "changes and may still use it: \(cure ?? "conclave service update --force \(service)")"
             }
             guard let due = nextRelease(of: object), due.adding(milliseconds: 60_000) < time,
                 let task = taskBehind(on: object.source, observed: observed, ledger: ledger)
             else { return nil }
+            if task.isOfGrant, let node = nodes[task.nodeID], node.status?.state == .down {
+                return "the old versions of \(object.name) are kept for \(task.serviceName.asServiceOrGrant) on a node "
+                    + "that is down; if it is lost for good: conclave node rm \(shownName(node))"
+            }
             return
                 "the old versions of \(object.name) are kept because task \(task.name) is behind, or has not reported"
         }
         return Array(expiring.prefix(10)) + Array(paused.prefix(10)) + behindWarnings(ledger)
-            + Array(unretired.prefix(10)) + Array(held.prefix(10))
+            + Array(unretired.prefix(10)) + Array(held.prefix(10)) + rotationWarnings(at: time)
     }
 
     private func pauseWarning(_ rollout: Rollout) -> String {

@@ -9,6 +9,13 @@ package enum DeliveryStatus: Equatable, Sendable {
     case failed(String)
 }
 
+extension [HeldVersion] {
+    /// A task's line about `due`, unless it is of an earlier attempt.
+    func line(answering due: SourceVersion) -> HeldVersion? {
+        self[due.source].flatMap { $0.version == due.version && $0.attempt >= due.attempt ? $0 : nil }
+    }
+}
+
 extension ReplicatedStore {
     /// Judges a live task by the files that it has from `sources`. A task that has not reported is behind.
     package func deliveryStatus(
@@ -17,19 +24,20 @@ extension ReplicatedStore {
         -> DeliveryStatus
     {
         guard task.nodeID != .none else { return .behind("it has no node yet") }
+        if let verdict = folderVerdict(of: sources, by: task, status, ledger: ledger) { return verdict }
         var deliveryStatus = status.state == .running ? DeliveryStatus.confirmed : .behind("it is not running yet")
         for reference in task.spec.references(following: sources) {
             guard let due = dueVersion(of: reference.source, for: task) else { continue }
-            let line = ledger[reference.source]
+            let line = ledger.line(answering: due)
+            if let line, line.stage == .failed {
+                return .failed(line.failureText)
+            }
             if let frozen = task.frozen[reference.source], frozen.version != due.version {
                 let state = services[task.serviceID]?.updateStatus?.state
                 let isStuck = task.isActive && (state == .paused || state == .rollbackPaused)
                 if isStuck { return .failed("it can't be restarted while the update of its service is paused") }
                 deliveryStatus = .behind("it has to be restarted")
-            } else if let line, line.version == due.version, line.attempt >= due.attempt {
-                if line.stage == .failed {
-                    return .failed(line.output.isEmpty ? line.error : "\(line.error): \(line.output)")
-                }
+            } else if let line {
                 if !line.confirmed {
                     deliveryStatus = .behind("\(reference.name)@\(due.version) is \(line.stage.word)")
                 }

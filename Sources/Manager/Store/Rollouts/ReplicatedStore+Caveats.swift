@@ -9,6 +9,7 @@ extension ReplicatedStore {
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {
+            case .service(let id) where change.name.grantName != nil: services[id].map(grantCaveats) ?? []
             case .service(let id):
                 services[id].map { portCaveats($0) + (blindVerificationCaveat($0).map { [$0] } ?? []) } ?? []
             case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
@@ -43,7 +44,7 @@ extension ReplicatedStore {
         let names = rollout.steps.flatMap { step in
             step.deployed.compactMap { services[$0.serviceID] }.filter { service in
                 service.meta?.specRevision == rollout.attempt
-                    && (service.spec?.task).references(following: [step.source]).contains {
+                    && reactingFiles(of: service.spec?.task, following: [step.source]).contains {
                         $0.reaction?.verify.isEmpty == false
                     }
             }.map(\.name)
@@ -60,19 +61,19 @@ extension ReplicatedStore {
         return rollout.steps.compactMap { step in
             // An old value that keeps working harms nobody; one that is retired or expires does.
             guard step.to != step.from, let secret = secrets[step.secretID],
-                !secret.hook.isEmpty || secret[version: step.from]?.expires ?? .zero != .zero
+                secret.hasCredential(step.from) || secret[version: step.from]?.expires ?? .zero != .zero
             else { return nil }
             let names = Set(untoldTasks(of: step.source).map(\.serviceName)).sorted()
             guard !names.isEmpty else { return nil }
             let fate =
-                if secret.hook.isEmpty {
+                if !secret.hasCredential(step.from) {
                     "a program that does not read its file again keeps the old value, which expires"
                 } else if level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
                     "a program that does not read its file again loses its login when the old credential is retired"
                 }
-            return "no on-change tells service\(names.count == 1 ? "" : "s") \(Self.list(names)) "
+            return "no on-change tells \(names.kindAndNames.kind) \(Self.list(names.kindAndNames.names)) "
                 + "of the new \(step.name): \(fate)"
         }
     }

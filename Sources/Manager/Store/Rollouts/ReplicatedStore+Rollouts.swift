@@ -90,8 +90,8 @@ extension ReplicatedStore {
             putRollout(rollout, at)
             return (rollout.id, false)
         }
-        let isWatched = moving.contains { object, _ in
-            !object.hook.isEmpty || activeRollout(of: object) != nil || !taskIDs(using: object.source).isEmpty
+        let isWatched = moving.contains { object, to in
+            object.hasCredential(to) || activeRollout(of: object) != nil || !taskIDs(using: object.source).isEmpty
         }
         guard spec.stage || isWatched else {
             for (object, to) in moving {
@@ -107,7 +107,7 @@ extension ReplicatedStore {
         guard let rollout = activeRollout(of: object), rollout.state.isForward else {
             // A first credential that could not be prepared is tried again.
             return version == object.completed
-                && (object.hook.isEmpty || object[version: version]?.credential == .prepared)
+                && (!object.hasCredential(version) || object[version: version]?.credential == .prepared)
         }
         let isWaiting = rollout.state == .staged || rollout.state == .paused
         return rollout.steps[object.source]?.to == version && (!isWaiting || spec.stage)
@@ -206,7 +206,7 @@ extension ReplicatedStore {
     package func parallelism(of rollout: Rollout) -> UInt64 {
         let sources = Set(rollout.steps.map(\.source))
         let reacts = Set(sources.flatMap(serviceIDs(using:))).contains { id in
-            (services[id]?.spec?.task).references(following: sources).contains { $0.reaction?.unlessEmpty != nil }
+            reactingFiles(of: services[id]?.spec?.task, following: sources).contains { $0.reaction?.unlessEmpty != nil }
         }
         return rollout.pace.parallelism ?? (reacts ? 1 : 0)
     }
@@ -245,7 +245,12 @@ extension ReplicatedStore {
             rollout.state = progress.state
             rollout.message = progress.message.abridged
         case .completed where isWalking: completeRollout(&rollout, at)
-        case .rollingBack where isWalking: reverseRollout(&rollout, progress.message, at)
+        case .rollingBack where isWalking:
+            if let end = endOfWayBack(rollout, at: at.time) {
+                (rollout.state, rollout.message) = (.paused, "no way back, since \(end); \(progress.message)".abridged)
+            } else {
+                reverseRollout(&rollout, progress.message, at)
+            }
         case .rolledBack where rollout.state == .rollingBack: rollout.state = .rolledBack
         default: return
         }
@@ -257,6 +262,7 @@ extension ReplicatedStore {
         guard var rollout = rollouts[command.id] else { throw Self.notFound("rollout", command.id) }
         var outcome = Self.successOutcome(rollout.id, at)
         outcome.rolloutID = rollout.id
+        try checkDestination(of: command, rollout, at)
         switch (command.action, rollout.state) {
         case (.pause, .preparing), (.pause, .running), (.pause, .monitoring):
             rollout.state = .paused
@@ -330,6 +336,7 @@ extension ReplicatedStore {
         // Tasks that refused the version still show the old one.
         pruneVersions(&object, sparing: rollout?.troubles.isEmpty == false ? standing.previous : 0)
         putVersioned(object, nil)
+        noticeNewSeed(source, at)
     }
 
     /// Stores a rollout, and notes the versions that it entitles nodes to.
@@ -338,6 +345,7 @@ extension ReplicatedStore {
         let old = rollouts[rollout.id]
         if rollout.state.hasEnded { rollout.forgetBatches() }
         put(rollout, at)
+        if rollout.state.hasEnded { noticeEnd(of: rollout, at) }
         let isAsBefore =
             rollout.state == .monitoring
             || rollout.reachesAll && old?.reachesAll == true && rollout.state != .rollingBack

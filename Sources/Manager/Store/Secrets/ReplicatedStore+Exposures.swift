@@ -50,6 +50,7 @@ extension ReplicatedStore {
             }
             putSilently(secret)
         }
+        if at.level >= FeatureLevel.consumers { revokeGrants(of: ids, at) }
         return Outcome { $0.revision = at.index }
     }
 
@@ -77,7 +78,10 @@ extension ReplicatedStore {
                     $0.nodeID = key.second
                     $0.nodeName = nodes[key.second]?.name ?? ""
                 }
-            let isNew = [given.version, given.previous].map { exposure.addVersion($0) }
+            // Such a task may be asked to verify the due version without a further entry.
+            let mayVerify = task.frozen[given.source] != nil && task.spec.verifiesBeforeRestart
+            let due = mayVerify ? dueVersion(of: given.source, for: task) : nil
+            let isNew = (given.needed + [due?.version ?? 0]).map { exposure.addVersion($0) }
             if isNew.contains(true) { exposures[key] = exposure }
         }
     }

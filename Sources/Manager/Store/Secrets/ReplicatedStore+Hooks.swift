@@ -8,16 +8,21 @@ import Wire
 //
 // A hook is due for as long as the state says so, under any leader.
 
-/// One hook that must run.
+/// One program of a hook or a driver that must run.
 package struct HookCall: Hashable, Sendable {
+    package enum Program: String, Sendable {
+        /// Makes a value; without a driver, the leader generates it.
+        case obtain
+        case prepare, retire
+    }
+
     package let secret: SecretID
     package let version: UInt64
-    /// `prepare` or `retire`.
-    package let program: String
+    package let program: Program
     package let since: Index
 
     /// The same for each repetition of this call, and for no other call.
-    package var idempotencyKey: String { "\(secret)-\(version)-\(program)-\(since)" }
+    package var idempotencyKey: String { "\(secret)-\(version)-\(program.rawValue)-\(since)" }
 }
 
 extension ReplicatedStore {
@@ -27,7 +32,7 @@ extension ReplicatedStore {
             secret.versions.filter(\.hasDueHook).map { version in
                 HookCall(
                     secret: secret.id, version: version.number,
-                    program: version.credential == .preparing ? "prepare" : "retire",
+                    program: version.credential == .preparing ? .prepare : .retire,
                     since: version.hook?.since ?? .zero)
             }
         }
@@ -49,26 +54,30 @@ extension ReplicatedStore {
         let old = object.oldCredentials
         guard !old.isEmpty else { return [] }
         let needed = pinnedVersions(of: object.source).union(keptCredentials(of: object).map(\.version))
+            .union(versionsInOthersUse(object.source))
         return old.filter { !needed.contains($0.number) }
     }
 
     /// Makes `retire` due for every credential of a secret that nothing uses, so that the secret can be removed.
     mutating func retireCredentials(of id: SecretID, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard var secret = secrets[id] else { throw Self.notFound("secret", id) }
-        try checkUnused(secret, at)
-        guard !secret.versions.contains(where: { $0.credential == .preparing }) else {
-            throw Failure(.conflict, "the prepare hook of \(secret.name) has not ended", try: "again in a moment")
+        guard let head = secrets[id] else { throw Self.notFound("secret", id) }
+        guard head.head.isEmpty else {
+            throw Failure(.invalid, "the credential of \(head.name) belongs to \(head.head)", try: "that secret's name")
         }
-        leaveRollout(secret, at)
-        secret.standing?.rolloutID = .none
-        // A retire that has failed is tried again at once.
-        for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
-            secret[version: version.number]?.hook = HookStatus {
-                $0.state = .retiring
-                $0.since = at.index
+        let set = try unusedSet(of: head, at)
+        guard !head.versions.contains(where: { $0.credential == .preparing }) else {
+            throw Failure(.conflict, "the prepare hook of \(head.name) has not ended", try: "again in a moment")
+        }
+        for var secret in set {
+            leaveRollout(secret, at)
+            secret.standing?.rolloutID = .none
+            // A retire that has failed is tried again at once.
+            for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
+                secret.releaseCredential(of: version.number, at)
             }
+            secret.rotation?.cancelRun(at)
+            put(secret, at)
         }
-        put(secret, at)
         return Self.successOutcome(id, at)
     }
 
@@ -79,10 +88,7 @@ extension ReplicatedStore {
         else { return }
         if object.overlapEnd.map({ $0 <= at.time }) == true { object.standing?.overlapEnd = .zero }
         for version in unneededCredentials(of: object) where version.hook?.retireAfter ?? .zero <= at.time {
-            object[version: version.number]?.hook = HookStatus {
-                $0.state = .retiring
-                $0.since = at.index
-            }
+            object.releaseCredential(of: version.number, at)
         }
         pruneVersions(&object)
         putVersioned(object, at)
@@ -92,14 +98,14 @@ extension ReplicatedStore {
     mutating func prepareCredentials(of rollout: Rollout, _ at: ApplyContext) -> Bool {
         var isReady = true
         for step in rollout.steps {
-            guard let secret = secrets[step.secretID], !secret.hook.isEmpty else { continue }
+            guard let secret = secrets[step.secretID], secret.hasCredential(step.to) else { continue }
             let state = secret[version: step.to]?.credential
-            if state != .prepared { isReady = false }
+            if state != .prepared, secret.head.isEmpty { isReady = false }
             // A credential that is being removed is made again only afterwards.
             guard state == .unspecified || state == .retired || state == .doubtful else { continue }
             amend(step.source) {
                 $0[version: step.to]?.hook = HookStatus {
-                    $0.state = .preparing
+                    $0.state = secret.head.isEmpty ? .preparing : .prepared
                     $0.since = at.index
                 }
             }
@@ -112,7 +118,9 @@ extension ReplicatedStore {
         guard var secret = secrets[result.secretID], let version = secret[version: result.version], version.hasDueHook,
             var status = version.hook, status.since == result.since
         else { return outcome }
-        let isDone = result.error.isEmpty
+        // A lease that has run out is gone, whether or not its source can be told.
+        let end = version.obtained.flatMap { $0.isLease ? $0.expires.unlessZero : nil }
+        let isDone = result.error.isEmpty || end.map { $0 <= at.time } == true
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
         secret[version: result.version]?.hook = status
@@ -120,6 +128,7 @@ extension ReplicatedStore {
         put(secret, at)
         guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
+            noticeFailedPrepare(result, in: rollout, at)
             reverseRollout(&rollout, "the prepare hook of \(secret.name) failed \(result.error)", at)
         } else {
             startRollout(&rollout, at)
@@ -151,7 +160,7 @@ extension Secret {
 
 extension StoredVersion {
     fileprivate var hasDueHook: Bool { credential == .preparing || credential == .retiring }
-    fileprivate var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
+    var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
     fileprivate var mayHaveCredential: Bool { credential == .prepared || credential == .doubtful }
 }
 
@@ -165,7 +174,20 @@ extension Versioned {
 
     /// The versions other than the completed one whose credentials may exist.
     var oldCredentials: [StoredVersion] {
-        guard !hook.isEmpty else { return [] }
-        return versions.filter { $0.number != completed && $0.mayHaveCredential }
+        versions.filter { $0.mayHaveCredential && $0.number != completed }
+    }
+
+    /// Makes `retire` due, unless the credential is that of a set's head or of another version too.
+    fileprivate mutating func releaseCredential(of number: UInt64, _ at: ApplyContext) {
+        let isShared = self[version: number]?.obtained.map { own in
+            own.driver == nil
+                || versions.contains {
+                    $0.number != number && $0.mayHaveCredential && $0.obtained?.handle == own.handle
+                }
+        }
+        self[version: number]?.hook = HookStatus {
+            $0.state = isShared == true ? .retired : .retiring
+            $0.since = at.index
+        }
     }
 }

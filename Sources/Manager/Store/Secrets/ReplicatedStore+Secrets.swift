@@ -7,8 +7,8 @@ extension ReplicatedStore {
     mutating func create(_ command: CreateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
         var spec = command.spec ?? SecretSpec()
         spec.labels.followStack(of: nil, at)
-        try Self.checkSecretSpec(spec)
-        try Self.checkEnvelope(envelope: at.sealed)
+        try Self.checkSecretSpec(spec, at)
+        if spec.driver == nil { try Self.checkEnvelope(envelope: at.sealed) }
         guard indexes.secrets.byName[spec.name.folded] == nil else {
             throw Failure(.conflict, "secret \(spec.name) already exists")
         }
@@ -19,10 +19,12 @@ extension ReplicatedStore {
         var secret = Secret()
         secret.id = command.id
         secret.spec = spec
-        secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)]
+        if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
+        try settleRotation(of: &secret, after: nil, command.change, at)
         put(secret, at, spec: true)
+        arrangeMembers(of: secret, after: nil, at)
         var outcome = Self.successOutcome(secret.id, at)
-        outcome.version = 1
+        outcome.version = secret.completed
         // The first credential is made like every later one.
         if !spec.hook.isEmpty {
             outcome.rolloutID = beginRollout(to: [SourceVersion(secret.source, 1)], RolloutSpec(), at)
@@ -46,7 +48,7 @@ extension ReplicatedStore {
         if var spec = command.spec {
             spec.labels.followStack(of: secret.meta, at)
             guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
-            try Self.checkSecretSpec(spec)
+            try Self.checkSecretSpec(spec, at)
             try checkFootprint(of: spec, replacing: secret.spec, at)
             secret.replaceSpec(by: spec)
         }
@@ -56,27 +58,45 @@ extension ReplicatedStore {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
         let update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        try settleRotation(of: &secret, after: before, command.change, at)
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
-        if secret.hook != before.hook { noticeHookChange(of: secret.id, at) }
+        arrangeMembers(of: secret, after: before, at)
+        if secret.hook != before.hook || secret.driverName != before.driverName { noticeHookChange(of: secret.id, at) }
         return update
     }
 
     mutating func remove(_ command: RemoveSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
-        try checkUnused(secret, at)
+        for each in try unusedSet(of: secret, at) { removeSecret(each, at) }
+        leaveSet(secret, at)
+        return Self.successOutcome(secret.id, at)
+    }
+
+    /// A secret and its members, which go together.
+    ///
+    /// - Throws: `conflict` if one of them is in use.
+    func unusedSet(of secret: Secret, _ at: ApplyContext) throws(Failure) -> [Secret] {
+        let set = members(of: secret) + [secret]
+        for each in set {
+            try checkUnused(each, at)
+            try checkIsNoSeed(each)
+        }
+        return set
+    }
+
+    private mutating func removeSecret(_ secret: Secret, _ at: ApplyContext) {
         leaveRollout(secret, at)
         removeObject(secret, at)
         for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
         cluster?.keyState?.purge = at.index
         markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
-        return Self.successOutcome(secret.id, at)
     }
 
     mutating func create(_ command: CreateConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
         var spec = command.spec ?? ConfigSpec()
         spec.labels.followStack(of: nil, at)
-        try Self.checkConfigSpec(spec)
+        try Self.checkConfigSpec(spec, at)
         try Self.checkChange(command.change)
         try Self.checkConfigData(data: command.data)
         guard indexes.configs.byName[spec.name.folded] == nil else {
@@ -88,7 +108,7 @@ extension ReplicatedStore {
         var config = Config()
         config.id = command.id
         config.spec = spec
-        config.versions = [Self.makeVersion(1, .data(command.data), command.change, at)]
+        config.versions = [Self.makeVersion(1, try .checked(command.data, for: spec), command.change, at)]
         put(config, at, spec: true)
         return Self.successOutcome(config.id, at)
     }
@@ -106,12 +126,13 @@ extension ReplicatedStore {
         if var spec = command.spec {
             spec.labels.followStack(of: config.meta, at)
             guard spec.name == config.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
-            try Self.checkConfigSpec(spec)
+            try Self.checkConfigSpec(spec, at)
             try checkFootprint(of: spec, replacing: config.spec, at)
             config.spec = spec
         }
         if !command.data.isEmpty { try Self.checkConfigData(data: command.data) }
-        let update = try updateVersions(&config, command.data.isEmpty ? nil : .data(command.data), command.change, at)
+        let content = command.data.isEmpty ? nil : try VersionContent.checked(command.data, for: config.spec)
+        let update = try updateVersions(&config, content, command.change, at)
         if config != before { put(config, at, spec: true) }
         return update
     }
@@ -129,14 +150,11 @@ extension ReplicatedStore {
 // MARK: - Checks
 
 extension ReplicatedStore {
-    private static func checkSecretSpec(_ spec: SecretSpec) throws(Failure) {
+    private static func checkSecretSpec(_ spec: SecretSpec, _ at: ApplyContext) throws(Failure) {
         try Names.checkName(spec.name)
         try Names.checkLabels(labels: spec.labels)
-        try checkTemplating(templating: spec.templating)
-        if let driver = spec.driver {
-            guard !driver.name.isEmpty else { throw Failure(.invalid, "secret driver must have a name") }
-            throw Failure(.notFound, "plugin \"\(driver.name)\" not found")
-        }
+        try TemplateRules.checkDriver(of: spec, at)
+        try RotationRules.checkSpec(spec, level: at.level)
         guard spec.keep <= StoreLimits.maxVersionsKept else {
             throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a secret can be kept")
         }
@@ -148,19 +166,13 @@ extension ReplicatedStore {
         }
     }
 
-    private static func checkConfigSpec(_ spec: ConfigSpec) throws(Failure) {
+    private static func checkConfigSpec(_ spec: ConfigSpec, _ at: ApplyContext) throws(Failure) {
         try Names.checkName(spec.name)
         try Names.checkLabels(labels: spec.labels)
-        try checkTemplating(templating: spec.templating)
+        try TemplateRules.checkDriver(spec.templating, at)
         guard spec.keep <= StoreLimits.maxVersionsKept else {
             throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a config can be kept")
         }
-    }
-
-    private static func checkTemplating(templating driver: Driver?) throws(Failure) {
-        guard let driver else { return }
-        throw Failure(
-            .invalid, "template driver '\(driver.name)' is not known", why: "this version has no template drivers")
     }
 
     static func checkConfigData(data: Bytes) throws(Failure) {
@@ -219,8 +231,11 @@ extension ReplicatedStore {
         guard !users.isEmpty else { return }
         var failure = Failure(
             .conflict,
-            "\(kind) '\(name)' is in use by the following service\(users.count == 1 ? "" : "s"): "
-                + users.joined(separator: ", "))
+            "\(kind) '\(name)' is in use by the following \(users.kindAndNames.kind): "
+                + users.kindAndNames.names.joined(separator: ", "))
+        if let grant = users.compactMap(\.grantName).first {
+            failure.advice = "conclave grant update --\(kind)-rm \(name) \(grant), or conclave grant rm \(grant)"
+        }
         if let last = tasks.filter({ $0.desired >= .shutdown }).max(by: { $0.graceEnd < $1.graceEnd }) {
             let task = "task \(last.name)" + (services[last.serviceID] == nil ? ", whose service was removed," : "")
             let end = Moments.timestamp(Int64(clamping: last.graceEnd.rawValue))

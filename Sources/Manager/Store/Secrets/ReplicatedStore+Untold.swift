@@ -15,13 +15,13 @@ extension ReplicatedStore {
 
     /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
     func untoldTasks(of source: Source) -> [StoredTask] {
-        tasks(using: source).filter { $0.nodeID != .none && $0.frozen[source] == nil && $0.spec.isUntold(of: source) }
+        tasks(using: source).filter { $0.nodeID != .none && $0.frozen[source] == nil && isUntold($0.spec, of: source) }
     }
 
     /// Whether a task that the store took for ended may use a credential that nobody has kept valid for it.
     func mayUseRetiredCredential(_ task: StoredTask) -> Bool {
         task.spec.secretIDs.contains { id in
-            task.spec.isUntold(of: .secret(id))
+            isUntold(task.spec, of: .secret(id))
                 && secrets[id]?.versions.contains { $0.hook != nil && $0.created > task.meta?.created ?? .zero } == true
         }
     }
@@ -34,6 +34,7 @@ extension ReplicatedStore {
         let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)
         return kept.compactMap { version in
             let user = untold.first { task in
+                if task.isOfGrant { return task.mayHaveConsumer(of: version) }
                 let start = (task.status?.since ?? .zero).adding(
                     milliseconds: version.rolledBack ? Self.startMilliseconds : 0)
                 let mayHaveStartedWithIt = version.created <= start
@@ -43,11 +44,9 @@ extension ReplicatedStore {
             return user.map { (version.number, $0) }
         }
     }
-}
 
-extension TaskSpec? {
-    fileprivate func isUntold(of source: Source) -> Bool {
-        let references = references(following: [source])
+    func isUntold(_ spec: TaskSpec?, of source: Source) -> Bool {
+        let references = reactingFiles(of: spec, following: [source])
         return !references.isEmpty && !references.contains { $0.reaction.map { $0.notifies || $0.restart } == true }
     }
 }

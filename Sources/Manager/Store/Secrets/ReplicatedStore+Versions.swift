@@ -20,6 +20,7 @@ extension ReplicatedStore {
         guard reference.pin == 0 else { return SourceVersion(reference.source, reference.pin) }
         guard var due = dueVersion(of: reference.source, for: task) else { return nil }
         if let frozen = task.frozen[reference.source]?.version, frozen != due.version {
+            if mustVerify(due, beforeRestartOf: task) { due.next = due.version }
             due.version = frozen
             due.previous = 0
             due.trial = false
@@ -56,7 +57,7 @@ extension ReplicatedStore {
             due.attempt = rollout.attempt
             guard step.to != step.from else { return due }
             due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
-            due.trial = task.spec.files.contains {
+            due.trial = reactingFiles(of: task.spec).contains {
                 $0.source == source && $0.reaction?.verify.isEmpty == false
                     || $0.reaction?.verify == [Reaction.certificateCheck]
             }
@@ -78,7 +79,7 @@ extension ReplicatedStore {
     ///
     /// - Parameter set: sources whose rollout is about to begin.
     func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
-        let followed = task.spec.files.filter { $0.pin == 0 }
+        let followed = reactingFiles(of: task.spec).filter { $0.pin == 0 }
         var fixed = Set(followed.filter { $0.reaction?.restart == true }.map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
@@ -95,7 +96,7 @@ extension ReplicatedStore {
 /// The content of a new version.
 enum VersionContent {
     case envelope(Bytes)
-    case data(Bytes)
+    case data(Bytes, template: TemplateNames? = nil)
 }
 
 /// The version that a command asks for.
@@ -122,7 +123,9 @@ extension ReplicatedStore {
             let envelope = try? ValueEnvelope.decode(version.sealed)
             version.expires = envelope?.certificateEnd ?? .zero
             version.publicKey = envelope?.publicKey.copied() ?? Bytes()
-        case .data(let data):
+            version.template = envelope?.template
+        case .data(let data, let template):
+            version.template = template
             version.data = data.copied()
             let end = at.level >= FeatureLevel.sets ? CertificateEnd.find(in: data) : CertificateEnd.findFirst(in: data)
             version.expires = Timestamp(rawValue: UInt64(clamping: end ?? 0))
@@ -142,8 +145,12 @@ extension ReplicatedStore {
         if let change, change.rollback {
             number = try rollbackTarget(of: object, change.version)
             if at.level >= FeatureLevel.sets { along = try rollbackTargets(change.along, beside: object.source) }
+            along = Array(try completingSets([SourceVersion(object.source, number)] + along, at).dropFirst())
         } else if let content {
             number = try addVersion(content, to: &object, change, at)
+        }
+        if !at.defersCrossChecks, along.isEmpty, ![object.completed, currentVersion(of: object)].contains(number) {
+            try checkFollowers(of: object.source, taking: object[version: number]?.template)
         }
         object[version: number]?.annotate(change)
         let previous = firstLevelUsers(of: object.source, at).flatMap { ($0.previousSpec?.task).references }
@@ -165,7 +172,8 @@ extension ReplicatedStore {
     ) throws(Failure) -> UInt64 {
         let (number, isOver) = (object.newest?.number ?? 0).addingReportingOverflow(1)
         let version = Self.makeVersion(number, content, change, at)
-        if change != nil, let same = repeatableVersions(of: object).last(where: version.hasSameContent) {
+        let alike = repeatableVersions(of: object).filter { $0.template == version.template }
+        if change != nil, let same = alike.last(where: version.hasSameContent) {
             return same.number
         }
         try checkRoom(version.sealed.count + version.data.count)

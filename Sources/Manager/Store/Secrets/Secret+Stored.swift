@@ -29,7 +29,9 @@ extension Secret: StoredObject, StoredWithContents {
     }
 
     static func load(_ body: Bytes, into loader: inout StoreLoader) throws(StoreError) {
-        try loader.awaitContents(of: loader.decodeNewRow(Secret.self, body))
+        let secret = try loader.decodeNewRow(Secret.self, body)
+        guard secret.isObtained, secret.versions.isEmpty else { return try loader.awaitContents(of: secret) }
+        try secret.finishLoading(contents: [], into: &loader)
     }
 
     func finishLoading(contents: [Bytes], into loader: inout StoreLoader) throws(StoreError) {
@@ -47,6 +49,20 @@ struct SecretIndexes: Sendable {
     /// The number of versions whose envelopes each payload key wraps.
     var payloadEpochs: [UInt32: Int] = [:]
     var withDueHooks = OrderedMap<SecretID, Present>()
+    /// By `nextRotationRun`.
+    var byRotationRun = OrderedMap<CompositeKey<Timestamp, SecretID>, Present>()
+    var withRotationTrouble = OrderedMap<SecretID, Present>()
+    /// By the folded name of each seed.
+    var bySeed = OrderedMap<CompositeKey<String, SecretID>, Present>()
+
+    fileprivate mutating func markRotation(of secret: Secret, _ mark: Present?) {
+        for name in secret.spec?.rotation?.seedNames ?? [] { bySeed[CompositeKey(name.folded, secret.id)] = mark }
+        guard let status = secret.rotation else { return }
+        if let time = secret.nextRotationRun { byRotationRun[CompositeKey(time, secret.id)] = mark }
+        if !status.error.isEmpty || !status.warning.isEmpty || status.retry != .zero {
+            withRotationTrouble[secret.id] = mark
+        }
+    }
 }
 
 extension Indexes {
@@ -55,6 +71,8 @@ extension Indexes {
         if let old { secrets.byName[old.name.folded] = nil }
         if let new { secrets.byName[new.name.folded] = new.id }
         replaceVersioned(old, new)
+        if let old { secrets.markRotation(of: old, nil) }
+        if let new { secrets.markRotation(of: new, Present()) }
         if let old, old.hasDueHook { secrets.withDueHooks[old.id] = nil }
         if let new, new.hasDueHook { secrets.withDueHooks[new.id] = Present() }
         for version in new?.versions ?? [] {

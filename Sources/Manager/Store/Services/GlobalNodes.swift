@@ -27,6 +27,13 @@ extension TaskSpec {
     package var constraints: [Constraint] { (placement?.constraints ?? []).compactMap { try? Constraint($0) } }
 }
 
+extension ReplicatedStore {
+    /// The level that a node must have to run a task of `spec`; 0: any node can.
+    package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
+        max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0)
+    }
+}
+
 extension Node {
     package func hasRunner(for spec: TaskSpec) -> Bool { description?.runners.contains(spec.runner) ?? false }
 }

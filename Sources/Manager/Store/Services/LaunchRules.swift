@@ -70,9 +70,7 @@ extension LaunchRules {
         for case let reaction? in reactions + [program.reaction] {
             commands += [("a verify command", reaction.verify), ("an on-change command", reaction.command)]
         }
-        let stack = program.ulimits.last { $0.name == "stack" }?.soft ?? LaunchLimits.usualStackBytes
-        let bounds = LaunchLimits.executionBytes
-        let room = stack < 0 ? bounds.upperBound : min(max(Int(stack / 4), bounds.lowerBound), bounds.upperBound)
+        let room = Self.executionRoom(of: program)
         let environment = Self.stackBytes(of: program.environment)
         for (what, words) in commands {
             for (place, word) in words.enumerated() {
@@ -84,8 +82,15 @@ extension LaunchRules {
         }
     }
 
+    /// The bytes that a program's arguments and variables may take.
+    static func executionRoom(of program: ProgramSpec) -> Int {
+        let stack = program.ulimits.last { $0.name == "stack" }?.soft ?? LaunchLimits.usualStackBytes
+        let bounds = LaunchLimits.executionBytes
+        return stack < 0 ? bounds.upperBound : min(max(Int(stack / 4), bounds.lowerBound), bounds.upperBound)
+    }
+
     /// Each word has a final zero and a pointer.
-    private static func stackBytes(of words: [String]) -> Int { words.reduce(0) { $0 + $1.utf8.count + 9 } }
+    static func stackBytes(of words: [String]) -> Int { words.reduce(0) { $0 + $1.utf8.count + 9 } }
 
     /// A task is sent to its node in one message, in which each file has a copy of the service's reaction.
     private mutating func checkMessage() {
@@ -143,7 +148,8 @@ extension LaunchRules {
             environment.reduce(0) { $0 + $1.utf8.count + 1 }, "bytes in its environment",
             most: LaunchLimits.environmentBytes, why: why, try: Self.configAdvice)
         checkCount(
-            program.command.count + program.arguments.count, "words in its command", most: LaunchLimits.commandWords)
+            program.command.count + program.arguments.count + program.hiddenVariables.count, "words in its command",
+            most: LaunchLimits.commandWords)
         checkCount(program.groups.count, "groups", most: LaunchLimits.groups)
         if program.user.hasPrefix(":") || program.user.hasSuffix(":") {
             refuse("invalid user \(program.user.quoted)", try: "USER, or USER:GROUP")
@@ -218,7 +224,7 @@ extension ReplicatedStore {
         try ServiceRules.checkSize(of: spec)
         let faults = LaunchRules(spec).faults
         guard !faults.isEmpty else { return }
-        let held = indexes.services.byName[spec.name.folded].flatMap { services[$0]?.spec }
+        let held = indexes.services.byName[spec.qualifiedName.folded].flatMap { services[$0]?.spec }
         let known = Set(held.map { LaunchRules($0).faults.map(\.message) } ?? [])
         guard let fault = faults.first(where: { !known.contains($0.message) }), let task = spec.task else { return }
         // What apply would refuse anyway keeps its message and its code.

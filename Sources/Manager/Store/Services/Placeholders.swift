@@ -19,6 +19,8 @@ package struct Placeholders {
     private let node: Node?
     /// Whether `{{if}}` and `{{with}}` may be used; before level 7 a spec with them was refused.
     private var allowsConditions = true
+    /// Whether a variable may name a secret or a config; its node fills it in then.
+    private var allowsSecrets = true
     /// Built only when a text needs them: most specs have no placeholders.
     private lazy var facts = makeFacts()
     /// The remaining output budget for this task's texts, in bytes.
@@ -46,23 +48,25 @@ package struct Placeholders {
         node.name = "node"
         self.init(task, service, on: node)
         allowsConditions = level >= FeatureLevel.networks
+        allowsSecrets = level >= FeatureLevel.consumers
     }
 
-    private func makeFacts() -> JSON {
+    func makeFacts() -> JSON {
         let slot = task.slot > 0 ? "\(task.slot)" : "\(task.boundNode)"
+        let name = task.grantPosition?.grant ?? task.serviceName
         let platform: JSON = [
             "Architecture": .string(node?.facts.architecture ?? ""), "OS": .string(node?.facts.os ?? ""),
         ]
         return [
             "Service": [
-                "ID": .string("\(task.serviceID)"), "Name": .string(task.serviceName),
+                "ID": .string("\(task.serviceID)"), "Name": .string(name),
                 "Labels": Self.object(service?.spec?.labels ?? StringMap()),
             ],
             "Node": [
                 "ID": .string("\(task.nodeID)"), "Hostname": .string(node?.name ?? ""), "Platform": platform,
             ],
             "Task": [
-                "ID": .string("\(task.id)"), "Name": .string("\(task.serviceName).\(slot).\(task.id)"),
+                "ID": .string("\(task.id)"), "Name": .string("\(name).\(slot).\(task.id)"),
                 "Slot": .string(slot),
             ],
         ]
@@ -94,6 +98,10 @@ package struct Placeholders {
         for place in program.environment.indices where Self.isTemplate(program.environment[place]) {
             let parts = program.environment[place].split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, Self.isTemplate(parts[1]) else { continue }
+            if allowsSecrets, try TemplateRules.names(inVariable: String(parts[0]), String(parts[1])) != nil {
+                parsedBytes += parts[1].utf8.count
+                continue
+            }
             program.environment[place] = "\(parts[0])=\(try fill(String(parts[1]), "the variable \(parts[0])"))"
         }
         try fill(&program.hostname, "the host name")
@@ -132,7 +140,7 @@ package struct Placeholders {
         }
     }
 
-    private static func isTemplate(_ text: some StringProtocol) -> Bool {
+    static func isTemplate(_ text: some StringProtocol) -> Bool {
         // The search by characters takes tens of milliseconds for a large variable.
         text.utf8.contains(UInt8(ascii: "{")) && text.contains("{{")
     }

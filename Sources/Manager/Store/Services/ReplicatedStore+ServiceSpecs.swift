@@ -5,11 +5,17 @@ import Wire
 extension ReplicatedStore {
     /// Checks a service's spec and normalises its targets.
     func checkAndNormaliseSpec(_ spec: inout ServiceSpec, _ at: ApplyContext) throws(Failure) {
+        spec.task?.program?.variableTemplates = []
         try Names.checkLabels(labels: spec.labels)
         if !at.isOfFirstLevel { try ServiceRules.checkSize(of: spec) }
+        try GrantRules.checkGrant(spec, level: at.level)
         try ServiceRules.checkServiceSpec(spec)
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
+        }
+        // A log may hold such a spec, which an earlier version refused.
+        guard spec.task.nodeLevel <= at.level else {
+            throw Failure(.invalid, "variables, and verify beside a restart, need level \(FeatureLevel.consumers)")
         }
         try TaskRules.checkTaskSpec(task)
         _ = try Placeholders(tryOut: spec, level: at.level).filled(program)
@@ -17,18 +23,19 @@ extension ReplicatedStore {
         var targets: [Targets.Use] = []
         for place in program.secrets.indices {
             let target = try Self.target(of: program.secrets[place], isContainer)
-            targets.append(Targets.Use(kind: .secret, name: program.secrets[place].secretName, path: target.name))
+            targets.append(Targets.Use(.secret, program.secrets[place].secretName, at: target))
             program.secrets[place].target = target
         }
         for place in program.configs.indices {
             let target = try Self.target(of: program.configs[place], isContainer)
-            targets.append(Targets.Use(kind: .config, name: program.configs[place].configName, path: target.name))
+            targets.append(Targets.Use(.config, program.configs[place].configName, at: target))
             program.configs[place].target = target
         }
         try Targets.checkConflicts(targets)
         task.program = program
         spec.task = task
         try checkPresent(task, at)
+        try resolveTemplates(of: &spec, at)
     }
 
     private static func target(of reference: SecretReference, _ isContainer: Bool) throws(Failure) -> FileTarget {
@@ -51,6 +58,7 @@ extension ReplicatedStore {
         guard var target else {
             throw Failure(.invalid, "malformed \(kind.rawValue) reference, no target provided")
         }
+        guard !target.isVariable else { return target }
         target.name = try Targets.normalised(target.name, kind, elsewhere: isContainer)
         guard target.mode <= 0o777 else {
             throw Failure(.invalid, "invalid mode of target '\(target.name)': it must be at most 0777")
@@ -72,6 +80,7 @@ extension ReplicatedStore {
         var pins: [Source: UInt64] = [:]
         for reference in Optional(task).references {
             let (kind, name) = (reference.source.kind, reference.name)
+            try checkObtained(reference, at)
             guard hasVersion(reference) else {
                 throw Failure(
                     .notFound, "\(kind) \(name) has no version \(reference.pin)",
@@ -125,7 +134,7 @@ extension ReplicatedStore {
             return false
         }
         // A pin may be older than the secret's hooks.
-        return object.hook.isEmpty || version.credential == .prepared
+        return !object.hasCredential(reference.pin) || version.credential == .prepared
             || version.credential == .unspecified && pinnedVersions(of: reference.source).contains(reference.pin)
     }
 

@@ -8,9 +8,9 @@ extension ReplicatedStore {
         spec.labels.followStack(of: nil, at)
         try Names.checkService(spec.name)
         try checkAndNormaliseSpec(&spec, at)
-        if let other = indexes.services.byName[spec.name.folded] {
+        if let other = indexes.services.byName[spec.qualifiedName.folded] {
             let name = services[other]?.name ?? spec.name
-            throw Failure(.conflict, "name conflicts with an existing object: service \(name) already exists")
+            throw Failure(.conflict, "name conflicts with an existing object: \(name.asServiceOrGrant) already exists")
         }
         guard command.id != .none, services[command.id] == nil, !hasTasks(command.id) else {
             throw Self.idTaken(command.id)
@@ -18,6 +18,7 @@ extension ReplicatedStore {
         var service = Service()
         service.id = command.id
         service.spec = spec
+        if spec.isGrant { service.updateStatus = UpdateStatus(beginningAt: at) }
         service.userOrdinal = try freeOrdinal(at)
         updateJobStatus(of: &service, at)
         try checkFootprint(of: service, at)
@@ -28,19 +29,23 @@ extension ReplicatedStore {
 
     mutating func updateService(_ command: UpdateService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard var service = services[command.id] else { throw Self.notFound("service", command.id) }
-        try Self.checkRevision(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
-        if command.rollback { return try rollBack(service, at) }
+        try Self.checkRevision(
+            command.expected, service.meta?.specRevision ?? .zero, service.isGrant ? "grant" : "service",
+            service.spec?.name ?? "")
+        if command.rollback, !service.isGrant { return try rollBack(service, at) }
         var spec = command.spec ?? ServiceSpec()
         spec.labels.followStack(of: service.meta, at)
         // Swift may treat strings with different bytes as equal; the index compares bytes.
         try Names.checkService(spec.name)
-        guard spec.name == service.name, indexes.services.byName[spec.name.folded] == service.id else {
+        guard spec.qualifiedName == service.name, indexes.services.byName[spec.qualifiedName.folded] == service.id
+        else {
             throw Failure(.invalid, "renaming services is not supported")
         }
         guard spec.keepsMode(of: service.spec) else {
             throw Failure(.unimplemented, "service mode change is not allowed")
         }
         try checkAndNormaliseSpec(&spec, at)
+        if service.isGrant { return try updateGrant(service, to: spec, at) }
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
             service.replaceSpec(by: spec, at)

@@ -70,7 +70,7 @@ extension ReplicatedStore {
     ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
         let before = self
         var at = at
-        at.defersPortCheck = true
+        at.defersCrossChecks = true
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
         // Secrets, configs and networks first: the services name them.
@@ -107,6 +107,9 @@ extension ReplicatedStore {
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in try checkPortsAreFree(service) }
+        }
+        for target in targets {
+            try checkFollowers(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
         }
         return (rollout, isUnchanged && command.set)
     }
@@ -154,13 +157,14 @@ extension ReplicatedStore {
             return nil
         }
         if !publish.set { try Self.checkOwner(held.spec?.labels, publish.stack, "secret", spec.name) }
-        guard held.id == staged.id, held.newest?.number == staged.current else {
+        guard held.id == staged.id, spec.driver != nil || held.newest?.number == staged.current else {
             throw Self.changedMeanwhileFailure("secret", spec.name)
         }
         // The secret keeps its existing name, including its case, and the settings that a stack file lacks.
         spec.name = held.name
         spec.keep = held.keep
         spec.hook = held.hook
+        spec.keepRotation(of: held)
         spec.labels.followStack(of: held.meta, at)
         var command = UpdateSecret {
             $0.id = held.id
@@ -194,8 +198,11 @@ extension ReplicatedStore {
             try Self.checkOwner(held.spec?.labels, publish.stack, "config", spec.name)
             command.spec = held.spec
             command.spec?.labels = spec.labels
+            if at.level >= FeatureLevel.consumers { command.spec?.templating = spec.templating }
         }
-        if publish.set || held[version: currentVersion(of: held)]?.data != staged.data { command.data = staged.data }
+        let current = held[version: currentVersion(of: held)]
+        let changesKind = (current?.template == nil) != (command.spec?.templating == nil)
+        if publish.set || changesKind || current?.data != staged.data { command.data = staged.data }
         return try changeConfig(command, at)
     }
 
@@ -203,6 +210,7 @@ extension ReplicatedStore {
     private mutating func publish(
         _ staged: StagedService, _ stack: String, _ at: ApplyContext
     ) throws(Failure) -> ServiceID {
+        guard staged.spec?.isGrant != true else { throw Failure(.invalid, "a stack can't have a grant") }
         var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
         guard let held = indexes.services.byName[spec.name.folded].flatMap({ services[$0] }) else {
             let command = CreateService {

@@ -11,6 +11,7 @@ extension ReplicatedStore {
             let before = task
             assignTask(&task, change.nodeID, at)
             if task.desired < change.desired { task.desired = change.desired }
+            if task.isOfGrant { task.renewed = max(task.renewed, change.renewed) }
             if let status = change.status { applyTaskStatus(status, &task) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
@@ -65,7 +66,7 @@ extension ReplicatedStore {
 
     private mutating func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
-        guard task.boundNode == .none || task.boundNode == node else { return }
+        guard task.boundNode == .none || task.boundNode == node, isWithinGrant(task, on: node) else { return }
         guard at.level < FeatureLevel.networks || connectTask(&task, on: node) else { return }
         task.nodeID = node
         freezeVersions(of: &task)
@@ -108,6 +109,7 @@ extension ReplicatedStore {
         service.updateStatus = status
         if progress.rollback {
             guard service.canRollBack else { return }
+            if service.isGrant { return rollBackGrant(service, at) }
             service.swapSpecs()
             updateJobStatus(of: &service, isRollback: true, at)
             // The spec that has just failed is not kept as a rollback target.

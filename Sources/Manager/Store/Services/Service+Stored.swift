@@ -19,7 +19,8 @@ extension Service: StoredObject {
     func auditDetail(in store: borrowing ReplicatedStore) -> String {
         let secrets = store.secrets
         let names = (spec?.task).secretIDs.compactMap { secrets[$0]?.name }
-        return names.isEmpty ? "" : "uses " + names.joined(separator: ",")
+        let uses = names.isEmpty ? [] : ["uses " + names.joined(separator: ",")]
+        return (uses + (isGrant ? [store.nodesText(of: self)] : [])).joined(separator: " ")
     }
 
     func save(to saved: inout SavedStore) throws(Failure) {
@@ -37,6 +38,7 @@ extension Service: StoredObject {
 
 struct ServiceIndexes: Sendable {
     var byName: [String: ServiceID] = [:]
+    var grants = OrderedMap<ServiceID, Present>()
     /// Covers current specs, and the specs that a running update may roll back to.
     var bySecret = OrderedMap<CompositeKey<SecretID, ServiceID>, Present>()
     var byConfig = OrderedMap<CompositeKey<ConfigID, ServiceID>, Present>()
@@ -47,12 +49,14 @@ extension Indexes {
         footprint.replace(old, new)
         if let old {
             services.byName[old.name.folded] = nil
+            if old.isGrant { services.grants[old.id] = nil }
             for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
             for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
             ordinals.addCount(-1, of: old.userOrdinal)
         }
         if let new {
             services.byName[new.name.folded] = new.id
+            if new.isGrant { services.grants[new.id] = Present() }
             for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
             for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
             ordinals.addCount(1, of: new.userOrdinal)

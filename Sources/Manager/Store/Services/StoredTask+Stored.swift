@@ -46,6 +46,11 @@ struct TaskIndexes: Sendable {
 
 extension Indexes {
     fileprivate mutating func replace(_ old: StoredTask?, _ new: StoredTask?) {
+        if let old, let new, old.serviceRevision != new.serviceRevision {
+            // A folder has taken its grant's new spec.
+            replace(old, nil)
+            return replace(nil, new)
+        }
         if let old, new == nil { footprint.countTask(old, -1) }
         if let new, old == nil { footprint.countTask(new, 1) }
         let oldNode = old?.nodeID ?? .none

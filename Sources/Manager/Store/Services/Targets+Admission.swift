@@ -18,7 +18,7 @@ extension Targets {
             + program.configs.map { (kind: Kind.config, name: $0.configName, target: $0.target) }
         let mounts = program.mounts.map { (parts: $0.target.pathParts, mount: $0) }
         var uses: [Use] = []
-        for (kind, name, target) in references {
+        for (kind, name, target) in references where target?.isVariable != true {
             // Apply refuses a malformed target, in Swarm's words.
             guard let path = try? normalised(target?.name ?? "", kind, elsewhere: task.container != nil) else { return }
             guard path.pathParts.count <= FileLocation.maxParts else {

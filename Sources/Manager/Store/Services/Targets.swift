@@ -78,3 +78,11 @@ package enum Targets {
         }
     }
 }
+
+extension Targets.Use {
+    /// A variable counts with its hidden file.
+    init(_ kind: Targets.Kind, _ name: String, at target: FileTarget) {
+        let hidden = target.isVariable ? target.locations(in: kind.tree).first : nil
+        self.init(kind: kind, name: name, path: hidden.map { "\($0.tree.folder)/\($0.path)" } ?? target.name)
+    }
+}

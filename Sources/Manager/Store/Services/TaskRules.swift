@@ -4,7 +4,11 @@ import Model
 enum TaskRules {
     static func checkTaskSpec(_ task: TaskSpec) throws(Failure) {
         guard let program = task.program else { throw Failure(.invalid, "TaskSpec: missing runtime") }
-        if let container = task.container { try checkContainer(container) } else { try checkProcess(task, program) }
+        if let container = task.container {
+            try checkContainer(container)
+        } else if task.grant == nil {
+            try checkProcess(task, program)
+        }
         for variable in program.environment {
             guard let name = variable.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).first,
                 !name.isEmpty, variable.utf8.contains(UInt8(ascii: "=")), !variable.utf8.contains(0)
@@ -19,10 +23,11 @@ enum TaskRules {
             throw Failure(
                 .invalid, "a service can have at most \(StoreLimits.references) references to secrets and configs")
         }
-        try checkReaction(program.reaction, of: "the service")
+        try checkReaction(program.reaction, of: task.grant == nil ? "the service" : "the grant")
         for reference in Optional(task).files {
             try checkReaction(reference.reaction, of: "\(reference.source.kind) \(reference.name)")
         }
+        try VariableRules.checkVariables(of: program)
         try checkHealthCheck(program.health)
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
@@ -114,10 +119,6 @@ enum TaskRules {
             throw refusal("a change can be followed by only one of signal, exec and restart")
         }
         guard SignalName.number(reaction.signal) != nil else { throw refusal("there is no signal \(reaction.signal)") }
-        guard !reaction.restart || reaction.verify.isEmpty else {
-            throw refusal(
-                "a task that is restarted never gets the new file", try: "a health check, which guards a restart")
-        }
         for words in [reaction.verify, reaction.command]
         where words.first == "" || words.contains(where: { $0.utf8.contains(0) }) {
             throw refusal("a command needs a program, and can't have a zero byte")

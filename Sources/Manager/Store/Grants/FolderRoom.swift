@@ -1,0 +1,22 @@
+import Model
+import Wire
+
+/// What is left of one node's bounds for folders. Ended folders count until the planner removes them.
+package struct FolderRoom {
+    private var folders = GrantLimits.positionsPerNode
+    private var files = GrantLimits.filesPerNode
+    private var bytes = GrantLimits.specBytesPerNode
+
+    /// - Parameter tasks: all tasks of the node.
+    package init(beside tasks: [StoredTask]) {
+        for task in tasks where task.isOfGrant { countFolder(of: task.spec) }
+    }
+
+    package var isFull: Bool { min(folders, files, bytes) <= 0 }
+
+    package mutating func countFolder(of spec: TaskSpec?) {
+        folders -= 1
+        files -= spec?.fileCount ?? 0
+        bytes -= spec?.encodedSize ?? 0
+    }
+}

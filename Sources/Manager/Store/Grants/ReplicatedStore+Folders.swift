@@ -1,0 +1,39 @@
+import Model
+
+// MARK: - What consumers say about versions
+
+extension ReplicatedStore {
+    /// The verdict on a grant's folder, where it overrules that of the ledger's lines for `sources`.
+    func folderVerdict(of sources: Set<Source>, by task: StoredTask, _ status: TaskStatus, ledger: [HeldVersion])
+        -> DeliveryStatus?
+    {
+        guard task.isOfGrant else { return nil }
+        guard condition(of: task.nodeID)?.isDown == false else { return .behind("its node is down") }
+        guard let folder = status.folder else { return .behind("its node has not reported its consumers") }
+        for failed in folder.failedWith where sources.contains(failed.source) {
+            guard let rollout = versioned(failed.source).flatMap({ activeRollout(of: $0) }),
+                rollout.attempt == failed.attempt
+            else { continue }
+            return .failed(folder.failure)
+        }
+        guard folder.revision != task.serviceRevision else { return nil }
+        // A folder that has refused a new file of its grant can't show any other change.
+        let refused = ledger.first { $0.stage == .failed && $0.shown == 0 }
+        return refused.map { .failed($0.error) } ?? .behind("the change of its grant is under way")
+    }
+
+    /// The secrets whose old credentials are kept for a folder, since its consumers are not told of changes.
+    package func sourcesKept(for folder: StoredTask) -> Set<Source> {
+        let kept = folder.spec.secretIDs.compactMap { secrets[$0] }.filter { secret in
+            secret.oldCredentials.contains(where: folder.mayHaveConsumer) && isUntold(folder.spec, of: secret.source)
+        }
+        return Set(kept.map(\.source))
+    }
+}
+
+extension StoredTask {
+    /// Whether a consumer of this folder may have started with a replaced version. Consumers start at any time.
+    func mayHaveConsumer(of version: StoredVersion) -> Bool {
+        max(meta?.specRevision ?? .zero, renewed) < version.hook?.keptUntil ?? .zero
+    }
+}

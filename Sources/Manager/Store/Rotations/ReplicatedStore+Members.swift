@@ -1,0 +1,101 @@
+import Model
+import Wire
+
+// MARK: - The sets that drivers give
+
+// The secret with the driver is the set's head. All members get a version together, with one number. Only the head runs
+// programs: a member's credential is released like any other, and the head's once no member's is left.
+
+extension ReplicatedStore {
+    /// In the order of their fields.
+    package func members(of head: Secret) -> [Secret] { head.rotationSpec.memberNames.compactMap { secret(named: $0) } }
+
+    func head(of member: Secret) -> Secret { member.head.isEmpty ? member : secret(named: member.head) ?? member }
+
+    /// Whether the completed version exists, and so does its credential if it has one.
+    func hasValidValue(_ secret: Secret) -> Bool {
+        guard secret[version: secret.completed] != nil else { return false }
+        return !secret.hasCredential(secret.completed)
+            || head(of: secret)[version: secret.completed]?.credential == .prepared
+    }
+
+    /// Refuses a reference to a driver's value that does not work.
+    func checkObtained(_ reference: SourceReference, _ at: ApplyContext) throws(Failure) {
+        guard case .secret(let id) = reference.source, let secret = secrets[id], secret.isObtained else { return }
+        if reference.pin != 0, !pinnedVersions(of: secret.source).contains(reference.pin) {
+            try checkNotEnded(SourceVersion(secret.source, reference.pin), at)
+        }
+        guard !at.isPreview, !hasValidValue(secret) else { return }
+        let head = head(of: secret)
+        throw Failure(
+            .conflict, "secret \(secret.name) has no valid value yet", why: head.rotation?.error ?? "",
+            try: "conclave secret rotate --wait \(head.name)")
+    }
+
+    func checkMembers(of head: Secret, after old: Secret?) throws(Failure) {
+        let names = head.rotationSpec.memberNames
+        for name in names {
+            guard let held = secret(named: name), held.head != head.name else { continue }
+            guard let old, held.head.isEmpty, held.isPlain, held.meta?.stack == old.meta?.stack,
+                seededSecrets(of: held).isEmpty
+            else {
+                throw Failure(
+                    .conflict, "secret \(name) already exists", try: "another name for that member of the set")
+            }
+        }
+        guard let old, old.spec?.driver != nil else { return }
+        guard head.spec?.driver != nil || !old.versions.isEmpty else {
+            throw Failure(.conflict, "secret \(old.name) has no value yet", try: "conclave secret rm \(old.name)")
+        }
+        for member in formerMembers(of: head, after: old) {
+            if member.versions.isEmpty { try checkIsNoSeed(member) }
+            guard head.spec?.driver != nil, member.newest?.obtained != nil else { continue }
+            throw Failure(
+                .conflict, "secret \(member.name) can't leave the set of \(head.name)",
+                why: "its value would not be renewed", try: "conclave secret rm \(member.name)")
+        }
+    }
+
+    /// Creates, adopts and lets go of members, as the spec says that has passed `checkMembers`.
+    mutating func arrangeMembers(of head: Secret, after old: Secret?, _ at: ApplyContext) {
+        for var member in old.map({ formerMembers(of: head, after: $0) }) ?? [] {
+            member.forgetDriver()
+            if member.versions.isEmpty { removeObject(member, at) } else { put(member, at) }
+        }
+        for name in head.rotationSpec.memberNames {
+            let held = secret(named: name)
+            var member = held ?? newMember(name, of: head, at)
+            (member.head, member.rotation) = (head.name, nil)
+            member.spec?.keep = head.keep
+            if member != held { put(member, at) }
+        }
+    }
+
+    /// Takes a member that is being removed out of its head's spec.
+    mutating func leaveSet(_ member: Secret, _ at: ApplyContext) {
+        guard !member.head.isEmpty, var head = secret(named: member.head) else { return }
+        for pair in head.rotationSpec.members.pairs where pair.value.folded == member.name.folded {
+            head.spec?.rotation?.members[pair.key] = nil
+        }
+        head.rotation?.turn = at.index
+        put(head, at, spec: true)
+    }
+
+    private func formerMembers(of head: Secret, after old: Secret) -> [Secret] {
+        members(of: old).filter { member in !head.rotationSpec.memberNames.contains { $0.folded == member.name.folded }
+        }
+    }
+
+    private func newMember(_ name: String, of head: Secret, _ at: ApplyContext) -> Secret {
+        var hash = RollingHash(at.index.rawValue)
+        var member = Secret()
+        repeat {
+            hash.fold(head.id.bytes)
+            let high = hash.value
+            hash.fold(at.time.rawValue)
+            member.id = SecretID(high: high | 1, low: hash.value)
+        } while secrets[member.id] != nil
+        member.spec = SecretSpec { ($0.name, $0.labels) = (name, head.spec?.labels ?? [:]) }
+        return member
+    }
+}

@@ -1,0 +1,129 @@
+import Bytes
+import Model
+import Wire
+
+// MARK: - The versions that a rotation's run brings
+
+extension ReplicatedStore {
+    /// A version for the secret and for each of its members.
+    ///
+    /// - Throws: why the run counts as failed.
+    func makeVersions(_ result: RotationResult, of head: Secret, _ at: ApplyContext) throws(Failure) -> [StoredVersion]
+    {
+        guard result.error.isEmpty else { throw Failure(.unavailable, result.error) }
+        if let obstacle = rotationObstacle(of: head) { throw Failure(.conflict, obstacle) }
+        try checkRoom(at.sealed.count)
+        let (set, request, number) = ([head] + members(of: head), head.rotation?.request, nextNumber(of: head))
+        guard result.sizes.count == set.count, (result.obtained == nil) == (head.spec?.driver == nil) else {
+            throw Failure(.invalid, "the values do not match the secret's set")
+        }
+        var (rest, made) = (at.sealed.array[...], [StoredVersion]())
+        for (secret, size) in zip(set, result.sizes) {
+            let envelope = Bytes(Array(rest.prefix(Int(clamping: size))))
+            rest = rest.dropFirst(envelope.count)
+            try Self.checkEnvelope(envelope: envelope)
+            var version = Self.makeVersion(number, .envelope(envelope), nil, at)
+            version.actor?.name = "rotation"
+            version.note = request?.note ?? ""
+            if let obtained = result.obtained {
+                version.record(obtained, isHead: secret.id == head.id)
+            } else {
+                version.recipe = head.rotation?.recipe ?? ""
+                version.inheritLife(of: secret[version: secret.completed])
+            }
+            if let end = version.expires.unlessZero, end <= at.time,
+                version.obtained?.expires == end
+                    || request?.force != true && secret[version: secret.completed]?.expires ?? .zero > at.time
+            {
+                throw Failure(.invalid, "the new value of \(secret.name) ended on \(end.wholeSecondsText)")
+            }
+            made.append(version)
+        }
+        if made[0].obtained?.renews == .zero, let end = made.compactMap(\.expires.unlessZero).min() {
+            made[0].obtained?.renews = at.time.twoThirds(to: end)
+        }
+        return made
+    }
+
+    /// Stores the head, and the versions unless the set has their content.
+    ///
+    /// - Returns: the version to roll out; `nil`: none.
+    mutating func storeVersions(_ made: [StoredVersion], of head: Secret, _ result: RotationResult, _ at: ApplyContext)
+        -> UInt64?
+    {
+        var set = [head] + members(of: head)
+        // The time to ask again belongs to the source, whichever of its values is in use.
+        if let obtained = result.obtained, obtained.renews != .zero, obtained.expires == .zero {
+            set[0][version: head.completed]?.obtained?.renews = obtained.renews
+        }
+        let current = currentVersion(of: head)
+        guard let same = [current, head.newest?.number ?? 0].first(where: { Self.repeats(made, $0, of: set) }) else {
+            for (secret, version) in zip(set, made) { addRotatedVersion(version, to: secret, at) }
+            return made[0].number
+        }
+        for place in set.indices { set[place][version: same]?.refresh(from: made[place], result) }
+        let isUnprepared = head.rotation?.error.isEmpty == false && head[version: same]?.obtained?.prepares == true
+        let isWanted = same == current ? !hasValidValue(head) : head.rotation?.request?.force == true || isUnprepared
+        if same != current, !isWanted, activeRollout(of: head)?.state != .staged {
+            set[0].rotation?.warning =
+                "its source still gives version \(same), which was rolled back; to try that again: "
+                + "conclave secret rotate --force \(head.name)"
+        }
+        for secret in set { putSilently(secret) }
+        return isWanted ? same : nil
+    }
+
+    /// Whether the source still gives the content whose rollout was taken back.
+    func repeatsRefused(_ made: [StoredVersion], of head: Secret) -> Bool {
+        guard let newest = head.newest, newest.rolledBack, newest.number != currentVersion(of: head) else {
+            return false
+        }
+        return Self.repeats(made, newest.number, of: [head] + members(of: head))
+    }
+
+    private static func repeats(_ made: [StoredVersion], _ number: UInt64, of set: [Secret]) -> Bool {
+        zip(set, made).allSatisfy { secret, new in
+            guard let old = secret[version: number], !old.isGivenUp || old.obtained?.prepares == true else {
+                return false
+            }
+            return old.hasSameContent(as: new) && old.obtained?.handle ?? "" == new.obtained?.handle ?? ""
+        }
+    }
+
+    private mutating func addRotatedVersion(_ version: StoredVersion, to secret: Secret, _ at: ApplyContext) {
+        var secret = secret
+        var standing = secret.standing ?? Standing()
+        standing.completed = secret.versions.isEmpty ? version.number : secret.completed
+        secret.standing = standing
+        if version.obtained?.sole == true {
+            for place in secret.versions.indices { secret.versions[place].obtained?.revoked = true }
+        }
+        secret.versions.append(version)
+        pruneVersions(&secret, sparing: version.number)
+        put(secret, at, spec: true)
+    }
+}
+
+extension StoredVersion {
+    fileprivate mutating func record(_ given: Obtained, isHead: Bool) {
+        var given = given
+        if !isHead { (given.driver, given.seeds) = (nil, []) }
+        expires = given.expires.unlessZero ?? expires
+        if given.isLease { hook = HookStatus { $0.state = .prepared } }
+        obtained = given
+    }
+
+    /// A generated value lives as long as the one before it.
+    fileprivate mutating func inheritLife(of old: StoredVersion?) {
+        guard let old, old.expires > old.created else { return }
+        expires = created.adding(milliseconds: max(1000, (old.expires.rawValue - old.created.rawValue) / 1_000_000))
+    }
+
+    /// Takes over what a driver says about the same value now, such as the later end of a renewed lease.
+    fileprivate mutating func refresh(from new: StoredVersion, _ result: RotationResult) {
+        let kept = new.expires == expires && result.obtained?.renews == .zero ? obtained?.renews : nil
+        obtained = new.obtained
+        if let kept, expires != .zero { obtained?.renews = kept }
+        expires = new.expires.unlessZero ?? expires
+    }
+}

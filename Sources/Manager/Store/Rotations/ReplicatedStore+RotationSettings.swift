@@ -1,0 +1,115 @@
+import Bytes
+import Model
+import Wire
+
+// MARK: - What a user's command does to a secret's rotations
+
+extension ReplicatedStore {
+    /// Checks a secret that a command creates or changes, and brings its `RotationStatus` in line. Stores nothing.
+    func settleRotation(of secret: inout Secret, after old: Secret?, _ change: VersionChange?, _ at: ApplyContext)
+        throws(Failure)
+    {
+        guard at.level >= FeatureLevel.drivers else { return }
+        let (spec, isAsked) = (secret.rotationSpec, change?.rotate == true)
+        try checkOwnership(of: secret, after: old, isAsked: isAsked, at)
+        if spec.seeds != old?.rotationSpec.seeds { try checkSeeds(of: secret) }
+        try checkMembers(of: secret, after: old)
+        if old?.spec?.driver != nil, secret.spec?.driver == nil { secret.forgetDriver() }
+        guard secret.spec?.driver != nil || spec.isScheduled || isAsked || secret.rotation != nil else { return }
+
+        var status = secret.rotation ?? RotationStatus()
+        let hasOtherInputs = secret.hasOtherInputs(than: old)
+        let hasOtherSchedule = spec.schedule != old?.rotationSpec.schedule
+        if secret.spec?.driver == nil {
+            status.recipe = secret.versions.last { !$0.recipe.isEmpty }?.recipe ?? status.recipe
+            if spec.isScheduled || isAsked { try Self.checkGenerated(secret, status, isNew: hasOtherSchedule) }
+        }
+        if hasOtherSchedule { status.next = spec.hasTimetable ? change?.nextRotation ?? .zero : .zero }
+        if hasOtherSchedule && !spec.isScheduled && !secret.versions.isEmpty { status.settleDebt() }
+        if hasOtherInputs || hasOtherSchedule { (status.turn, status.retry) = (at.index, .zero) }
+        if isAsked || hasOtherInputs && secret.spec?.driver != nil {
+            status.asked = at.index
+            status.owed = status.owed.unlessZero ?? at.time
+            status.request = isAsked ? change : nil
+        }
+        secret.rotation = status
+        if isAsked, change?.force == true { secret.redirectFailedRetires(at) }
+    }
+
+    /// Refuses what would go around a driver.
+    private func checkOwnership(of secret: Secret, after old: Secret?, isAsked: Bool, _ at: ApplyContext)
+        throws(Failure)
+    {
+        let main = secret.head.isEmpty ? secret.name : secret.head
+        guard !secret.isObtained || at.sealed.isEmpty else {
+            throw Failure(
+                .invalid, "When using secret driver secret data must be empty",
+                why: "a driver gives secret \(secret.name) its values",
+                try:
+                    "conclave secret rotate \(main); or to give them yourself: conclave secret update --driver \"\" \(main)"
+            )
+        }
+        guard secret.head.isEmpty || !isAsked && secret.isPlain else {
+            throw Failure(
+                .invalid, "secret \(secret.name) is rotated together with \(main)", try: "the same command for \(main)")
+        }
+        guard let was = old?.spec?.driver?.name, secret.spec?.driver != nil, was != secret.driverName,
+            secret.versions.contains(where: \.isUnretired)
+        else { return }
+        throw Failure(
+            .conflict, "secret \(main) can't get another driver", why: "only \(was) can retire its credentials",
+            try: "a new secret; or to leave them valid, first: conclave secret update --driver \"\" \(main)")
+    }
+
+    private static func checkGenerated(_ secret: Secret, _ status: RotationStatus, isNew: Bool) throws(Failure) {
+        guard !status.recipe.isEmpty else {
+            throw Failure(
+                .invalid, "secret \(secret.name) can't be rotated",
+                why: "its value is neither generated nor given by a driver",
+                try: "give it --generate password, or a --driver")
+        }
+        guard isNew, secret.rotationSpec.schedule == RotationSpec.atExpiry, secret.newest?.expires == .zero else {
+            return
+        }
+        throw Failure(.invalid, "the value of secret \(secret.name) never expires", try: "add --expires 90d")
+    }
+}
+
+extension RotationStatus {
+    /// Drops the rotation that is owed or under way.
+    mutating func cancelRun(_ at: ApplyContext) {
+        (turn, asked, rolloutID) = (at.index, .zero, .none)
+        settleDebt()
+    }
+
+    /// No rotation is owed or failing any more.
+    mutating func settleDebt() {
+        (failures, error) = (0, "")
+        if asked == .zero { (owed, request) = (.zero, nil) }
+    }
+}
+
+extension Secret {
+    /// Whether the spec asks for no program, schedule or template.
+    var isPlain: Bool {
+        spec?.driver == nil && spec?.templating == nil && hook.isEmpty && rotationSpec == RotationSpec()
+    }
+
+    /// Makes the versions ordinary ones. As when hooks are removed, their credentials stay as they are.
+    mutating func forgetDriver() {
+        (rotation, head) = (nil, "")
+        for place in versions.indices {
+            versions[place].obtained = nil
+            if hook.isEmpty || versions[place].number != completed { versions[place].hook = nil }
+        }
+    }
+
+    /// Lets each `retire` that fails use the present options, as it must once a server has moved.
+    fileprivate mutating func redirectFailedRetires(_ at: ApplyContext) {
+        let driver = spec?.driver
+        for place in versions.indices where versions[place].hasFailedRetire {
+            versions[place].obtained?.driver = driver
+            versions[place].hook?.since = at.index
+        }
+    }
+}

@@ -1,0 +1,170 @@
+import Bytes
+import Model
+import Wire
+
+// A rotation:
+//
+//     waiting ──time, or asked──▶ due ──new content──▶ rolling out ──────────completed───────▶ waiting
+//        ▲                        │ ▲                      │
+//        └──────same content──────┤ └──pause── failed ◀────┘ prepare failed
+//                                 └──────────────▲
+//
+// One entry stores a run's versions and moves the schedule on, so no change of leader skips or doubles a rotation.
+
+extension ReplicatedStore {
+    private static let longestRenewalPauseMilliseconds: UInt64 = 3_600_000
+
+    /// The runs that are due, the most urgent first. The cost does not grow with the secrets that are not due.
+    package func dueRotations(at time: Timestamp) -> [HookCall] {
+        indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.compactMap { pair in
+            guard let secret = secrets[pair.key.second], let status = secret.rotation,
+                status.asked != .zero || blockingRollout(of: secret, at: time) == nil
+            else { return nil }
+            return HookCall(secret: secret.id, version: nextNumber(of: secret), program: .obtain, since: status.turn)
+        }
+    }
+
+    /// Why no value may be made now; `nil`: one may.
+    package func rotationObstacle(of secret: Secret) -> String? {
+        secret.versions.count < StoreLimits.rotatedVersions && nextNumber(of: secret) != 0
+            ? nil : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet"
+    }
+
+    /// A rollout under way holds rotations back, unless it is paused and has no way back.
+    func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
+        activeRollout(of: secret).flatMap { $0.state == .paused && endOfWayBack($0, at: time) != nil ? nil : $0 }
+    }
+
+    mutating func recordRotation(_ result: RotationResult, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard var secret = secrets[result.secretID], var status = secret.rotation, status.turn == result.turn else {
+            throw Failure(.conflict, "the secret was changed while it was being rotated")
+        }
+        var outcome = Self.successOutcome(secret.id, at)
+        status.turn = at.index
+        status.owed = min(secret.nextRotation ?? at.time, at.time)
+        if status.asked == result.asked { status.asked = .zero }
+        secret.rotation = status
+        let made: [StoredVersion]
+        do throws(Failure) { made = try makeVersions(result, of: secret, at) } catch {
+            secret.recordFailure(error.message, isRefusal: result.refused, at)
+            put(secret, at)
+            return outcome
+        }
+        secret.rotation?.next = result.next
+        secret.rotation?.warning = result.warning.abridged
+        guard let number = storeVersions(made, of: secret, result, at) else {
+            if repeatsRefused(made, of: secret) {
+                postponeRotation(of: secret.id, at)
+            } else {
+                finishRotation(of: secret.id, at)
+            }
+            return outcome
+        }
+        let targets = ([secret] + members(of: secret)).map { SourceVersion($0.source, number) }
+        // A rollout that this one supersedes must not end the rotation.
+        amendRotation(of: secret.id) { $0.rolloutID = .none }
+        let rollout = rollOut(targets, rolloutSpec(for: secret, result, at), at).rollout
+        amendRotation(of: secret.id) { ($0.rolloutID, $0.error) = (rollout, "") }
+        if rollout == .none { finishRotation(of: secret.id, at) } else { pauseRenewal(of: secret.id, at) }
+        (outcome.version, outcome.rolloutID) = (number, rollout)
+        return outcome
+    }
+
+    /// Ends the rotations whose rollout has ended.
+    mutating func noticeEnd(of rollout: Rollout, _ at: ApplyContext) {
+        for step in rollout.steps where secrets[step.secretID]?.rotation?.rolloutID == rollout.id {
+            amendRotation(of: step.secretID) { $0.rolloutID = .none }
+            switch rollout.state {
+            case .completed: finishRotation(of: step.secretID, at)
+            case .rolledBack:
+                let warning = "version \(step.to) was rolled back: \(rollout.message)".abridged
+                amendRotation(of: step.secretID) { $0.warning = warning }
+                postponeRotation(of: step.secretID, at)
+            default: amendRotation(of: step.secretID) { $0.settleDebt() }
+            }
+        }
+    }
+
+    /// A rotation that tasks have refused stays owed, and so becomes overdue. Trying again disturbs tasks, so that waits
+    /// for the next regular time; a secret without one owes nothing.
+    private mutating func postponeRotation(of id: SecretID, _ at: ApplyContext) {
+        pauseRenewal(of: id, at)
+        let renewal = secrets[id]?.renewalTime
+        amendRotation(of: id) { status in
+            let times = [status.next.unlessZero, renewal.map { max($0, status.retry) }]
+            guard let retry = times.compactMap({ $0 }).min() else { return status.settleDebt() }
+            (status.failures, status.error, status.retry) = (1, "", retry)
+            if status.asked == .zero { status.request = nil }
+        }
+    }
+
+    /// A rotation whose `prepare` has failed is tried again like one whose `obtain` has.
+    mutating func noticeFailedPrepare(_ result: HookResult, in rollout: Rollout, _ at: ApplyContext) {
+        guard var secret = secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
+        secret.rotation?.rolloutID = .none
+        secret.recordFailure("prepare failed \(result.error)", isRefusal: result.refused, at)
+        putSilently(secret)
+    }
+
+    func nextNumber(of head: Secret) -> UInt64 {
+        (([head] + members(of: head)).compactMap { $0.newest?.number }.max() ?? 0) &+ 1
+    }
+
+    private func rolloutSpec(for secret: Secret, _ result: RotationResult, _ at: ApplyContext) -> RolloutSpec {
+        guard !secret.versions.isEmpty else { return RolloutSpec() }
+        var spec = secret.rotation?.request?.rollout ?? secret.rotationSpec.rollout ?? RolloutSpec()
+        spec.rollback = false
+        let old = SourceVersion(secret.source, secret.completed)
+        guard result.obtained?.sole == true || endOfValue(old, at: at.time) != nil else { return spec }
+        // The tasks' value does not work any more, so every batch would prolong an outage.
+        var pace = spec.pace ?? UpdateConfig()
+        pace.parallelism = 0
+        (spec.pace, spec.canary) = (pace, 0)
+        return spec
+    }
+
+    private mutating func finishRotation(of id: SecretID, _ at: ApplyContext) {
+        let isOutdated = secrets[id].map(hasOutdatedLease) == true
+        amendRotation(of: id) { status in
+            status.settleDebt()
+            status.last = at.time
+            if isOutdated { status.owed = at.time }
+        }
+        pauseRenewal(of: id, at)
+    }
+
+    /// A version that is still due for renewal after a run must not cause the next run at once.
+    private mutating func pauseRenewal(of id: SecretID, _ at: ApplyContext) {
+        guard let secret = secrets[id] else { return }
+        let pause = min(secret.twelfthOfLifeMilliseconds ?? 60_000, Self.longestRenewalPauseMilliseconds)
+        let isDue = secret.renewalTime.map { $0 <= at.time } == true
+        amendRotation(of: id) { $0.retry = isDue ? at.time.adding(milliseconds: pause) : .zero }
+    }
+
+    private mutating func amendRotation(of id: SecretID, _ edit: (inout RotationStatus) -> Void) {
+        guard var secret = secrets[id], var status = secret.rotation else { return }
+        edit(&status)
+        secret.rotation = status
+        putSilently(secret)
+    }
+}
+
+extension Secret {
+    private static let longestRetryMilliseconds: UInt64 = 600_000
+
+    /// A pause that leaves four more runs in the last third of the completed version's life; at least two seconds.
+    fileprivate var twelfthOfLifeMilliseconds: UInt64? {
+        guard let version = self[version: completed], version.expires > version.created else { return nil }
+        return max(2000, (version.expires.rawValue - version.created.rawValue) / 12_000_000)
+    }
+
+    fileprivate mutating func recordFailure(_ error: String, isRefusal: Bool, _ at: ApplyContext) {
+        guard var status = rotation else { return }
+        status.failures = min(status.failures, .max - 1) + 1
+        status.error = error.abridged
+        let grown: UInt64 = 1000 << UInt64(min(status.failures, 20))
+        let pause = min(grown, Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
+        status.retry = at.time.adding(milliseconds: isRefusal ? RotationStatus.refusalMilliseconds : pause)
+        rotation = status
+    }
+}

@@ -1,0 +1,92 @@
+import Model
+import Schedules
+import Wire
+
+/// Checks a secret's schedule and driver against the leader's host, and adds the schedule's first time to the command,
+/// so that apply depends on no host's files.
+package struct RotationAdmission {
+    private let store: ReplicatedStore
+    private let zones: (any ZoneDatabase)?
+    private let time: Timestamp
+
+    package init(_ store: ReplicatedStore, zones: (any ZoneDatabase)?, at time: Timestamp) {
+        self.store = store
+        self.zones = zones
+        self.time = time
+    }
+
+    /// The command to propose in place of `command`.
+    ///
+    /// - Parameter absence: why a driver is not installed; `nil`: it is.
+    package func admitCommand(_ command: Command, absence: (String) -> String?) throws(Failure) -> Command {
+        switch command {
+        case .createSecret(var create):
+            create.change = try admitSpec(create.spec, of: create.id, create.change, absence)
+            return .createSecret(create)
+        case .updateSecret(var update):
+            update.change = try admitSpec(update.spec, of: update.id, update.change, absence)
+            return .updateSecret(update)
+        case .stagePiece(var stage):
+            guard case .secret(var staged) = stage.piece else { return command }
+            staged.change = try admitSpec(staged.spec, of: staged.id, staged.change, absence)
+            stage.piece = .secret(staged)
+            return .stagePiece(stage)
+        default: return command
+        }
+    }
+
+    /// The schedule's next time once a run has succeeded now. That run stands for all the times that have passed.
+    package func timeAfterRun(of secret: Secret) throws(Failure) -> Timestamp {
+        let next = secret.rotation?.next ?? .zero
+        guard secret.rotationSpec.hasTimetable, next <= time else { return next }
+        let timetable = try timetable(secret.rotationSpec)
+        return timetable.nextRun(after: timetable.resumption(after: next, at: time)) ?? .zero
+    }
+
+    private func admitSpec(
+        _ spec: SecretSpec?, of id: SecretID, _ change: VersionChange?, _ absence: (String) -> String?
+    )
+        throws(Failure) -> VersionChange?
+    {
+        if let name = spec?.driver?.name, name != store.secret(id)?.spec?.driver?.name {
+            try RotationRules.checkDriverName(name)
+            if let why = absence(name) {
+                throw Failure(
+                    .notFound, "plugin \"\(name)\" not found", why: why,
+                    try: "a driver that is installed on every manager, such as vault, postgres, mariadb or redis")
+            }
+        }
+        guard let rotation = spec?.rotation, rotation.hasTimetable else { return change }
+        guard let first = try timetable(rotation).nextRun(after: time) else {
+            throw Failure(.invalid, "the schedule \(rotation.schedule.quoted) is never due", try: "another day or time")
+        }
+        var change = change ?? VersionChange()
+        change.nextRotation = first
+        return change
+    }
+
+    private func timetable(_ rotation: RotationSpec) throws(Failure) -> Timetable {
+        do throws(Failure) {
+            return try Timetable(JobSpec { $0.schedule = rotation.cronText }, zones: zones)
+        } catch {
+            var failure = error
+            if (try? Schedule(rotation.cronText)) == nil {
+                failure.message = "invalid schedule \(rotation.schedule.quoted)"
+                failure.advice = "30d, 12h, \"30 2 * * sun\" for 02:30 on Sundays, expiry or never"
+            }
+            throw failure
+        }
+    }
+}
+
+extension RotationSpec {
+    /// The schedule, with a plain interval such as `30d` or `1d12h` as `@every`.
+    fileprivate var cronText: String {
+        let interval = schedule.hasPrefix("@every ") ? schedule.dropFirst(7) : schedule[...]
+        guard interval.first?.isNumber == true, !interval.contains(where: \.isWhitespace) else { return schedule }
+        let digits = interval.prefix(while: \.isNumber)
+        let rest = interval.dropFirst(digits.count)
+        guard let count = UInt16(digits), rest.first == "d" || rest.first == "w" else { return "@every \(interval)" }
+        return "@every \(Int(count) * (rest.first == "d" ? 24 : 168))h\(rest.dropFirst())"
+    }
+}

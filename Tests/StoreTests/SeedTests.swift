@@ -1,0 +1,46 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Store
+
+@Suite struct SeedTests {
+    /// `db` has a driver, the seed `admin` and the member `user`, and no value yet.
+    private var hand = Hand()
+
+    init() {
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        _ = hand.secret("admin")
+        var spec = SecretSpec { ($0.name, $0.driver) = ("db", Driver { $0.name = "d" }) }
+        spec.rotation = RotationSpec { ($0.seeds, $0.members) = (["password": "Admin"], ["name": "user"]) }
+        hand.run(.createSecret(CreateSecret { ($0.id, $0.spec) = (SecretID(high: 7, low: 7), spec) }))
+    }
+
+    private func refusal(of name: String, _ edit: (inout SecretSpec) -> Void) -> String? {
+        var (hand, secret) = (hand, hand.store.secret(named: name) ?? Secret())
+        edit(&secret.spec!)
+        return hand.run(.updateSecret(UpdateSecret { ($0.id, $0.spec) = (secret.id, secret.spec) })).failure?.message
+    }
+
+    @Test func `a snapshot keeps a secret without a value, its due run and the use of its seed`() throws {
+        var (hand, loader) = (hand, StoreLoader())
+        for piece in pieces(hand.store) { try loader.loadPortion(piece.bytes) }
+        hand.store = try loader.finishLoading()
+        #expect(hand.store.dueRotations(at: .zero).map(\.version) == [1])
+        let failures = ["admin", "db", "admin"].map { hand.removeSecret($0).failure?.message }
+        #expect(failures == ["secret 'admin' is in use as a seed of: db", nil, nil])
+        #expect(hand.store.secrets.isEmpty)
+    }
+
+    @Test func `seeds exist, have plain names, and form no circle but a secret's own`() {
+        #expect(refusal(of: "db") { $0.rotation?.seeds["ca"] = "hunter2" } == "the secret for seed ca was not found")
+        #expect(refusal(of: "db") { $0.rotation?.seeds["../x"] = "admin" } == "invalid seed \"../x\"")
+        #expect(refusal(of: "db") { $0.driver?.options = ["a-b": "", "a_b": ""] } == "option a_b is given twice")
+        for (seed, message) in [("user", "the seeds of secret admin depend on it"), ("admin", nil)] {
+            #expect(
+                refusal(of: "admin") { ($0.hook, $0.rotation) = ("h", RotationSpec { $0.seeds = ["p": seed] }) }
+                    == message)
+        }
+    }
+}
