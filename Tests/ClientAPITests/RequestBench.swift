@@ -10,8 +10,14 @@ import Wire
 
 extension TestManager: RequestView {
     package var zones: (any ZoneDatabase)? { nil }
+    package func absence(ofDriver name: String) -> String? { "none is installed" }
     package var observations: Observations { Observations() }
     package var clusterStatus: ClusterStatus { ClusterStatus { $0.name = identity.name } }
+
+    /// An envelope stands for its value.
+    package func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox? {
+        SecretBox(SecretBytes(copying: envelope))
+    }
 
     /// Stands in for the keyed digest; it tells only operations of different sizes apart.
     package func digest(of request: Request) -> Bytes {

@@ -30,6 +30,10 @@ import Wire
         #expect(try operations { isAllowed($0, .unidentified) } == [])
     }
 
+    @Test func `the volume plugin may only claim folders, even as root`() throws {
+        #expect(try operations { isAllowed($0, .plugin(uid: 0, gid: 0)) } == ["claim_folder"])
+    }
+
     @Test func `a monitor sees states but no config's data, even as root`() throws {
         let monitor = Origin.monitor(uid: 0, gid: 0)
         let expected: Set = [
@@ -44,13 +48,15 @@ import Wire
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
             "watch_events", "get_join_token", "create_backup", "get_unlock_key", "unlock_node", "preview_change",
-            "read_audit", "list_networks", "unknown",
+            "read_audit", "list_networks", "claim_folder", "unknown",
         ]
         #expect(try operations { !$0.isChange } == expected)
     }
 
     @Test func `requests about a daemon's membership act on that daemon`() throws {
-        let expected: Set = ["init_cluster", "join_cluster", "leave_cluster", "restore_cluster", "unlock_node"]
+        let expected: Set = [
+            "init_cluster", "join_cluster", "leave_cluster", "restore_cluster", "unlock_node", "claim_folder",
+        ]
         #expect(try operations { $0.actsOnDaemon } == expected)
     }
 

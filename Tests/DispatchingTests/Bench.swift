@@ -241,6 +241,7 @@ extension Assignment {
             case .removedConfig: "removedConfig"
             case .versions: "versions"
             case .networkRow: "networkRow"
+            case .grantRefusals: "grantRefusals"
             case nil: "nothing"
             }
         }

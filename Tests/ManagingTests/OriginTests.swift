@@ -17,7 +17,7 @@ import Wire
     private func restrictedClients() -> [TestChannelEnd] {
         [(false, false), (true, false), (true, true)].map { isMonitor, hasCredentials in
             let client = TestChannelEnd()
-            client.isMonitor = isMonitor
+            client.socket = isMonitor ? .monitor : .control
             if !hasCredentials { client.user = nil }
             return client
         }

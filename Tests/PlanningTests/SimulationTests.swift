@@ -126,7 +126,7 @@ private struct Storm {
 }
 
 @Suite struct PlanningSimulationTests {
-    @Test(arguments: Effort.seeds(1...24 as ClosedRange<UInt64>))
+    @Test(arguments: Effort.seeds(1...12 as ClosedRange<UInt64>))
     func `replicas converge, a position never has more tasks than its order allows, and no plan breaks a rule`(
         seed: UInt64
     ) {

@@ -31,6 +31,7 @@ struct World {
     var planner: Planner
     var observed: [TaskID: TaskStatus] = [:]
     var ledger: [TaskID: [HeldVersion]] = [:]
+    var demands: [NodeID: GrantDemands] = [:]
     var news: Set<TaskID> = []
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
@@ -138,7 +139,8 @@ struct World {
 
 extension World {
     mutating func set(
-        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"]
+        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"],
+        level: UInt32 = FeatureLevel.own
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
@@ -149,6 +151,7 @@ extension World {
                 $0.cpuNano = cpu
                 $0.memoryBytes = memory
                 $0.runners = runners
+                $0.level = level
             }
         }
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
@@ -261,7 +264,7 @@ extension World {
     /// Runs the planner until it has no more changes.
     mutating func plan() {
         for _ in 0..<100 {
-            let plan = planner.plan(store, observed: reported, ledger: ledger, news: news, at: now)
+            let plan = planner.plan(store, observed: reported, ledger: ledger, demands: demands, news: news, at: now)
             if let rule = planner.brokenInvariant(store, observed: reported, ledger: ledger, at: now) { fault(rule) }
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)

@@ -14,5 +14,8 @@ extension ClusterEvent {
         actor = change.actor
         state = change.state
         claims = change.claims
+        guard [.service, .task].contains(change.object.kind), let bare = change.name.grantName else { return }
+        type = change.object.kind == .service ? "grant" : "folder"
+        name = bare
     }
 }

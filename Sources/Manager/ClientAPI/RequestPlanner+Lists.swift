@@ -18,6 +18,7 @@ extension RequestPlanner {
         case .listConfigs(let list): reply.result = .configs(try listConfigs(list, &page, observed))
         case .listRollouts(let list): reply.result = .rollouts(try listRollouts(list, &page, observed))
         case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
+        case .listGrants(let list): reply.result = .services(try listGrants(list, &page, observed))
         case .listNetworks(let list): reply.result = .networks(try listNetworks(list, &page))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         default: throw Failure(.unimplemented, "this manager does not support that request")
@@ -83,6 +84,7 @@ extension RequestPlanner {
             var bare = secret
             for place in bare.versions.indices { bare.versions[place].sealed = Bytes() }
             shown.secret = bare
+            shown.seedOf = Self.shortened(store.seededSecrets(of: secret).map(\.name).sorted())
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
             shown.services = Self.shortened(store.users(of: secret.source))
             guard !list.references.isEmpty else { return shown }
@@ -198,9 +200,10 @@ extension RequestPlanner {
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findService) {
             service in
-            filters.matchObject(
-                id: service.id.description, name: service.name, labels: service.spec?.labels
-            ) { $0 == "mode" ? service.spec?.modeName : nil }
+            !service.isGrant
+                && filters.matchObject(
+                    id: service.id.description, name: service.name, labels: service.spec?.labels
+                ) { $0 == "mode" ? service.spec?.modeName : nil }
         } row: { service in
             var shown = ShownService()
             shown.service = service
@@ -235,7 +238,7 @@ extension RequestPlanner {
                 $0.task?.status = observed.status(of: task)
                 $0.nodeName = store.node(task.nodeID).map(store.shownName) ?? ""
                 $0.held = task.hasEnded ? [] : observed.held[task.id] ?? []
-                $0.due = task.isAlive ? store.versions(for: task) : []
+                $0.due = task.isAlive ? store.assignedVersions(store.versions(for: task), of: task).versions : []
             }
         }
         return answer

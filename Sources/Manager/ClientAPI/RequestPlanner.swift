@@ -23,6 +23,8 @@ package struct RequestPlanner {
         package var repeatable: [StoredVersion] = []
         /// Stands for `value`, which is generated when it is sealed.
         package var recipe: Recipe?
+        /// Whether the value is checked as a template when it is sealed.
+        package var isTemplate = false
 
         package var needsSealing: Bool { value != nil || recipe != nil }
     }
@@ -61,7 +63,8 @@ extension RequestPlanner {
                 $0.spec = put.spec
                 $0.change = put.change
             }
-            return try planValue(put.value, put.change, of: command.id, for: .createSecret(command))
+            if put.awaitsDriver { return Planned(command: .createSecret(command)) }
+            return try planValue(put.value, put.change, of: command.id, for: .createSecret(command), spec: put.spec)
         case .replaceSecret(let replace): return try plan(replace)
         case .replaceConfig(let replace): return try plan(replace)
         case .changeRollout(let change):
@@ -105,6 +108,9 @@ extension RequestPlanner {
             var command = RemoveService()
             command.id = try store.findService(delete.reference).id
             return Planned(command: .removeService(command))
+        case .deleteGrant(let delete):
+            let id = try store.findGrant(delete.reference).id
+            return Planned(command: .removeService(RemoveService { $0.id = id }))
         case .putNetwork(let put):
             return Planned(command: .createNetwork(Self.creation(of: put, generator: &generator)))
         case .convertNetwork(let convert):
@@ -138,19 +144,27 @@ extension RequestPlanner {
             command.id = try store.findNode(delete.reference).id
             command.force = delete.force
             return Planned(command: .removeNode(command))
-        case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
+        case .listGrants,
+            .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, .listRollouts, .listNetworks, .readAudit, nil:
+            .unlockNode, .claimFolder, .listRollouts, .listNetworks, .readAudit, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }
 
     /// Plans a command with a value that the client sent, or that is to be generated.
-    private func planValue(_ value: SecretBox?, _ change: VersionChange?, of secret: SecretID, for command: Command)
+    ///
+    /// - Parameter spec: the one that the secret will have; `nil`: it keeps its own.
+    private func planValue(
+        _ value: SecretBox?, _ change: VersionChange?, of secret: SecretID, for command: Command,
+        spec: SecretSpec? = nil
+    )
         throws(Failure) -> Planned
     {
         var planned = Planned(command: command, value: value, secret: secret)
+        planned.isTemplate = (spec ?? store.secret(secret)?.spec)?.templating == .golang
         if let recipe = change?.recipe, !recipe.isEmpty {
+            guard !planned.isTemplate else { throw TemplateRules.madeByManager }
             guard value == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
             planned.recipe = try Recipe(recipe)
         } else if value.map({ $0.count >= StoreLimits.secretBytes }) ?? true {
@@ -170,12 +184,14 @@ extension RequestPlanner {
             $0.change = change
         }
         if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty || replace.keep != nil
-            || replace.hook != nil
+            || replace.hook != nil || replace.driver != nil || replace.rotation != nil
         {
             var spec = secret.spec ?? SecretSpec()
             try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
             spec.keep = replace.keep ?? spec.keep
             spec.hook = replace.hook ?? spec.hook
+            if let driver = replace.driver { spec.driver = driver.name.isEmpty ? nil : driver }
+            if let rotation = replace.rotation { spec.rotation = rotation }
             command.spec = spec
             // The labels were computed from the current spec: a concurrent change must not be undone.
             if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
@@ -208,14 +224,17 @@ extension RequestPlanner {
     private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
         guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
         guard
-            hasContent || hasSpec || change.rollback || change.retire || !change.note.isEmpty || change.expires != .zero
+            hasContent || hasSpec || change.rollback || change.retire || change.rotate || !change.note.isEmpty
+                || change.expires != .zero
         else {
             throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
         }
     }
 
     private func plan(_ replace: ReplaceService) throws(Failure) -> Planned {
-        let service = try store.findService(replace.reference)
+        let service =
+            try replace.spec?.isGrant == true
+            ? store.findGrant(replace.reference) : store.findService(replace.reference)
         var command = UpdateService()
         command.id = service.id
         command.expected = replace.expected
@@ -257,9 +276,13 @@ extension RequestPlanner {
             staged.id = held?.id ?? SecretID(random: &generator)
             staged.current = held?.newest?.number ?? 0
             command.piece = .secret(staged)
-            var planned = try planValue(secret.value, secret.change, of: staged.id, for: .stagePiece(command))
+            if secret.awaitsDriver { return Planned(command: .stagePiece(command)) }
+            var planned = try planValue(
+                secret.value, secret.change, of: staged.id, for: .stagePiece(command), spec: put.set ? nil : secret.spec
+            )
             guard let held, !put.set else { return planned }
             let current = store.currentVersion(of: held)
+            guard planned.isTemplate == (held[version: current]?.template != nil) else { return planned }
             planned.current = held[version: current]?.sealed
             // A registry login belongs to the user who deploys, so an older value may return.
             if secret.spec?.labels["conclave.registry"] == nil, secret.change?.force != true {

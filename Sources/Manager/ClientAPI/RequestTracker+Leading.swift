@@ -43,6 +43,8 @@ extension RequestTracker {
             var plan = try RequestPlanner(view.store).plan(asked.request, generator: &generator)
             plan.command = try JobAdmission(view.store, zones: view.zones, at: view.wallClock).admitCommand(
                 plan.command)
+            plan.command = try RotationAdmission(view.store, zones: view.zones, at: view.wallClock)
+                .admitCommand(plan.command, absence: view.absence)
             if case .updateNode(let update) = plan.command, update.role == .worker,
                 let row = view.store.node(update.id), view.members.contains(row.member),
                 // The store refuses another revision, which must not cost the manager its vote.
@@ -69,6 +71,7 @@ extension RequestTracker {
             keepWaiting(asked)
         case .envelope(let envelope): proposeCommand(command, sealed: envelope, for: asked, view)
         case .noKeys: keepWaiting(asked)
+        case .refused(let failure): confirmLeader(for: asked, then: .refuse(failure))
         case .outdated(let version):
             let name = view.store.secret(secret)?.name ?? ""
             let failure = Failure(
@@ -103,7 +106,11 @@ extension RequestTracker {
     private mutating func proposeCommand(
         _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
     ) {
-        do throws(Failure) { try view.store.checkHarmless(command, sealed: sealed, at: view.wallClock) } catch {
+        do throws(Failure) {
+            try view.store.checkHarmless(command, sealed: sealed, at: view.wallClock)
+            try VariableAdmission(view.store, open: view.openValue)
+                .admitCommand(command, sealed: sealed, at: view.wallClock)
+        } catch {
             return confirmLeader(for: asked, then: .refuse(error))
         }
         if case .previewChange? = asked.request.operation {

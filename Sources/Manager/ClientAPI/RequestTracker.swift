@@ -14,6 +14,10 @@ package protocol RequestView: ManagerView {
     var clusterStatus: ClusterStatus { get }
     /// A keyed digest that binds a request's ID to its content; empty while this manager lacks the cluster's keys.
     func digest(of request: Request) -> Bytes
+    /// Why this manager can't run a driver; `nil`: it is installed.
+    func absence(ofDriver name: String) -> String?
+    /// A secret's value, for a check of the request that uses it; `nil`: it can't be opened.
+    func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox?
 }
 
 /// The requests under way at one manager: from clients of its socket, and forwarded by other nodes.
@@ -36,6 +40,8 @@ package struct RequestTracker {
         case envelope(Bytes)
         /// The value is that of an older version.
         case outdated(version: UInt64)
+        /// The value is no valid template.
+        case refused(Failure)
         /// This manager lacks the cluster's keys.
         case noKeys
     }

@@ -37,6 +37,7 @@ struct TaskSelection {
                 throw Failure(.notFound, "no such service: \(reference)")
             }
         }
+        for reference in list.grants { services.insert(try store.findGrant(reference).id) }
         if !list.secret.isEmpty { source = try store.findSecret(list.secret).source }
         if !list.config.isEmpty { source = try store.findConfig(list.config).source }
         for reference in list.nodes { nodes.insert(try store.findNode(reference).id) }
@@ -47,6 +48,7 @@ struct TaskSelection {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
             tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false
         else { return false }
+        if task.isOfGrant, services.isEmpty, tasks.isEmpty, source == nil { return false }
         if let source, !task.isAlive || !task.spec.references.contains(where: { $0.source == source }) { return false }
         return filters.matchObject(id: task.id.description, name: task.name, labels: nil) { key in
             switch key {

@@ -23,6 +23,8 @@ struct AssignmentPlan {
     private(set) var refused: [(task: TaskID, reason: String)] = []
     /// New versions that running tasks do not get, with the reason.
     private(set) var withheld: [HeldVersion] = []
+    /// The folders that are sent their grant's spec again.
+    private(set) var changedFolders: [StoredTask] = []
     /// The networks of the node's tasks.
     private(set) var networks: Set<NetworkID> = []
     /// Whether new tasks were left for the next assignment.
@@ -59,6 +61,8 @@ struct AssignmentPlan {
             let workItem = WorkItem(.assigning, task)
             if quarantine.omits(workItem) {
                 holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
+            } else if !store.canFillIn(due[task.id] ?? [], on: node) {
+                holdBack(task, isThere(task.id), "conclaved on its node is too old for templates")
             } else if surplus.contains(task.id) {
                 holdBack(
                     task, isThere(task.id),
@@ -86,34 +90,46 @@ struct AssignmentPlan {
 
     /// Adds a task that its node already has, or will never start.
     private mutating func keepTask(_ task: StoredTask) {
+        if owesSpec(task) { return changeFolder(task) }
         // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
         if task.needsValues { addFiles(of: task) }
         add(task.withoutSpec)
     }
 
+    private func owesSpec(_ task: StoredTask) -> Bool {
+        task.isOfGrant && task.needsValues && session.sent.revisions[task.id] != task.serviceRevision
+    }
+
+    /// Adds a folder whose node may have another spec of its grant. The way back is not verified.
+    private mutating func changeFolder(_ task: StoredTask) {
+        if store.service(task.serviceID)?.updateStatus?.state == .rollbackStarted, var versions = due[task.id] {
+            for index in versions.indices where !versions[index].trial { versions[index].returning = true }
+            due[task.id] = versions
+        }
+        changedFolders.append(task)
+        addFiles(of: task)
+        add((try? task.filled(store, charging: &allowance)) ?? task)
+    }
+
     private mutating func add(_ task: StoredTask) {
+        if task.isOfGrant {
+            content.revisions[task.id] = task.spec == nil ? session.sent.revisions[task.id] : task.serviceRevision
+        }
         content.tasks[task.id] = task.desired
-        if session.sent.tasks[task.id] != task.desired { tasks.append(.task(task)) }
+        if session.sent.tasks[task.id] != task.desired || task.spec != nil { tasks.append(.task(task)) }
     }
 
     private mutating func addFiles(of task: StoredTask) {
         guard let versions = due[task.id], !versions.isEmpty else { return }
         addContents(versions, of: task.id)
-        guard versions.isNews(after: session.sent.versions[task.id]) else { return }
-        directions.append(
-            .ready(
-                AssignmentChange(
-                    .versions(
-                        AssignedVersions {
-                            $0.taskID = task.id
-                            $0.versions = versions
-                        }))))
+        guard versions.isNews(after: session.sent.versions[task.id], for: task) || owesSpec(task) else { return }
+        directions.append(.ready(AssignmentChange(.versions(store.assignedVersions(versions, of: task)))))
     }
 
     private mutating func addContents(_ versions: [SourceVersion], of task: TaskID) {
         content.versions[task] = versions
         for given in versions {
-            for number in [given.version, given.previous] where number != 0 {
+            for number in given.needed where number != 0 {
                 switch given.source {
                 case .secret(let id): addValue(WorkerSession.ValueKey(task: task, secret: id, version: number))
                 case .config(let id): addConfig(WorkerSession.ConfigKey(config: id, version: number))
@@ -128,7 +144,7 @@ struct AssignmentPlan {
         add(task.withoutSpec)
         let sent = session.sent.versions[task.id]
         if let sent { addContents(sent, of: task.id) }
-        for given in due[task.id] ?? [] where given.version != sent?[given.source]?.version {
+        for given in (due[task.id] ?? []).map(\.offered) where given.version != sent?[given.source]?.offered.version {
             var held = HeldVersion {
                 $0.taskID = task.id
                 $0.source = given.source
@@ -219,9 +235,7 @@ extension ReplicatedStore {
     > {
         let needs = due.map { task, versions in
             let bytes = versions.reduce(0) { sum, given in
-                let kept = versioned(given.source)?.versions.filter {
-                    $0.number == given.version || $0.number == given.previous
-                }
+                let kept = versioned(given.source)?.versions.filter { given.needed.contains($0.number) }
                 return (kept ?? []).reduce(sum) { $0 + $1.sealed.count + $1.data.count }
             }
             return (rank: isThere(task) ? 0 : 1, bytes: bytes, task: task)

@@ -54,7 +54,7 @@ extension Dispatcher {
         sessions[node]?.unchecked = []
         return session.isDirty
             || session.unchecked.lazy.compactMap(store.task).contains {
-                $0.needsValues && store.versions(for: $0).isNews(after: session.sent.versions[$0.id])
+                $0.needsValues && store.versions(for: $0).isNews(after: session.sent.versions[$0.id], for: $0)
             }
     }
 
@@ -105,7 +105,8 @@ extension Dispatcher {
         session.isDirty = false
         session.feed?.follow(plan.networks, in: directory)
         if session.number == 0 || !steps.isEmpty { session.sent = plan.content }
-        return steps
+        dropRemovedFiles(of: plan.changedFolders)
+        return steps + takeRefusals(&session, of: node, store)
     }
 
     private func isShown(_ version: HeldVersion) -> Bool {
@@ -155,7 +156,10 @@ extension Dispatcher {
             case .value(let request):
                 guard let outcome = session.sealed[request.key] else { return changes }
                 // The store may have moved on since the plan: only what the task still needs is sent (D1).
-                if let task = store.task(request.task), task.needsValues {
+                let task = store.task(request.task)
+                if let task, task.isOfGrant, !task.spec.secretIDs.contains(request.secret) {
+                    session.sent.values.remove(request.key)
+                } else if let task, task.needsValues {
                     precondition(task.nodeID == node, "D1: node \(node) is sent a value of task \(task.id)")
                     precondition(
                         task.spec?.secrets.contains { $0.secretID == request.secret } == true,

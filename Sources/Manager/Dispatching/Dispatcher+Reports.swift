@@ -10,6 +10,7 @@ extension Dispatcher {
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
         guard requireSession(node, channel, report.session, &effects) != nil else { return }
+        if let stated = report.demands { recordDemands(stated, of: node) }
         recordHeldVersions(report.held, of: node, store)
         recordTaskReports(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
         effects.append(.replan)
@@ -29,6 +30,7 @@ extension Dispatcher {
             guard let task = store.task(report.taskID), task.nodeID == node, var status = report.status?.bounded,
                 status.state.isReported
             else { continue }
+            if !task.isOfGrant || status.state.hasEnded { status.folder = nil }
             let known = observed[task.id]
             // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }
@@ -46,7 +48,7 @@ extension Dispatcher {
                 ended.insert(task.id)
             } else {
                 observed[task.id] = status
-                if known?.state != status.state { news.insert(task.id) }
+                if known?.state != status.state || known?.folder != status.folder { news.insert(task.id) }
             }
         }
         guard !changes.isEmpty else { return answerReport(node, session, number, &effects) }
@@ -114,7 +116,8 @@ extension Dispatcher {
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
             version.output = version.output.prefix(bytes: Limits.sentenceBytes / 2)
             held[task.id, default: []][version.source] = version
-            if version.isVerdict { news.insert(task.id) }
+            let allowsRestart = version.stage == .verified && task.frozen[version.source] != nil
+            if version.isVerdict || allowsRestart { news.insert(task.id) }
         }
     }
 }

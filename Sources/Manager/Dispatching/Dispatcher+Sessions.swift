@@ -51,6 +51,7 @@ extension Dispatcher {
 
         effects.append(.presenceChanged([node]))
         recordTaskReports(register.tasks, of: node, session.id, report: 0, store, time, &effects)
+        recordDemands(register.demands, of: node)
         recordHeldVersions(register.held, of: node, store)
         effects.append(.replan)
     }
@@ -162,6 +163,7 @@ extension Dispatcher {
             guard let session = sessions[node], session.lapse <= now else { continue }
             if let channel = session.channel { effects.append(.close(channel)) }
             sessions[node] = nil
+            demands[node] = nil
             returning.remove(node)
             viewers.remove(node)
             down.append(node)

@@ -119,6 +119,8 @@ package struct Dispatcher {
     var news: Set<TaskID> = []
     /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
+    /// The folders that the nodes with a session ask for; a node that has not said is missing.
+    package internal(set) var demands: [NodeID: GrantDemands] = [:]
     var directory: NetworkDirectory
     /// The nodes whose view of the networks is not empty.
     var viewers: Set<NodeID> = []
@@ -173,7 +175,7 @@ package struct Dispatcher {
         case .applied(let node, let channel, let applied):
             guard requireSession(node, channel, applied.session, &effects) != nil else { break }
             recordHeldVersions(applied.held, of: node, store)
-            if applied.held.contains(where: \.isVerdict) { effects.append(.replan) }
+            if applied.held.contains(where: { $0.isVerdict || news.contains($0.taskID) }) { effects.append(.replan) }
         case .reported(let node, let channel, let report):
             self.reportReceived(node, channel, report, store, time, &effects)
         case .channelLost(let node, let channel):
@@ -183,7 +185,9 @@ package struct Dispatcher {
         case .changed(let nodes):
             for node in nodes { markDirty(node) }
         case .sourcesChanged(let sources): noticeVersions(of: sources, store)
-        case .objectsChanged(let objects): directory.noticeChanges(objects, store)
+        case .objectsChanged(let objects):
+            directory.noticeChanges(objects, store)
+            noticeGrants(among: objects, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
             unsettled.insert(node)

@@ -20,6 +20,8 @@ struct WorkerSession: Sendable {
     struct Content: Sendable {
         var tasks: [TaskID: TaskState] = [:]
         var versions: [TaskID: [SourceVersion]] = [:]
+        /// The spec revisions of grants' folders.
+        var revisions: [TaskID: Revision] = [:]
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }
@@ -40,6 +42,7 @@ struct WorkerSession: Sendable {
     /// The number of the last assignment that was begun, and its content.
     var number: UInt64 = 0
     var sent = Content()
+    var refusals: [GrantRefusal] = []
     var isDirty = true
     /// `nil`: the node has no networks of the cluster.
     var feed: NetworkFeed?
@@ -101,10 +104,13 @@ package struct DeliveryTrace: Sendable {
 
 extension [SourceVersion] {
     /// Whether an agent that was sent `sent` must be sent these. An attempt that is forgotten asks nothing of it.
-    func isNews(after sent: [SourceVersion]?) -> Bool {
+    ///
+    /// A folder must learn that a trial is over, or it would verify the version for a consumer that comes months later.
+    func isNews(after sent: [SourceVersion]?, for task: StoredTask) -> Bool {
         guard let sent, sent.count == count else { return true }
         return zip(self, sent).contains {
-            $0.version != $1.version || $0.previous != $1.previous || $0.attempt > $1.attempt
+            $0.version != $1.version || $0.previous != $1.previous || $0.next != $1.next || $0.attempt > $1.attempt
+                || $0.trial != $1.trial && task.isOfGrant
         }
     }
 }

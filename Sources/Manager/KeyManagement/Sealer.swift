@@ -29,7 +29,7 @@ package struct Sealer: Sendable {
     /// - Returns: the envelope; empty: `current` already holds the value.
     package func sealValue(
         _ value: SecretBox, _ secret: SecretID, unless current: Bytes? = nil, among repeatable: [StoredVersion] = [],
-        publicKey: Bytes = Bytes(), from generator: inout SecureGenerator
+        publicKey: Bytes = Bytes(), template: TemplateNames? = nil, from generator: inout SecureGenerator
     ) -> Bytes {
         if let current, envelopeHolds(current, value, secret) { return Bytes() }
         var envelope = key.lend { key in
@@ -43,6 +43,7 @@ package struct Sealer: Sendable {
         envelope.certificateEnd = Timestamp(
             rawValue: UInt64(clamping: unsafe value.borrow { unsafe CertificateEnd.find(in: $0) } ?? 0))
         envelope.publicKey = publicKey
+        envelope.template = template
         return envelope.encoded()
     }
 

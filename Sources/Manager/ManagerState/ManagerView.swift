@@ -74,7 +74,8 @@ extension ManagerView {
     /// The actor that the audit trail records; `nil`: the origin is no user of this host.
     package func actor(of origin: Origin) -> Actor? {
         switch origin {
-        case .client(let uid, let gid), .monitor(let uid, let gid): localActor(uid: uid, gid: gid)
+        case .client(let uid, let gid), .monitor(let uid, let gid), .plugin(let uid, let gid):
+            localActor(uid: uid, gid: gid)
         // The daemon runs as root. The cluster as its actor would hide refusals and demotions from the audit trail.
         case .daemon: localActor(uid: 0, gid: 0)
         case .unidentified, .manager, .worker: nil

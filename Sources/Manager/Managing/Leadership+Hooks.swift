@@ -12,59 +12,84 @@ import Wire
 extension Leadership {
     func stepHooks(_ event: HookPacer.Event) {
         guard !isStopped else { return }
-        for call in hookPacer.step(event, store: manager.store, at: manager.now) { confirmLeader(for: call) }
+        for run in hookPacer.step(event, store: manager.store, at: manager.now, time: manager.wallClock) {
+            confirmLeader(for: run, files: run.files(in: manager.store))
+        }
     }
 
     /// A leader that was deposed without knowing it must not remove a credential that its successor has made again.
-    private func confirmLeader(for call: HookCall) {
+    private func confirmLeader(for run: HookRun, files: [HookRun.File]) {
         manager.member.readIndex { [weak self] result in
             guard let self, !isStopped else { return }
             let store = manager.store
-            guard result.failure == nil, let secret = store.secret(call.secret),
-                let version = secret[version: call.version],
-                version.hook?.since == call.since, let sealer = manager.keys.sealer(for: store.cluster)
-            else { return stepHooks(.ended(call)) }
+            guard result.failure == nil, run.isDue(in: store), let sealer = manager.keys.sealer(for: store.cluster)
+            else {
+                return stepHooks(.ended(run.call, .failed))
+            }
             environment.work.job {
-                sealer.openValue(version.sealed, of: call.secret)
-            } done: { [weak self] value in
-                self?.runHook(call, of: secret, value)
+                sealer.openLaunch(of: run, files)
+            } done: { [weak self] launch in
+                guard let self, !isStopped else { return }
+                guard run.call.program != .obtain else { return rotateSecret(run, launch) }
+                runProgram(launch, of: run) { $0.commitResult(of: run, $1) }
             }
         }
     }
 
-    private func runHook(_ call: HookCall, of secret: Secret, _ value: SecretBox?) {
-        guard !isStopped else { return }
-        guard let hooks = manager.hooks, let value else {
-            return commitResult(
-                of: call, secret.name, value == nil ? "the value could not be opened" : "this manager runs no hooks")
+    /// - Parameters:
+    ///   - launch: `nil`: its values could not be opened.
+    ///   - done: not called after this term.
+    func runProgram(_ launch: HookLaunch?, of run: HookRun, done: @escaping (Leadership, HookEnd) -> Void) {
+        guard let hooks = manager.hooks, let launch else {
+            return done(
+                self, HookEnd(failure: launch == nil ? "the value could not be opened" : "this manager runs no hooks"))
         }
-        let variables = [
-            "CONCLAVE_SECRET=\(secret.name)", "CONCLAVE_VERSION=\(call.version)",
-            "CONCLAVE_IDEMPOTENCY_KEY=\(call.idempotencyKey)",
-        ]
-        let launch = HookLaunch(hook: secret.hook, program: call.program, environment: variables, value: value)
-        runningHooks[call.secret] = hooks.runHook(launch) { [weak self] failure in
-            self?.runningHooks[call.secret] = nil
-            self?.commitResult(of: call, secret.name, failure)
+        runningHooks[run.call.secret] = hooks.runHook(launch) { [weak self] end in
+            guard let self else { return }
+            runningHooks[run.call.secret] = nil
+            if !isStopped { done(self, end) }
         }
     }
 
-    private func commitResult(of call: HookCall, _ name: String, _ failure: String?) {
-        guard !isStopped else { return }
+    private func commitResult(of run: HookRun, _ end: HookEnd) {
+        let call = run.call
         // The hook's output stays out of the daemon's log, which is on plain disk.
-        let fields: KeyValuePairs = ["secret": name, "version": "\(call.version)", "hook": call.program]
-        if failure == nil {
+        let fields: KeyValuePairs = [
+            "secret": run.secret.name, "version": "\(call.version)", "hook": call.program.rawValue,
+        ]
+        if end.failure == nil {
             manager.logger.info("a hook succeeded", fields)
         } else {
             manager.logger.warning("a hook failed", fields)
         }
-        let error = failure.map { "on \(manager.identity.name): \($0)" } ?? ""
         let result = HookResult {
             $0.secretID = call.secret
             $0.version = call.version
             $0.since = call.since
-            $0.error = error
+            $0.error = end.failure.map { "on \(manager.identity.name): \($0)" } ?? ""
+            $0.refused = end.isRefusal
         }
-        proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call)) }
+        proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, end.ending)) }
+    }
+}
+
+extension HookEnd {
+    var ending: HookPacer.Ending { isRefusal ? .refused : failure == nil ? .succeeded : .failed }
+}
+
+extension Sealer {
+    /// `nil`: one of the values can't be opened.
+    fileprivate func openLaunch(of run: HookRun, _ files: [HookRun.File]) -> HookLaunch? {
+        let call = run.call
+        var launch = HookLaunch(
+            hook: run.program.name, program: call.program.rawValue, environment: run.environment(),
+            value: run.secret[version: call.version].flatMap { openValue($0.sealed, of: call.secret) })
+        launch.isOfDriver = run.isOfDriver
+        if call.program == .obtain { launch.collected = DriverOutput.paths(fields: run.fields) }
+        for file in files {
+            guard let content = openValue(file.version.sealed, of: file.secret) else { return nil }
+            launch.files.append((file.path, content))
+        }
+        return launch.value != nil || call.program == .obtain ? launch : nil
     }
 }

@@ -99,7 +99,7 @@ package final class Leadership {
         if manager.store.level >= FeatureLevel.networks { stepDispatcher(.objectsChanged(changes.map(\.object))) }
         if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
-        if concernsPlanner || sources.contains(where: manager.store.isReleasable) { stepPacer(.changed) }
+        if concernsPlanner || sources.contains(where: manager.store.mayRelease) { stepPacer(.changed) }
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {
@@ -143,7 +143,8 @@ extension Leadership {
     private func makePlan() {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
         let plan = planner.plan(
-            manager.store, observed: dispatcher.observed, ledger: dispatcher.held, news: dispatcher.takeChangedTasks(),
+            manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
+            news: dispatcher.takeChangedTasks(),
             zones: manager.zones, at: manager.wallClock)
         if let reportViolation,
             let rule = planner.brokenInvariant(

@@ -167,10 +167,14 @@ extension Sealer {
         if let version = outdatedVersion(of: value, plan.secret, among: plan.older, but: plan.current) {
             return .outdated(version: version)
         }
+        var template: TemplateNames?
+        do throws(Failure) { if plan.isTemplate { template = try TemplateRules.names(inSecret: value) } } catch {
+            return .refused(error)
+        }
         return .envelope(
             sealValue(
                 value, plan.secret, unless: plan.current, among: plan.repeatable,
-                publicKey: generated?.publicKey ?? Bytes(), from: &generator))
+                publicKey: generated?.publicKey ?? Bytes(), template: template, from: &generator))
     }
 }
 

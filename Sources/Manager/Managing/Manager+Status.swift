@@ -44,9 +44,11 @@ extension Manager {
         }
         status.nodes = UInt64(store.nodes.count)
         status.nodesReady = store.countNodes(where: \.isReady)
-        status.services = UInt64(store.services.count)
+        status.services = UInt64(store.serviceCount)
         status.secrets = UInt64(store.secrets.count)
-        status.tasksRunning = UInt64(leadership?.dispatcher.observed.values.count { $0.state == .running } ?? 0)
+        let folders = Set(store.grantIDs.flatMap(store.tasks(of:)).map(\.id))
+        status.tasksRunning = UInt64(
+            leadership?.dispatcher.observed.count { $1.state == .running && !folders.contains($0) } ?? 0)
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.warnings =

@@ -67,7 +67,16 @@ extension Manager: RequestView {
 
     package func digest(of request: Request) -> Bytes { keys.digest(of: request) }
 
+    package func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox? {
+        keys.sealer(for: store.cluster)?.openValue(envelope, of: secret)
+    }
+
     package var zones: (any ZoneDatabase)? { zoneFiles }
+
+    package func absence(ofDriver name: String) -> String? {
+        guard let hooks else { return "this manager runs no drivers" }
+        return hooks.absence(ofDriver: name).map { "on \(identity.name): \($0)" }
+    }
 
     package var observations: Observations {
         var observed = Observations()

@@ -45,7 +45,7 @@ struct JobSupervisor {
             return status.started != .zero || !task.spec.isMeantToEnd
         }
         guard task.slot <= service.spec?.replicated?.replicas ?? 0 else { return true }
-        return task.nodeID == .none ? task.spec != spec : view.store.isOutdated(task)
+        return task.nodeID == .none ? task.spec != spec : view.store.isOutdated(task) && !view.awaitsVerification(task)
     }
 
     /// The positions of a run, in order.

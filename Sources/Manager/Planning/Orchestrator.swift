@@ -20,7 +20,9 @@ struct Orchestrator {
     /// Tasks that the plan creates, for the scheduler.
     var created: [StoredTask] = []
     /// Whether the service that was planned last is waiting for its tasks to make progress.
-    private(set) var awaitsTasks = false
+    var awaitsTasks = false
+    /// Includes the folders that the plan creates.
+    var folderRooms: [NodeID: FolderRoom] = [:]
 
     /// - Parameter crowdedOut: tasks for which their node no longer has room.
     init(_ view: PlanView, crowdedOut: Set<TaskID>, generator: any RandomNumberGenerator & Sendable) {
@@ -34,6 +36,7 @@ struct Orchestrator {
     mutating func planService(_ id: ServiceID) -> Bool {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
+        if service.isGrant { return planGrant(service) }
         pinImage(service)
         if let job = JobSupervisor(service, view) { return planJob(job) }
         guard let supervisor = UpdateSupervisor(service, view) else { return true }
@@ -329,6 +332,7 @@ extension Orchestrator {
         task.serviceID = service.id
         task.slot = occupied.position.slot
         task.boundNode = occupied.position.node
+        task.volume = occupied.position.volume
         task.serviceRevision = service.meta?.specRevision ?? .zero
         task.jobIteration = service.jobStatus?.iteration ?? 0
         task.failures = failures
@@ -360,7 +364,7 @@ extension Orchestrator {
         plan.editChange(task.id) { $0.status = status }
     }
 
-    private mutating func orphan(_ task: StoredTask) {
+    mutating func orphan(_ task: StoredTask) {
         var task = task
         orphan(&task)
     }

@@ -13,6 +13,8 @@ struct PlanView {
     var ledger: [TaskID: [HeldVersion]] = [:]
     /// The time zones of schedules; `nil`: only UTC.
     var zones: (any ZoneDatabase)?
+    /// The folders that nodes with a session ask for.
+    var demands: [NodeID: GrantDemands] = [:]
 
     /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {
@@ -27,8 +29,15 @@ struct PlanView {
     func state(_ task: StoredTask) -> TaskState { status(task).state }
     func runs(_ task: StoredTask) -> Bool { state(task) == .running }
 
+    /// Whether a task is a grant's folder without a consumer, which can't vouch for a version (G3).
+    func isUnattended(_ task: StoredTask) -> Bool { task.isOfGrant && status(task).folder?.count ?? 0 == 0 }
+
     func deliveryStatus(of sources: Set<Source>, by task: StoredTask) -> DeliveryStatus {
         store.deliveryStatus(of: sources, by: task, status(task), ledger: ledger[task.id] ?? [])
+    }
+
+    func awaitsVerification(_ task: StoredTask) -> Bool {
+        store.awaitsVerification(task, observed: observed[task.id], ledger: ledger[task.id] ?? [])
     }
 
     /// The positions of a global service.

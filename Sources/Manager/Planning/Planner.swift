@@ -22,6 +22,8 @@ package struct Planner: Sendable {
     private var wakes: [ServiceID: Timestamp] = [:]
     /// Services that depend on their tasks' progress, apart from time limits.
     private var watched: Set<ServiceID> = []
+    /// The nodes' demands at the last plan.
+    private var demands: [NodeID: GrantDemands] = [:]
     private var loads = NodeLoads()
     /// Tasks for which their node no longer has room.
     private var crowdedOut: Set<TaskID> = []
@@ -49,14 +51,18 @@ package struct Planner: Sendable {
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
-        news: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil, at time: Timestamp
+        demands: [NodeID: GrantDemands] = [:], news: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil,
+        at time: Timestamp
     ) -> Plan {
         noticeStoreChanges(store)
         noticeObservations(news, observed, store)
+        due.formUnion(store.grants(concernedBy: demands, after: self.demands))
+        self.demands = demands
         for (service, wake) in wakes where wake <= time { due.insert(service) }
         let begun = self.begun ?? time
         self.begun = begun
-        let view = PlanView(store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones)
+        let view = PlanView(
+            store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones, demands: demands)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
         planDueServices(&orchestrator)
         generator = orchestrator.generator
@@ -178,9 +184,10 @@ extension Planner {
         }
         // Ended tasks show up as changes of the store.
         for id in news {
-            guard let service = store.task(id)?.serviceID else { continue }
+            guard let task = store.task(id) else { continue }
+            let service = task.serviceID
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false
-            if isNewImage || watched.contains(service) { due.insert(service) }
+            if isNewImage || watched.contains(service) || store.isOutdated(task) { due.insert(service) }
         }
     }
 }

@@ -5,9 +5,11 @@ struct Position: Hashable, Comparable {
     /// Numbered from 1; 0 for a global service.
     var slot: UInt64 = 0
     var node = NodeID.none
+    /// Tells a grant's folders on one node apart.
+    var volume = ""
 
     static func < (left: Position, right: Position) -> Bool {
-        (left.slot, left.node) < (right.slot, right.node)
+        (left.slot, left.node, left.volume) < (right.slot, right.node, right.volume)
     }
 }
 
@@ -15,6 +17,7 @@ extension Position {
     init(_ task: StoredTask) {
         slot = task.slot
         node = task.boundNode
+        volume = task.volume
     }
 }
 

@@ -34,6 +34,7 @@ package struct Preview {
         case .secret(let id): addSource(.secret(id))
         case .config(let id): addSource(.config(id))
         case .network: addObject("network", change.name, change.action.word)
+        case .service(let id) where change.name.grantName != nil: addGrant(id)
         case .service(let id): addService(id, named: change.name)
         case .rollout(let id): if let rollout = after.rollouts[id], !rollout.state.hasEnded { addRollout(rollout) }
         default: break
@@ -70,7 +71,11 @@ package struct Preview {
             guard let task = slot.tasks.last(where: \.isPlaced) else { continue }
             let batch = Batches.number(
                 of: number, parallelism: after.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
-            addTask(task, Self.actions(for: task.spec.references(following: sources)), batch: isBack ? 0 : batch)
+            addTask(
+                task,
+                view.isUnattended(task)
+                    ? "swap (no consumer)" : Self.actions(for: after.reactingFiles(of: task.spec, following: sources)),
+                batch: isBack ? 0 : batch)
         }
     }
 
@@ -81,6 +86,7 @@ package struct Preview {
 
     private static func actions(for references: [SourceReference]) -> String {
         let reactions = references.compactMap(\.reaction)
+        if reactions.contains(where: { $0.restart && !$0.verify.isEmpty }) { return "verify, restart" }
         guard !reactions.contains(where: \.restart) else { return "restart" }
         let words =
             (reactions.contains { !$0.verify.isEmpty } ? ["verify"] : []) + ["swap"]
@@ -109,6 +115,16 @@ package struct Preview {
             addTask(task, supervisor.startsFirst ? "replace, start first" : "replace", batch: batch)
         }
         for position in wanted { addStart(of: name, at: position) }
+    }
+
+    private mutating func addGrant(_ id: ServiceID) {
+        addObject("grant", after.service(id)?.spec?.name ?? "", "update")
+        for old in before.tasks(of: id).filter(\.isActive).sorted(by: { Position($0) < Position($1) }) {
+            guard let new = after.task(old.id), !new.isActive || new.spec?.program != old.spec?.program else {
+                continue
+            }
+            addTask(old, new.isActive ? "change in place" : "wipe")
+        }
     }
 
     private mutating func addJob(_ supervisor: JobSupervisor) {

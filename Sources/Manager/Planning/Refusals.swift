@@ -1,7 +1,7 @@
 /// Why no node would take a task: how many nodes failed each condition, in Swarm's words, the most frequent first.
 struct Refusals: Error {
     enum Reason: Int, CaseIterable {
-        case unavailable, resources, runner, constraints, maxReplicas, full, hostPort
+        case unavailable, resources, runner, constraints, maxReplicas, full, hostPort, release
     }
 
     /// The runner that the task needs.
@@ -27,6 +27,7 @@ struct Refusals: Error {
         case .unavailable: "\(nodes) not available for new tasks"
         case .resources: "insufficient resources on \(nodes)"
         case .runner: "no \(runner) runner on \(nodes)"
+        case .release: "conclaved is too old for variables, templates or verify with a restart on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .full: "the limit of \(PlanLimits.nodeTasks) tasks or \(PlanLimits.nodeFiles) files is reached on \(nodes)"
         case .hostPort: "host-mode port already in use on \(nodes)"

@@ -107,10 +107,11 @@ struct RolloutSupervisor {
                 if slot.tasks.contains(where: \.isPlaced) { starting.append(slot) }
                 continue
             }
-            let reactions = task.spec.references(following: sources).compactMap(\.reaction)
-            if reactions.contains(where: \.restart) {
+            let reactions = view.store.reactingFiles(of: task.spec, following: sources).compactMap(\.reaction)
+            let verifies = reactions.contains { !$0.verify.isEmpty }
+            if reactions.contains(where: \.restart), !(verifies && task.spec.verifiesBeforeRestart) {
                 restarting.append(slot)
-            } else if reactions.contains(where: { !$0.verify.isEmpty }) {
+            } else if verifies {
                 verifying.append(slot)
             } else {
                 swapping.append(slot)
@@ -128,7 +129,7 @@ struct RolloutSupervisor {
     /// Whether a task runs and its end would count against a version; see `TaskEnds`.
     private func isSound(_ task: StoredTask) -> Bool {
         let proven = view.status(task).since.adding(milliseconds: RestartPolicy().effectiveWindowMilliseconds)
-        return view.runs(task) && (task.failures == 0 || proven <= view.time)
+        return view.runs(task) && !view.isUnattended(task) && (task.failures == 0 || proven <= view.time)
     }
 
     // MARK: - Forward
@@ -158,13 +159,15 @@ struct RolloutSupervisor {
             let first = failures.first ?? rollout.troubles.first
         {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
-            progress.message = "task \(first.task) on \(first.node): \(first.reason)"
+            progress.message =
+                "\(first.task.grantName.map(Self.folderWords) ?? "task \(first.task)") on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
             let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
             if needsTrial, canary > 0 {
                 progress.state = .paused
-                progress.message = "no task is left to be the canary"
+                let hasGrant = services.contains { [view] in view.store.service($0)?.isGrant == true }
+                progress.message = "no task \(hasGrant ? "or consumer " : "")is left to be the canary"
             } else if needsTrial, hasLostVerifier {
                 progress.state = .paused
                 progress.message = "no task has verified it, since their nodes are down"
@@ -176,6 +179,12 @@ struct RolloutSupervisor {
                 reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
             }
         }
+    }
+
+    /// `grant db, volume v,` for `db@v.NODE`.
+    private static func folderWords(_ name: String) -> String {
+        let parts = name[..<(name.lastIndex(of: ".") ?? name.endIndex)].split(separator: "@")
+        return "grant " + parts.joined(separator: ", volume ") + (parts.count > 1 ? "," : "")
     }
 
     /// Commits new failures at once, since a refusal leaves the ledger with its task. One entry in the list stays free
@@ -268,9 +277,9 @@ struct RolloutSupervisor {
             case .behind where firstTry.map { $0 < task.creation } == true: break
             case .behind:
                 verdict.isBehind = true
-                verdict.hasLiveTask = true
+                verdict.hasLiveTask = !view.isUnattended(task)
                 behind.insert(task.id)
-            case .confirmed: verdict.hasLiveTask = true
+            case .confirmed: verdict.hasLiveTask = !view.isUnattended(task)
             case .failed(let reason): verdict.failure = view.store.taskFailure(of: task, reason)
             }
         }
@@ -317,7 +326,9 @@ struct RolloutSupervisor {
     }
 
     private var hasLostVerifier: Bool {
-        lostTasks.contains { $0.spec.references(following: sources).contains { $0.reaction?.verify.isEmpty == false } }
+        lostTasks.contains {
+            view.store.reactingFiles(of: $0.spec, following: sources).contains { $0.reaction?.verify.isEmpty == false }
+        }
     }
 
     private var lostTasks: some Sequence<StoredTask> {

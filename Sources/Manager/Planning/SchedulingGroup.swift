@@ -45,11 +45,16 @@ struct SchedulingGroup {
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
+        let level = store.nodeLevel(of: task.spec)
         var branches: [[String]: Int] = [:]
         for index in indexes {
             let node = nodes[index]
             if let reason = Self.refusal(task, node, constraints) {
                 refused.countRefusal(reason)
+                continue
+            }
+            guard node.description?.level ?? 0 >= level else {
+                refused.countRefusal(.release)
                 continue
             }
             if let obstacle = store.obstacle(to: networks, on: node) {

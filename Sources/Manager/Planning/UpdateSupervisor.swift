@@ -116,8 +116,14 @@ struct UpdateSupervisor {
         // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !positions[$0].active.contains(where: view.runs) }
         let rest = dirty.filter { positions[$0].active.contains(where: view.runs) }
-        decision.replace = (first + rest).prefix(room).map { positions[$0].position }
+        decision.replace = (first + rest).filter { !awaitsVerification(positions[$0]) }.prefix(room)
+            .map { positions[$0].position }
         return decision
+    }
+
+    /// Whether a position's task would be replaced only for versions that it has not accepted.
+    private func awaitsVerification(_ occupied: Occupied) -> Bool {
+        occupied.active.contains { view.awaitsVerification($0) && isOfSpec($0) && !hasAnotherImage($0) }
     }
 
     // MARK: - Stages

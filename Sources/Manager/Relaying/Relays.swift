@@ -186,6 +186,9 @@ extension Relays {
         _ reference: String, _ view: some ManagerView
     ) throws(Failure) -> (TaskID, ChannelID) {
         let task = try view.store.findTask(reference)
+        guard !task.isOfGrant else {
+            throw Failure(.invalid, "\(reference) is a grant's folder, which has no program")
+        }
         let session = view.sessionChannel(of: task.nodeID)
         // Without its node's session the leader can't know whether a task runs.
         if session == nil, task.nodeID != .none, task.state <= .running || task.state == .orphaned {

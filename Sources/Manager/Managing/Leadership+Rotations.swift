@@ -1,0 +1,112 @@
+import Bytes
+import Cryptography
+import KeyManagement
+import Logging
+import Model
+import Planning
+import Platform
+import Store
+import Wire
+
+// MARK: - Rotations
+
+extension Leadership {
+    /// A run on its way to the log.
+    private struct Rotation: Sendable {
+        let run: HookRun
+        let launch: HookLaunch?
+        var end = HookEnd(failure: nil)
+        /// `nil`: the value is generated.
+        var output: DriverOutput?
+    }
+
+    /// Obtains or generates a secret's values, and commits them or the failure.
+    func rotateSecret(_ run: HookRun, _ launch: HookLaunch?) {
+        let (rotation, start) = (Rotation(run: run, launch: launch), manager.wallClock)
+        if let obstacle = manager.store.rotationObstacle(of: run.secret) { return failRotation(rotation, obstacle) }
+        guard run.isOfDriver else { return sealRotation(rotation) }
+        runProgram(launch, of: run) { leadership, end in
+            var rotation = rotation
+            rotation.end = end
+            if let failure = end.failure { return leadership.failRotation(rotation, failure) }
+            do throws(Failure) {
+                let seeds = launch?.files.map(\.content) ?? []
+                rotation.output = try DriverOutput(end.files, fields: run.fields, start: start, hiding: seeds)
+                leadership.sealRotation(rotation)
+            } catch {
+                leadership.failRotation(rotation, error.message)
+            }
+        }
+    }
+
+    private func sealRotation(_ rotation: Rotation) {
+        let store = manager.store
+        guard let sealer = manager.keys.sealer(for: store.cluster), let head = store.secret(rotation.run.call.secret)
+        else {
+            return failRotation(rotation, "the values could not be sealed")
+        }
+        let set = ([head] + store.members(of: head)).map { (id: $0.id, versions: store.repeatableVersions(of: $0)) }
+        let (generator, epoch) = (environment.makeGenerator(), store.cluster?.payloadEpoch)
+        let recipe = rotation.output == nil ? try? Recipe(head.rotation?.recipe ?? "") : nil
+        environment.work.job { () -> [Bytes] in
+            var generator = generator
+            let generated = recipe?.generateValue(from: &generator)
+            let values = generated.map { [$0.value] } ?? rotation.output?.values ?? []
+            return zip(set, values).map { secret, value in
+                sealer.sealValue(
+                    value, secret.id, among: secret.versions, publicKey: generated?.publicKey ?? Bytes(),
+                    from: &generator)
+            }
+        } done: { [weak self] envelopes in
+            guard let self, !isStopped else { return }
+            // The payload key was rotated meanwhile, and the old one may soon be gone (K3).
+            guard epoch == manager.store.cluster?.payloadEpoch else { return sealRotation(rotation) }
+            commitValues(envelopes, of: rotation)
+        }
+    }
+
+    private func commitValues(_ envelopes: [Bytes], of rotation: Rotation) {
+        var result = rotation.run.rotationResult(rotation.output)
+        result.sizes = envelopes.map { UInt64($0.count) }
+        let admission = RotationAdmission(manager.store, zones: manager.zones, at: manager.wallClock)
+        let sealed = Bytes(envelopes.flatMap(\.array))
+        do throws(Failure) {
+            result.next = try admission.timeAfterRun(of: rotation.run.secret)
+            try VariableAdmission(manager.store, open: manager.openValue)
+                .admitCommand(.rotationResult(result), sealed: sealed, at: manager.wallClock)
+        } catch {
+            return failRotation(rotation, "\(error.message): \(error.why)")
+        }
+        commitRotation(rotation, result, sealed: sealed)
+    }
+
+    private func failRotation(_ rotation: Rotation, _ why: String) {
+        manager.logger.warning(
+            "a rotation failed", ["secret": rotation.run.secret.name, "why": why.withoutProgramOutput])
+        var result = rotation.run.rotationResult()
+        (result.error, result.refused) = ("on \(manager.identity.name): \(why)", rotation.end.isRefusal)
+        commitRotation(rotation, result, sealed: Bytes())
+    }
+
+    /// Proposes the result, and then retires a lease that no version has got.
+    private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
+        let (run, ended) = (rotation.run, HookPacer.Event.ended(rotation.run.call, rotation.end.ending))
+        proposeCommand(.rotationResult(result), sealed: sealed) { leadership, _ in
+            let store = leadership.manager.store
+            // While the run is due, its entry may still be committed.
+            guard !run.isDue(in: store), var launch = rotation.launch,
+                let lease = DriverOutput.lease(in: rotation.end.files), run.isStray(lease: lease, in: store)
+            else { return leadership.stepHooks(ended) }
+            (launch.program, launch.collected) = (HookCall.Program.retire.rawValue, [])
+            launch.environment = run.environment(handle: lease)
+            leadership.runProgram(launch, of: run) { leadership, end in
+                if end.failure != nil {
+                    leadership.manager.logger.warning(
+                        "an unused lease could not be retired, and stays until it ends",
+                        ["secret": run.secret.name, "handle": lease])
+                }
+                leadership.stepHooks(ended)
+            }
+        }
+    }
+}

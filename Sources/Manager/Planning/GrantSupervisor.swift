@@ -1,0 +1,109 @@
+import Model
+import Store
+import Wire
+
+/// Judges one grant: which folders it should have, and how its update ends. Apply has changed all folders at once.
+///
+///     updating ──every folder shows the files──▶ completed
+///         └──a consumer refuses a new file──▶ rollback started ──every folder shows the files──▶ rollback completed
+struct GrantSupervisor {
+    let grant: Service
+    let nodes: GrantNodes
+    private let view: PlanView
+
+    init(_ grant: Service, _ view: PlanView) {
+        self.grant = grant
+        self.view = view
+        nodes = GrantNodes(grant)
+    }
+
+    // MARK: - Folders
+
+    /// The folders that the grant's nodes demand, or hold always.
+    var wantedPositions: Set<Position> {
+        let (name, hold) = (grant.spec?.name, grant.spec?.task?.grant?.hold ?? .unspecified)
+        var wanted: Set<Position> = []
+        for (node, demands) in view.demands {
+            var volumes = demands.positions.filter { $0.grant == name }.map(\.volume)
+            if hold.isAlways(for: demands) { volumes.append("") }
+            guard !volumes.isEmpty, view.store.node(node).map(nodes.includes) == true else { continue }
+            wanted.formUnion(volumes.map { Position(node: node, volume: $0) })
+        }
+        return wanted
+    }
+
+    func canCreateFolder(on node: Node) -> Bool {
+        node.status?.state == .ready && !node.isShuttingDown && nodes.allowsNewFolder(on: node)
+    }
+
+    /// Whether every consumer started after the folder last changed `sources`. Both times are by the node's clock.
+    func hasOnlyNewConsumers(_ task: StoredTask, of sources: Set<Source>) -> Bool {
+        guard view.deliveryStatus(of: sources, by: task) == .confirmed, let folder = view.status(task).folder else {
+            return false
+        }
+        let swaps = sources.compactMap { view.ledger[task.id]?[$0]?.swapped }
+        return folder.consumers.allSatisfy { $0.started > swaps.max() ?? .zero }
+    }
+
+    // MARK: - Updates
+
+    private var state: UpdateState { grant.updateStatus?.state ?? .unspecified }
+    var isUpdating: Bool { state == .updating || state == .rollbackStarted }
+
+    /// The progress to commit; `nil`: folders are still changing. Those on nodes that are down are not waited for.
+    func decideUpdate(_ tasks: [StoredTask]) -> UpdateProgress? {
+        let folders = tasks.filter { $0.isPlaced && view.loss($0) != .gone }
+        if state == .updating, grant.canRollBack, let failure = firstFailure(among: folders) {
+            return progress(.rollbackStarted, "on \(failure.node): \(failure.reason)")
+        }
+        guard folders.allSatisfy({ view.status($0).folder?.revision == $0.serviceRevision }) else { return nil }
+        return state == .updating
+            ? progress(.completed, "update completed") : progress(.rollbackCompleted, grant.updateStatus?.message ?? "")
+    }
+
+    /// Only a new file can fail an update: no consumer may prevent that a secret is taken away.
+    private func firstFailure(among folders: [StoredTask]) -> TaskTrouble? {
+        let pins = Dictionary((grant.previousSpec?.task).files.map { ($0.source, $0.pin) }) { first, _ in first }
+        let added = (grant.spec?.task).files.filter { pins[$0.source] != $0.pin }
+        guard !added.isEmpty else { return nil }
+        for task in folders {
+            for file in added {
+                guard let line = view.ledger[task.id]?[file.source], line.stage == .failed,
+                    line.version == view.store.version(of: file, for: task)?.version
+                else { continue }
+                return view.store.taskFailure(of: task, line.failureText)
+            }
+            if let folder = view.status(task).folder, folder.failedRevision == task.serviceRevision {
+                return view.store.taskFailure(of: task, folder.failure)
+            }
+        }
+        return nil
+    }
+
+    private func progress(_ state: UpdateState, _ message: String) -> UpdateProgress {
+        var status = grant.updateStatus ?? UpdateStatus()
+        status.state = state
+        status.message = message
+        if state != .rollbackStarted { status.completed = view.time }
+        return UpdateProgress {
+            $0.serviceID = grant.id
+            $0.specRevision = grant.meta?.specRevision ?? .zero
+            $0.status = status
+            $0.rollback = state == .rollbackStarted
+        }
+    }
+}
+
+extension ReplicatedStore {
+    /// The grants whose folders may differ between two states of the nodes' demands.
+    func grants(concernedBy new: [NodeID: GrantDemands], after old: [NodeID: GrantDemands]) -> [ServiceID] {
+        guard serviceCount < services.count, new != old else { return [] }
+        guard new.count == old.count else { return grantIDs }
+        var names: Set<String> = []
+        for (node, demands) in new where demands != old[node] {
+            guard let before = old[node], before.hasPlugin == demands.hasPlugin else { return grantIDs }
+            names.formUnion(Set(demands.positions).symmetricDifference(before.positions).map(\.grant))
+        }
+        return names.compactMap { grant(named: $0)?.id }
+    }
+}

@@ -1,0 +1,78 @@
+import Model
+import Store
+import Wire
+
+// A grant's positions are those that its nodes demand. A folder is never moved or replaced: its consumers would run on.
+//
+//     none ──demanded──▶ active ──outside the grant──▶ stopping ──▶ ended ──▶ none
+//                          ├──given back by its node, which alone knows that it is unused (G2)──▶ ended
+//                          └──failed──▶ the next folder, after a restart delay
+
+extension Orchestrator {
+    /// Plans one grant; false: the batch is full.
+    mutating func planGrant(_ grant: Service) -> Bool {
+        let supervisor = GrantSupervisor(grant, view)
+        let wanted = supervisor.wantedPositions
+        var positions = Dictionary(uniqueKeysWithValues: wanted.map { ($0, Occupied($0)) })
+        let tasks = view.store.tasks(of: grant.id)
+        for task in tasks { positions[Position(task), default: Occupied(Position(task))].addTask(task) }
+        let changesBefore = plan.changes.count
+        plan.lookedTasks += positions.count
+        for position in positions.keys.sorted() {
+            guard !plan.isFull, var occupied = positions[position] else { return false }
+            for task in occupied.active { keepOrRemoveFolder(task, supervisor) }
+            for task in occupied.stopping where view.loss(task) == .gone { orphan(task) }
+            // The last failure decides the delay, and is the node's answer meanwhile.
+            let next = wanted.contains(position) && occupied.isVacant ? nextFolder(after: occupied.tasks.last) : nil
+            let isDelayed = next.map { $0.start > view.time } ?? false
+            for task in occupied.tasks.dropLast(isDelayed ? 1 : 0) where !task.isAlive { forgetFolder(task) }
+            guard let next else { continue }
+            if isDelayed { plan.wake(at: next.start) } else { createFolder(&occupied, next.failures, supervisor) }
+        }
+        guard supervisor.isUpdating else { return true }
+        awaitsTasks = true
+        // The folders that this plan creates are waited for too.
+        if plan.changes.count == changesBefore, let progress = supervisor.decideUpdate(tasks) {
+            plan.updates.append(progress)
+        }
+        return true
+    }
+
+    private mutating func keepOrRemoveFolder(_ task: StoredTask, _ supervisor: GrantSupervisor) {
+        guard view.store.node(task.nodeID).map(supervisor.nodes.includes) == true else {
+            return plan.editChange(task.id) { $0.desired = .remove }
+        }
+        let kept = view.store.sourcesKept(for: task)
+        if !kept.isEmpty { awaitsTasks = true }
+        guard !kept.isEmpty, supervisor.hasOnlyNewConsumers(task, of: kept) else { return }
+        plan.editChange(task.id) { [index = view.store.index] in $0.renewed = index }
+    }
+
+    private mutating func forgetFolder(_ task: StoredTask) {
+        let created = task.meta?.created ?? .zero
+        let end = created.adding(milliseconds: GrantLimits.countedMilliseconds)
+        guard end <= view.time || view.isAhead(created) else { return plan.wake(at: end) }
+        plan.editChange(task.id) { $0.remove = true }
+    }
+
+    private func nextFolder(after last: StoredTask?) -> (start: Timestamp, failures: UInt32) {
+        guard let last, last.serviceRevision == view.store.service(last.serviceID)?.meta?.specRevision,
+            !view.isAhead(last.status?.since ?? .zero),
+            case .create(let start, let failures) = RestartSupervisor.successor(
+                after: last, RestartPolicy(), at: view.time)
+        else { return (.zero, 0) }
+        return (start, failures)
+    }
+
+    /// A folder has only one possible node, and does not pass through the scheduler.
+    private mutating func createFolder(_ occupied: inout Occupied, _ failures: UInt32, _ supervisor: GrantSupervisor) {
+        guard let node = view.store.node(occupied.position.node), supervisor.canCreateFolder(on: node) else { return }
+        let room = folderRooms[node.id] ?? FolderRoom(beside: view.store.tasks(on: node.id))
+        folderRooms[node.id] = room
+        // Room may come from another grant's folder, which does not make this grant due.
+        guard !room.isFull else { return plan.wake(at: view.time.adding(milliseconds: 1000)) }
+        folderRooms[node.id]?.countFolder(of: supervisor.grant.spec?.task)
+        createTask(supervisor.grant, &occupied, failures)
+        plan.editChange(created.removeLast().id) { $0.nodeID = node.id }
+    }
+}
