@@ -75,7 +75,7 @@ private struct RunningTask {
         var versions = [SourceVersion(Self.a, first), SourceVersion(Self.b, second)]
         edit(&versions)
         let values = versions.flatMap { given -> [AssignedValue] in
-            [given.version, given.previous].filter { $0 != 0 }.map { number in
+            given.needed.filter { $0 != 0 }.map { number in
                 AssignedValue { ($0.taskID, $0.secretID, $0.version) = (task.id, given.secretID, number) }
             }
         }
@@ -119,6 +119,30 @@ private struct RunningTask {
 }
 
 @Suite struct FileChangeTests {
+    @Test func `the versions for a restart are verified together, never shown, and dropped when they go back`() {
+        var task = RunningTask([Reaction { ($0.verify, $0.restart) = (["check"], true) }, nil])
+        func next(attempt: UInt64) -> (inout [SourceVersion]) -> Void {
+            { versions in for place in 0...1 { (versions[place].next, versions[place].attempt) = (2, Index(attempt)) } }
+        }
+        #expect(task.want(1, 1, next(attempt: 5)) == ["verify a=2 b=2"])
+        #expect(task.end("no") == ["discard"])
+        #expect(task.ledger == ["2 failed 1", "2 failed 1"])
+        #expect(task.want(1, 1, next(attempt: 6)) == ["verify a=2 b=2"])
+        #expect(task.end() == ["discard"])
+        #expect(task.ledger == ["2 verified 1", "2 verified 1"])
+        #expect(task.want(1, 1) == [])
+        #expect(task.ledger == ["1 swapped 1 confirmed", "1 swapped 1 confirmed"] && task.held.values.count == 2)
+    }
+
+    @Test func `a restarted agent verifies the next version again, after it has written the present files`() {
+        let reactions = [Reaction { ($0.verify, $0.restart) = (["check"], true) }, nil]
+        var task = RunningTask(reactions, adopting: RunningTask(reactions))
+        #expect(task.want(1, 1) { $0[0].next = 2 } == ["publish a=1 b=1"])
+        #expect(task.published() == ["verify a=2 b=1"])
+        #expect(task.want(1, 1) { $0[0].next = 3 } == [])
+        #expect(task.end() == ["discard", "verify a=3 b=1"])
+    }
+
     @Test func `a version is verified, swapped, notified and confirmed, and equal actions run once`() {
         var task = RunningTask([RunningTask.guarded, RunningTask.guarded])
         #expect(task.want(2, 2) == ["verify a=2 b=2"])

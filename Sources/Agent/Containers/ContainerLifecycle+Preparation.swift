@@ -25,7 +25,7 @@ extension ContainerLifecycle {
 
     /// The facts that all steps of a preparation share.
     struct Preparation {
-        let needs: ContainerNeeds
+        var needs: ContainerNeeds
         var result = PreparedTask()
         var hasRemovedLeftover = false
     }
@@ -66,6 +66,7 @@ extension ContainerLifecycle {
         case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
         case .success(let image):
             work.result = image
+            work.needs.insertStarter(before: fetch.command)
             let recipes = work.needs.networks.map { joined in
                 work.needs.recipes.first { $0.name == joined.network } ?? NetworkRecipe(joined.network)
             }

@@ -19,6 +19,8 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var mounts: [Mount]?
     /// The body of `containers/create`.
     package var body = JSON.null
+    /// The words that go before the container's command, which is known only once the image is there; empty: none.
+    package var starter: [String] = []
 
     package init(name: String, image: ImageName) {
         self.name = name

@@ -28,6 +28,7 @@ struct ImageFetch {
     private let isForPodman: Bool
     private var state = State.inspecting
     private var prepared = PreparedTask()
+    private(set) var command = ContainerCommand(nil)
 
     init(_ needs: ContainerNeeds) {
         name = needs.image
@@ -51,20 +52,20 @@ struct ImageFetch {
         switch (state, answer) {
         case (.inspecting, .success(let image)) where resolvesTag: state = .pulling(local: image)
         case (.inspecting, .success(let image)):
-            prepared = PreparedTask(dockerJSON: image, name: name)
+            takeImage(image)
             return finishUnlessPodman()
         case (.inspecting, .failure(let error)) where error.isMissing: state = .pulling(local: nil)
         case (.pulling, .success(let digest)): state = .inspectingPulled(digest: digest.string)
         // The node's own image is run, as in Swarm.
         case (.pulling(let local?), .failure(let error)):
-            prepared = PreparedTask(dockerJSON: local, name: name)
+            takeImage(local)
             prepared.imageWarning =
                 "\(name.reference) was not resolved, so the node's own image runs: \(Self.explain(error))"
             return finishUnlessPodman()
         case (.pulling(.none), .failure(let error)):
             return .failure(Self.explain(error).prefixed("image \(name.reference) can't be fetched"))
         case (.inspectingPulled(let digest), .success(let image)):
-            prepared = PreparedTask(dockerJSON: image, name: name)
+            takeImage(image)
             prepared.imageFetched = name.digest == nil
             // An image keeps the digests of earlier indexes that contained it.
             if let digest, name.digest == nil { prepared.imageDigest = "\(name.repository)@\(digest)" }
@@ -87,6 +88,11 @@ struct ImageFetch {
             return .failure(error)
         }
         return nil
+    }
+
+    private mutating func takeImage(_ image: JSON) {
+        prepared = PreparedTask(dockerJSON: image, name: name)
+        command = ContainerCommand(image["Config"])
     }
 
     private mutating func finishUnlessPodman() -> Outcome? {

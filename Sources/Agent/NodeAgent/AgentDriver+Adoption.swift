@@ -8,6 +8,7 @@ extension AgentDriver {
     /// Adopts every task that has a record; `done` gets the tasks that the core must know about.
     func adoptAll(done: @escaping ([AdoptedTask]) -> Void) {
         records.loadRecords { [self] found in
+            for (_, note) in found where note?.isOver == false { placeIfGranted(note?.task) }
             // A task with a record may still run; files without a record are orphans.
             taskFiles.wipeOrphanedFiles(keeping: found.map(\.id))
             beginRunners(keeping: found.map(\.id))

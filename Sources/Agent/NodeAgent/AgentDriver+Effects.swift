@@ -36,6 +36,7 @@ extension AgentDriver {
         case .start(let id): startTask(id)
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
+            if let task = agent.task(id)?.task, task.isOfGrant, let spec = task.spec { launches[id]?.spec = spec }
             staged[id] = nil
             // The next agent must know that a notice is owed, whenever this one dies. No other record is waited for: a
             // `start` may follow.
@@ -104,8 +105,9 @@ extension AgentDriver {
             return stepAgent(
                 .runner(task.id, .program(.failed(reason: WorkItem(.running, task).notice(of: nodeName)))))
         }
-        guard task.spec?.container == nil else {
-            // A container has its own users; its files belong to its user 0, as in Swarm.
+        placeIfGranted(task)
+        guard task.spec?.container == nil, !task.isOfGrant else {
+            // A container has its own users; its files belong to its user 0, as in Swarm. A grant's belong to root.
             let root = runner(for: task.spec).rootOwner
             return recordTask(task, files, credentials, as: UserTable.User(uid: root.uid, gid: root.gid))
         }
@@ -260,7 +262,7 @@ extension AgentDriver {
         let (shown, unnotified) = (held.files.shown, held.files.unnotified)
         let isKnown =
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == shown.isEmpty
-            && !hasUnrecordedNotice(id)
+            && !hasUnrecordedNotice(id) && note.task?.serviceRevision == held.task.serviceRevision
             && note.task?.status?.containerID ?? "" == held.status.containerID
             // Only the record keeps the time at which a task began to run.
             && (held.status.state != .running || note.task?.status?.state == .running)
@@ -308,6 +310,7 @@ extension AgentDriver {
         note.task?.status = status
         // The spec now includes the image's health check.
         note.task?.spec = held.task.spec
+        note.task?.serviceRevision = held.task.serviceRevision
         noted[id] = note
         records.saveRecord(id, note) { [self] error in
             if let error { retryRecord(of: id, after: error) } else { clearUnwritten(id) }

@@ -8,9 +8,7 @@ extension AgentDriver {
     /// Runs a health check inside the task; the result goes to the core as one event.
     func runHealthCheck(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
         var launch = ExecLaunch()
-        launch.arguments =
-            check.test.first == "CMD-SHELL"
-            ? ["/bin/sh", "-c", check.test.dropFirst().joined(separator: " ")] : Array(check.test.dropFirst())
+        launch.arguments = check.arguments
         let limit = Duration.milliseconds(check.effectiveTimeoutMilliseconds)
         runProbe(launch, in: id, within: limit) { [weak self] end, output in
             let words = output.isEmpty ? "" : ": \(output.prefix(bytes: Self.maxHealthBytes))"

@@ -98,8 +98,12 @@ extension AgentDriver {
         var launch = commandLaunch(words, in: id)
         if let folders = staged[id]?.folders {
             let namesFolder = FileTree.allCases.contains { tree in words.contains { $0.contains(tree.variable) } }
-            guard inView || namesFolder else { return report(CommandResult(isDeferred: true), false) }
+            let hasOnlyVariables = (launches[id]?.spec).files.allSatisfy { $0.target?.isVariable == true }
+            guard inView || namesFolder || hasOnlyVariables else {
+                return report(CommandResult(isDeferred: true), false)
+            }
             if inView { launch.staged = folders }
+            launch.stagedVariables = folders[.secrets]
         }
         runProbe(launch, in: id, within: limit) { [weak self] end, output in
             func fail(_ reason: String, isSuspect: Bool) {

@@ -22,6 +22,7 @@ extension AgentDriver {
         var services: Set<ServiceID> = []
         let users = noted.keys.sorted().compactMap { id -> (task: StoredTask, uid: UInt32)? in
             guard let note = noted[id], !note.isOver, let task = note.task, task.spec?.container == nil,
+                !task.isOfGrant,
                 services.insert(task.serviceID).inserted
             else { return nil }
             return (task, note.uid)

@@ -40,6 +40,8 @@ package final class AgentDriver {
 
     let environment: any Environment
     let runners: [any Runner]
+    /// The runner that holds granted folders; `nil`: the node asks for none.
+    let grants: (any GrantHolder)?
     let taskFiles: any TaskFiles
     let plan: LaunchPlan
     let records: TaskRecords
@@ -122,6 +124,7 @@ package final class AgentDriver {
         precondition(!runners.isEmpty, "no way to run tasks")
         self.environment = environment
         self.runners = runners
+        grants = runners.lazy.compactMap { $0 as? any GrantHolder }.first
         self.taskFiles = taskFiles
         self.nodeName = nodeName
         self.description = description
@@ -131,6 +134,7 @@ package final class AgentDriver {
         agent = Agent(
             description: description, sealKey: sealKey, generator: SplitMix(seed: environment.time.random()),
             quarantine: environment.quarantine)
+        grants?.events = self
     }
 
     /// Starts the agent: adopts the tasks of an earlier agent, then dials.
@@ -145,6 +149,7 @@ package final class AgentDriver {
             waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
             drainEvents()
             beginNetworks()
+            if !isShut { grants?.startHolding() }
             if !adopted.isEmpty { reviewUsers() }
         }
     }
@@ -156,7 +161,7 @@ package final class AgentDriver {
                 guard let self else { return }
                 let before = description.runners
                 NodeFacts.describe(runners, in: &description)
-                for each in runners where before.contains(each.name) != (each.unavailable == nil) {
+                for each in runners.ofPrograms where before.contains(each.name) != (each.unavailable == nil) {
                     if let reason = each.unavailable {
                         notice("\(each.name) tasks can't be started: \(reason)")
                     } else {
@@ -187,6 +192,7 @@ package final class AgentDriver {
     /// Stops every task because the host shuts down, and tells the leader; then calls `done`, once.
     package func stopTasksWithHost(done: @escaping () -> Void) {
         hostReleased = done
+        grants?.keepFoldersForShutdown()
         stepAgent(.hostShutsDown)
     }
 
@@ -197,6 +203,7 @@ package final class AgentDriver {
         timer?.cancel()
         noteTimer?.cancel()
         networks?.shutDown()
+        grants?.stopHolding()
         unlink()
     }
 

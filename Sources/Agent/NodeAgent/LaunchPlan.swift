@@ -73,7 +73,7 @@ struct LaunchPlan: Sendable {
     }
 
     private func environment(_ program: ProgramSpec, hostname: String) -> [String] {
-        var words = program.environment
+        var words = program.plainEnvironment
         for word in [Self.path, "HOSTNAME=\(hostname)"] {
             let name = word.prefix { $0 != "=" } + "="
             if !words.contains(where: { $0.hasPrefix(name) }) { words.append(word) }
@@ -96,13 +96,13 @@ struct LaunchPlan: Sendable {
 
     /// The files of a generation with their owners: those of the target, else the task's user.
     ///
-    /// By default only its user may read a process's files; in a container all users may, as in Swarm.
+    /// By default only its user may read a process's files; in a container all users may, as in Swarm, and so in a grant.
     ///
     /// - Throws: for an owner that is not a number.
     func ownedFiles(
         _ published: [PublishedFile], of spec: TaskSpec?, uid: UInt32, gid: UInt32
     ) throws(SystemError) -> [TaskFile] {
-        let usualMode: UInt32 = spec?.container == nil ? 0o400 : 0o444
+        let usualMode: UInt32 = spec?.container == nil && spec?.grant == nil ? 0o400 : 0o444
         // A container's IDs are counted from those of its user 0.
         let base: (uid: UInt32, gid: UInt32) = spec?.container == nil ? (0, 0) : (uid, gid)
         var files: [TaskFile] = []
@@ -112,8 +112,9 @@ struct LaunchPlan: Sendable {
                 case .secret(let box): .secret(box)
                 case .config(let bytes): .config(bytes)
                 }
-            let mode = file.target.mode == 0 ? usualMode : file.target.mode
-            for location in FileLocation.all(of: file.target.name, in: file.isSecret ? .secrets : .configs) {
+            // A program that `exec` runs as another user gets the variables too.
+            let mode = file.target.isVariable ? 0o444 : file.target.mode == 0 ? usualMode : file.target.mode
+            for location in file.target.locations(in: file.isSecret ? .secrets : .configs) {
                 files.append(
                     TaskFile(
                         path: location.path, in: location.tree, content: content,

@@ -27,6 +27,7 @@ package enum NodeFacts {
 
     /// Updates the description with the runners' current abilities.
     static func describe(_ runners: [any Runner], in description: inout NodeDescription) {
+        let runners = runners.ofPrograms
         let system = description.attributes[distribution]
         description.attributes = StringMap()
         description.attributes[distribution] = system
@@ -84,4 +85,9 @@ package enum NodeFacts {
         }
         return 0
     }
+}
+
+extension [any Runner] {
+    /// The runners that a node's description lists. A node offers to hold granted folders by stating its demands.
+    var ofPrograms: Self { filter { $0.name != GrantSpec.runner } }
 }

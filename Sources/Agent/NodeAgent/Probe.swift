@@ -18,7 +18,7 @@ extension AgentDriver {
     }
 
     private func quotableValues(of id: TaskID) -> [SecretBox] {
-        agent.task(id).map { $0.values.map(\.value) + $0.formerValues } ?? []
+        agent.task(id).map { $0.values.map(\.value) + $0.formerValues + $0.templates.quotableForms } ?? []
     }
 }
 

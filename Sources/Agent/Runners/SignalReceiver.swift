@@ -57,11 +57,12 @@ struct SignalReceiver {
         private static let waitCall = "137 "
     #endif
 
-    func forecast(_ number: Int32) -> SignalForecast {
+    func forecast(_ number: Int32) -> SignalForecast { SignalForecast(effect(of: number), age: age) }
+
+    var age: Duration {
         var now = timespec()
         unsafe clock_gettime(CLOCK_BOOTTIME, &now)
-        return SignalForecast(
-            effect(of: number), age: Duration(now) - .seconds(startTime) / sysconf(Int32(_SC_CLK_TCK)))
+        return Duration(now) - .seconds(startTime) / sysconf(Int32(_SC_CLK_TCK))
     }
 
     private func effect(of number: Int32) -> SignalForecast.Effect {

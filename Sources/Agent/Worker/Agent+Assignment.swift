@@ -26,6 +26,7 @@ extension Agent {
         if !rows.isEmpty { effects.append(.view(rows, beginsSession: assignment.kind == .complete)) }
         if assignment.kind == .complete { removeAbsent(changes, at: now, &effects) }
         for change in changes { applyChange(change, at: now, &effects) }
+        indexFolders()
         applied = assignment.number
         acknowledging = assignment.number
         finishAssignment(at: now, &effects)
@@ -59,6 +60,7 @@ extension Agent {
             tasks[removed.taskID]?.values.removeAll { $0.secretID == removed.secretID }
         case .versions(let assigned):
             tasks[assigned.taskID]?.files.wanted = Dictionary(assigned.versions.map { ($0.source, $0) }) { $1 }
+            tasks[assigned.taskID]?.templates.context = assigned.templateContext
             tasks[assigned.taskID]?.isStale = true
         case .config(let config):
             let key = ConfigKey(config: config.configID, version: config.revision.rawValue)
@@ -66,6 +68,7 @@ extension Agent {
             for id in order { tasks[id]?.noteContent(of: .config(key.config), key.version, replacesOther: true) }
         case .removedConfig(let removed):
             configs[ConfigKey(config: removed.configID, version: removed.revision.rawValue)] = nil
+        case .grantRefusals(let list): replaceRefusals(by: list.refusals)
         case .networkRow: break
         case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }
@@ -94,6 +97,7 @@ extension Agent {
     private mutating func finishAssignment(at now: Moment, _ effects: inout [Effect]) {
         guard opening.isEmpty else { return }
         for id in order { advanceTask(id, at: now, &effects) }
+        reportFolders(among: order)
         guard acknowledging != 0, case .active(let id) = session else { return }
         let applied = AssignmentApplied {
             $0.session = id

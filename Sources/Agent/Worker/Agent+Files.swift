@@ -18,17 +18,21 @@ extension Agent {
         let known = held
         held.files.offerWanted(at: time) { content(of: $0.source, $0.version, for: known) != nil }
         defer { storeTask(held) }
-        guard held.change?.isPublishing != false, let versions = held.files.nextVersions,
+        guard held.change?.isPublishing != false, let versions = fillNextVersions(of: &held),
             let files = files(of: held, versions)
         else { return nil }
         var change = FileChange(
             versions: versions, new: versions.filter { held.files.showing[$0.source]?.version != $0.version })
+        change.revision = held.task.serviceRevision
+        if let folder = held.folder, folder.written != change.revision { held.needsWrite = true }
         change.isBeforeStart = held.phase == .accepted || held.phase == .ready
         let reacts = change.new.contains { held.files.references(to: $0.source).contains { $0.reaction != nil } }
         // Nothing can be run in a task, or sent to it, before it has a process.
         if held.phase == .starting, reacts || !held.files.unnotified.isEmpty { return nil }
         let checked = change.new.filter { !$0.returning && !change.isBeforeStart }
-        let commands = FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
+        let commands =
+            !held.files.isAttended
+            ? [] : FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
         // A verification may need what the program makes while it starts.
         guard commands.isEmpty || held.isReady else { return nil }
         held.isStale = false
@@ -51,7 +55,7 @@ extension Agent {
         return nil
     }
 
-    private func verifyOrPublish(
+    func verifyOrPublish(
         _ change: FileChange, _ jobs: [FileChange.Job], _ files: [PublishedFile], of held: inout HeldTask,
         _ effects: inout [Effect]
     ) {
@@ -60,6 +64,7 @@ extension Agent {
             held.change?.step = .verifying(jobs, files)
             return effects.append(.verify(held.task.id, generation: held.generation, files, job.action))
         }
+        guard !change.precedesRestart else { return allowRestart(after: change, of: &held, &effects) }
         held.change?.step = .publishing
         held.needsWrite = false
         if !change.isBeforeStart { held.files.oweNotice(of: change.new.map(\.source)) }
@@ -71,6 +76,7 @@ extension Agent {
         guard var held = tasks[id], let change = held.change, change.isPublishing else { return }
         finishSwap(change, of: &held, at: now, &effects)
         storeTask(held)
+        verifyNextVersions(of: id, &effects)
     }
 
     mutating func publishingFailed(of id: TaskID, _ why: String) {
@@ -87,6 +93,7 @@ extension Agent {
 
     private func finishSwap(_ change: FileChange, of held: inout HeldTask, at now: Moment, _ effects: inout [Effect]) {
         held.files.markShown(change.versions, atStart: change.isBeforeStart, at: time)
+        held.folder?.written = change.revision
         let keys = change.versions.filter { $0.configID != .none }.flatMap { version in
             [version.version, version.previous].map { ConfigKey(config: version.configID, version: $0) }
         }
@@ -121,6 +128,10 @@ extension Agent {
         // An interval of half a minute would let a rollout end before the first check.
         let hasChanged = !change.new.isEmpty && !change.isBeforeStart || change.hasNotice
         if hasChanged { held.confirmingCheck = held.health?.checkSoon(at: now) }
+        if hasChanged, held.folder != nil, held.files.isAttended || change.hasNotice {
+            held.confirmingCheck = held.generation
+            effects.append(.check(held.task.id, number: held.generation, Self.consumerCheck))
+        }
         if held.confirmingCheck == nil { held.files.confirmShown() }
     }
 
@@ -133,7 +144,7 @@ extension Agent {
             notifyOrConfirm(change, rest, of: &held, at: now, &effects)
         case .verifying(let jobs, let files):
             let isWanted =
-                !held.isStopping && change.new.allSatisfy { held.files.wanted[$0.source]?.version == $0.version }
+                !held.isStopping && change.isWanted(by: held.files)
             if isWanted, result.failure == nil {
                 let rest = Array(jobs.dropFirst())
                 if result.isDeferred { change.deferred += jobs[0].sources }
@@ -202,28 +213,30 @@ extension Agent {
     }
 
     /// The files of a generation, or `nil` while a value or config that it needs is missing (W1).
-    private func files(of held: HeldTask, _ versions: [SourceVersion]) -> [PublishedFile]? {
+    func files(of held: HeldTask, _ versions: [SourceVersion]) -> [PublishedFile]? {
         let bySource = Dictionary(versions.map { ($0.source, $0) }) { first, _ in first }
         var (files, older) = ([PublishedFile](), [PublishedFile]())
         for reference in held.files.references {
             guard let given = bySource[reference.source],
-                let content = content(of: reference.source, given.version, for: held)
+                let content = filledContent(of: given, for: held)
             else { return nil }
             var target = reference.target ?? FileTarget()
-            if target.name.isEmpty { target.name = reference.name }
-            files.append(PublishedFile(target: target, content: content))
-            guard let previous = self.content(of: reference.source, given.previous, for: held) else { continue }
+            if target.label.isEmpty { target.name = reference.name }
+            files.append(PublishedFile(target: target, content: content, isOfConfig: given.configID != .none))
+            guard !target.isVariable, given.templates.isEmpty,
+                let previous = self.content(of: reference.source, given.previous, for: held)
+            else { continue }
             target.name += ".previous"
             older.append(PublishedFile(target: target, content: previous))
         }
-        return files + Self.withFreePaths(older, beside: files)
+        return files + held.filledVariables + Self.withFreePaths(older, beside: files)
     }
 
     /// The files whose names are not too long, and whose locations no file or folder of `others` has.
     private static func withFreePaths(_ files: [PublishedFile], beside others: [PublishedFile]) -> [PublishedFile] {
         guard !files.isEmpty else { return [] }
         func paths(of file: PublishedFile) -> [[Substring]] {
-            FileLocation.all(of: file.target.name, in: file.isSecret ? .secrets : .configs).map {
+            file.target.locations(in: file.isSecret ? .secrets : .configs).map {
                 "\($0.tree.rawValue)/\($0.path)".split(separator: "/")
             }
         }

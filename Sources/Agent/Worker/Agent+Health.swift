@@ -42,6 +42,7 @@ extension Agent {
     mutating func healthChecked(
         _ id: TaskID, _ number: UInt64, _ result: HealthWatch.Result, at now: Moment, _ effects: inout [Effect]
     ) {
+        guard tasks[id]?.folder == nil else { return consumersChecked(of: id, number, result) }
         guard let held = tasks[id], held.phase == .running, held.complaint == nil,
             let verdict = tasks[id]?.health?.checkFinished(number, result, at: now)
         else { return }

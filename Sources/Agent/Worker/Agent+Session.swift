@@ -18,6 +18,9 @@ extension Agent {
         register.previous = lastSession
         register.description = description
         register.sealKey = sealKey
+        register.demands = grants.demands
+        grants.owesDemands = false
+        grants.refusals = [:]
         // Statuses that do not fit, and later changes, are reported in the new session.
         // Live tasks go first: the dispatcher takes an unreported task for new, and may leave it out of the assignment.
         dirty = liveTasks + order.filter { tasks[$0]?.isLive == false }

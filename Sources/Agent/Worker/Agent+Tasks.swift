@@ -15,6 +15,7 @@ extension Agent {
         guard tasks[id] == nil else { return }
         var held = HeldTask(adopted.task)
         held.files.recall(adopted.shown, unnotified: adopted.unnotified)
+        held.folder?.knowsConsumers = false
         held.needsWrite = !held.files.sources.isEmpty
         order.append(id)
         switch adopted.found {
@@ -58,6 +59,7 @@ extension Agent {
             var held = HeldTask(task)
             held.status = TaskStatus()
             held.isStale = true
+            if task.isOfGrant { held.files.setAttended(false) }
             order.append(task.id)
             tasks[task.id] = held
             setTaskState(task.id, .accepted, "accepted")
@@ -65,6 +67,7 @@ extension Agent {
             // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
             tasks[task.id]?.isRemoved = false
+            changeFolder(to: task)
         }
         if task.desired >= .shutdown { endTask(task.id, at: now, &effects) }
     }
@@ -80,10 +83,12 @@ extension Agent {
         guard let held = tasks[id], !held.isStopping, !isShuttingDown else { return }
         switch held.phase {
         case .accepted:
+            guard siblings(of: held).allSatisfy({ $0.phase == .cleaned || $0.phase == .accepted }) else { return }
             let credentials = held.registry.flatMap {
                 held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
             }
             guard held.registry == nil || credentials != nil, let files = advanceFiles(of: id, at: now, &effects) else {
+                if let why = tasks[id]?.templates.failure { failTask(id, .rejected, why, &effects) }
                 return
             }
             tasks[id]?.phase = .preparing
@@ -101,7 +106,9 @@ extension Agent {
             tasks[id]?.phase = .starting
             setTaskState(id, .starting, "starting")
             effects.append(.start(id))
-        case .running, .starting: advanceFiles(of: id, at: now, &effects)
+        case .running, .starting:
+            advanceFiles(of: id, at: now, &effects)
+            verifyNextVersions(of: id, &effects)
         case .preparing, .cleaning, .cleaned: return
         }
     }
@@ -178,6 +185,7 @@ extension Agent {
             guard held.phase == .cleaning else { return }
             tasks[id]?.phase = .cleaned
             if held.isRemoved { forgetTask(id, &effects) }
+            for next in siblings(of: held) { advanceTask(next.task.id, at: now, &effects) }
         }
     }
 
@@ -234,7 +242,9 @@ extension Agent {
 
     /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
     mutating func sendReport(_ effects: inout [Effect]) {
-        guard case .active(let session) = session, reporting == 0, !dirty.isEmpty || !dirtyHeld.isEmpty else { return }
+        guard case .active(let session) = session, reporting == 0,
+            !dirty.isEmpty || !dirtyHeld.isEmpty || grants.owesDemands
+        else { return }
         // The leader hears of the shutdown first, or it might place a successor here.
         guard !(isShuttingDown && owesDescription) else { return }
         reportNumber += 1
@@ -242,6 +252,8 @@ extension Agent {
         var report = ReportTasks()
         report.session = session
         report.number = reportNumber
+        if grants.owesDemands { report.demands = grants.demands }
+        grants.owesDemands = false
         (report.tasks, report.held) = takeUnreported()
         effects.append(.report(report))
     }

@@ -38,6 +38,7 @@ package struct Agent {
         case checked(TaskID, number: UInt64, HealthWatch.Result)
         /// The node's description has changed.
         case described(NodeDescription)
+        case grants(GrantEvent)
         case wake
         /// The node leaves the cluster: every task is stopped.
         case leave
@@ -48,6 +49,7 @@ package struct Agent {
         package var task: TaskID? {
             switch self {
             case .opened(let task, _, _, _), .runner(let task, _), .checked(let task, _, _): task
+            case .grants(.consumers(let task, _)), .grants(.consumerFailed(let task, _)): task
             default: nil
             }
         }
@@ -164,6 +166,7 @@ package struct Agent {
     /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.
     var leaving: [(task: TaskID, stop: Moment)] = []
 
+    var grants = GrantState()
     var shutdown = HostShutdown.notBegun
 
     // Reports.
@@ -191,6 +194,7 @@ package struct Agent {
         case .started(let adopted, let known):
             managers = known
             for one in adopted { quarantine.during(WorkItem(.running, one.task)) { adoptTask(one, at: now, &effects) } }
+            indexFolders()
             dialNext(at: now, &effects)
         case .connected: managerConnected(at: now, &effects)
         case .lost: connectionLost(at: now, &effects)
@@ -205,15 +209,19 @@ package struct Agent {
         case .runner(let task, let event): handleRunnerEvent(task, event, at: now, &effects)
         case .checked(let task, let number, let result): healthChecked(task, number, result, at: now, &effects)
         case .described(let description): descriptionChanged(description)
+        case .grants(let event): handleGrantEvent(event, at: now, &effects)
         case .wake: handleDeadlines(at: now, &effects)
         case .leave: for id in order { endTask(id, at: now, &effects) }
         case .hostShutsDown: beginShutdown(at: now, &effects)
         }
+        let concerned = event.task.map { [$0] } ?? order
+        endUnusedFolders(among: concerned, at: now, &effects)
+        reportFolders(among: concerned)
         sendDescription(at: now, &effects)
         sendReport(&effects)
         advanceShutdown(at: now, &effects)
         effects.append(contentsOf: nextWake())
-        checkInvariants(of: event.task.map { [$0] } ?? order)
+        checkInvariants(of: concerned)
         return effects
     }
 }
@@ -252,6 +260,7 @@ extension Agent {
             }
             if task.phase == .cleaned {
                 precondition(task.values.isEmpty, "W2: task \(id) is cleaned and holds \(task.values.count) values")
+                precondition(task.templates.isEmpty, "W2: task \(id) is cleaned and holds a template's result")
             }
         }
         precondition(order.count == tasks.count, "W0: \(order.count) listed, \(tasks.count) kept")

@@ -2,6 +2,7 @@ import Model
 
 /// One of a task's files as `builtin:certificate` sees it: before and after a change.
 package struct ComparedFile: Equatable, Sendable {
+    /// For a template, the changed secret or config that it names, if any.
     package let source: Source
     package let name: String
     /// Whether the file has the check, from its own reaction or from its service's.
@@ -27,15 +28,22 @@ extension Agent {
         let program = held.task.spec?.program ?? ProgramSpec()
         let written = program.secrets.map(SourceReference.init) + program.configs.map(SourceReference.init)
         let own = Set(written.filter(\.reaction.checksCertificates).map(\.source))
-        let files = versions.compactMap { next -> ComparedFile? in
+        let shown = versions.map { held.files.showing[$0.source] ?? $0 }
+        var (before, after) = (held, held)
+        before.templates.dropResults()
+        try? fillTemplates(of: &before, shown)
+        try? fillTemplates(of: &after, versions)
+        let files = zip(shown, versions).compactMap { shown, next -> ComparedFile? in
             let (source, references) = (next.source, held.files.references(to: next.source))
-            guard let new = content(of: source, next.version, for: held) else { return nil }
-            let shown = held.files.showing[source]?.version ?? next.version
+            guard let new = filledContent(of: next, for: after) else { return nil }
+            let named = next.named.filter { $0 < written.count }.map { written[Int($0)].source }
+            let cause = ([source] + named).first(where: changed.contains)
+            let old = filledContent(of: shown, for: before)
             return ComparedFile(
-                source: source, name: references.first?.name ?? "",
+                source: cause ?? source, name: references.first?.name ?? "",
                 isChecked: references.contains(where: \.reaction.checksCertificates), hasOwnCheck: own.contains(source),
-                isChanged: changed.contains(source),
-                old: shown == next.version ? nil : content(of: source, shown, for: held), new: new)
+                isChanged: cause != nil,
+                old: shown.version == next.version && old == new ? nil : old, new: new)
         }
         return [FileChange.Job(action: .checkCertificates(files), sources: changed, verifies: true)]
     }

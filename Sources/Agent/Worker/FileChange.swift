@@ -32,8 +32,16 @@ struct FileChange: Sendable {
     var deferred: [Source] = []
     /// Whether the program has been sent a notice.
     var hasNotice = false
+    /// The revision of the spec that names the files.
+    var revision = Revision.zero
+    /// Whether the versions are only verified, for the task's replacement.
+    var precedesRestart = false
 
     var isPublishing: Bool { if case .publishing = step { true } else { false } }
+
+    func isWanted(by ledger: TaskLedger) -> Bool {
+        new.allSatisfy { ledger.wanted[$0.source].map { precedesRestart ? $0.next : $0.version } == $0.version }
+    }
 
     static func verifications(for references: [SourceReference]) -> [Job] {
         let commanded = references.filter { !$0.reaction.checksCertificates }

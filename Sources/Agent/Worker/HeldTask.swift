@@ -26,6 +26,7 @@ package struct HeldTask: Sendable {
     /// The last values that were replaced, if commands run in the task: a program may quote the one that it still uses.
     package private(set) var formerValues: [SecretBox] = []
     package internal(set) var files: TaskLedger
+    package internal(set) var templates = TaskTemplates()
     /// Whether the host's shutdown is what stops the program.
     var endsWithHost = false
     /// The number of the last change of the files.
@@ -51,11 +52,16 @@ package struct HeldTask: Sendable {
     package var isHealthy: Bool { health?.isHealthy ?? wasHealthy }
     /// Whether the manager has removed the task, which is then forgotten once it is cleaned.
     var isRemoved = false
+    /// `nil`: the task is not a grant's.
+    var folder: HeldFolder?
 
     init(_ task: StoredTask) {
         self.task = task
         files = TaskLedger(of: task)
         status = task.status ?? TaskStatus()
+        if task.isOfGrant {
+            folder = HeldFolder(status: status.folder ?? FolderStatus(), written: task.serviceRevision)
+        }
     }
 
     /// Whether the task's program may be alive.
@@ -70,7 +76,7 @@ package struct HeldTask: Sendable {
     var graceMilliseconds: UInt64 { min(task.graceMilliseconds, 86_400_000) }
 
     /// Whether the task's program runs, and has passed its health check if it has one.
-    var isReady: Bool { phase == .running && health?.isHealthy != false }
+    var isReady: Bool { phase == .running && health?.isHealthy != false && folder?.knowsConsumers != false }
 
     /// The task as the node's networks need to know it; `nil`: it has ended.
     package var networked: NetworkedTask? {
@@ -103,10 +109,17 @@ package struct HeldTask: Sendable {
         let (files, isPrepared) = (files, phase != .accepted)
         func isUnneeded(_ value: HeldValue) -> Bool {
             let source = Source.secret(value.secretID)
-            let needs = [files.showing[source], files.wanted[source]].flatMap { [$0?.version, $0?.previous] }
+            let shown = files.showing[source]
+            let needs = [shown?.version ?? 0, shown?.previous ?? 0] + (files.wanted[source]?.needed ?? [])
             return !needs.contains(value.version) || isPrepared && files.references(to: source).isEmpty
         }
-        let dropped = values.filter { isUnneeded($0) && !files.references(to: .secret($0.secretID)).isEmpty }
+        dropValues(where: isUnneeded)
+    }
+
+    mutating func dropValues(where isUnneeded: (HeldValue) -> Bool) {
+        let dropped = values.filter {
+            isUnneeded($0) && (folder != nil || !files.references(to: .secret($0.secretID)).isEmpty)
+        }
         values.removeAll(where: isUnneeded)
         guard !dropped.isEmpty, runsCommands else { return }
         formerValues = (formerValues + dropped.map(\.value)).suffix(Self.formerPerFile * files.sources.count)
@@ -118,13 +131,15 @@ package struct HeldTask: Sendable {
     mutating func dropAllValues() {
         values = []
         formerValues = []
+        templates.dropResults()
     }
 
     private static let formerPerFile = 4
     private static let formerBytes = 64 * 1024
 
-    private var runsCommands: Bool {
-        health != nil || files.references.compactMap(\.reaction).contains { !$0.verify.isEmpty || !$0.command.isEmpty }
+    var runsCommands: Bool {
+        health != nil || folder != nil
+            || files.references.compactMap(\.reaction).contains { !$0.verify.isEmpty || !$0.command.isEmpty }
     }
 }
 
@@ -157,8 +172,10 @@ package struct PublishedFile: Sendable {
 
     package var target: FileTarget
     package var content: Content
+    /// A config that is a template has a secret content.
+    var isOfConfig = false
     /// Whether it belongs to `/run/secrets`; else to `/run/configs`.
-    package var isSecret: Bool { if case .secret = content { true } else { false } }
+    package var isSecret: Bool { if case .secret = content { !isOfConfig } else { false } }
 }
 
 /// A task that an earlier agent of this node left behind, according to its record and the runner's inspection.

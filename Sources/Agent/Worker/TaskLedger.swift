@@ -11,7 +11,9 @@ package struct TaskLedger: Sendable {
     /// Each of them once.
     let sources: [Source]
     /// As the dispatcher last said.
-    var wanted: [Source: SourceVersion] = [:]
+    var wanted: [Source: SourceVersion] = [:] { didSet { inheritReactions() } }
+    /// The references that templates name, with those templates' reactions.
+    private var inherited: [Source: [SourceReference]] = [:]
     private(set) var showing: [Source: SourceVersion] = [:]
     private let task: TaskID
     private let bySource: [Source: [SourceReference]]
@@ -22,6 +24,8 @@ package struct TaskLedger: Sendable {
     private var refused: Set<Source> = []
     private var owed: Set<Source> = []
     private var changed: Set<Source> = []
+    /// Whether a program is there to verify the files; a grant's folder may have none.
+    private(set) var isAttended = true
 
     init(of task: StoredTask) {
         self.task = task.id
@@ -35,12 +39,20 @@ package struct TaskLedger: Sendable {
     /// host can't verify them before the swap.
     var unverified: [Source] {
         sources.filter { source in
-            guard let want = wanted[source], want.trial, let line = shownLines[source] else { return false }
+            guard isAttended, let want = wanted[source], want.trial, let line = shownLines[source] else { return false }
             return line.version == want.version && line.verified == .zero && line.stage != .failed
         }
     }
 
-    func references(to source: Source) -> [SourceReference] { bySource[source] ?? [] }
+    func references(to source: Source) -> [SourceReference] { (bySource[source] ?? []) + (inherited[source] ?? []) }
+
+    private mutating func inheritReactions() {
+        let all = references.flatMap { references.inheriting($0.reaction, at: wanted[$0.source]?.named ?? []) }
+        inherited = Dictionary(grouping: all, by: \.source)
+        let pending = unnotified
+        owed = []
+        oweNotice(of: pending)
+    }
 
     /// The lines of the versions that the files show, for the task's record; a command's output stays off the disk.
     package var shown: [HeldVersion] {
@@ -75,8 +87,11 @@ package struct TaskLedger: Sendable {
             line.confirmed = false
             shownLines[line.source] = line
             showing[line.source] = SourceVersion(line.source, line.version)
+            if line.isTemplate { showing[line.source]?.templates = [line.version] }
         }
         oweNotice(of: unnotified)
+        // What the templates name is known only with the first assignment.
+        if lines.contains(where: \.isTemplate) { owed.formUnion(unnotified) }
     }
 
     mutating func forgetLines() {
@@ -87,11 +102,37 @@ package struct TaskLedger: Sendable {
         changed = []
     }
 
+    // MARK: - A grant's folder
+
+    /// The first consumer verifies the versions on trial before they count as confirmed again (G3).
+    mutating func setAttended(_ isAttended: Bool) {
+        self.isAttended = isAttended
+        for source in unverified {
+            shownLines[source]?.confirmed = false
+            changed.insert(source)
+        }
+    }
+
+    /// Takes the files of another spec. Removed files count as shown until the next swap, which may be refused.
+    mutating func followSpec(of task: StoredTask) {
+        let old = self
+        self = TaskLedger(of: task)
+        isAttended = old.isAttended
+        showing = old.showing
+        shownLines = old.shownLines
+        offeredLines = old.offeredLines.filter { bySource[$0.key] != nil }
+        refused = old.refused.intersection(sources)
+        changed = Set(sources)
+        // Consumers that were never told of a swap lose their old credential once the grant has an on-change.
+        // The versions that follow the spec drop the notices that no reaction asks for.
+        owed = Set(old.unnotified + shown.filter { !$0.atStart && $0.stage == .swapped }.map(\.source))
+    }
+
     // MARK: - Before the swap
 
     /// Begins a line for each wanted version that is new, or that a higher attempt asks for again.
     mutating func offerWanted(at time: Timestamp, isHeld: (SourceVersion) -> Bool) {
-        for want in sources.compactMap({ wanted[$0] }) {
+        for want in sources.compactMap({ wanted[$0]?.offered }) {
             let (source, old) = (want.source, offeredLines[want.source])
             if let old, old.version == want.version, old.attempt >= want.attempt { continue }
             refused.remove(source)
@@ -122,6 +163,13 @@ package struct TaskLedger: Sendable {
         return next.count == sources.count ? next : nil
     }
 
+    /// The versions that the task has yet to verify before it is replaced; none while it refuses one of them.
+    var unverifiedNext: [SourceVersion] {
+        let next = sources.compactMap { wanted[$0] }.filter { $0.next != 0 }.map(\.offered)
+        guard !next.contains(where: { offeredLines[$0.source]?.stage == .failed }) else { return [] }
+        return next.filter { offeredLines[$0.source]?.stage == .delivered }
+    }
+
     /// Edits the offered lines of `versions`, unless others have been offered since.
     mutating func editOffered(_ versions: [SourceVersion], _ edit: (inout HeldVersion) -> Void) {
         for version in versions {
@@ -148,10 +196,14 @@ package struct TaskLedger: Sendable {
     /// - Parameter culprits: the files whose verification failed.
     mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprits: [Source]) {
         let subject = versions.count > 1 ? subject(culprits) : ""
+        refuse(versions, because: "verify\(subject) failed: \(result.failure ?? "")", output: result.output)
+    }
+
+    mutating func refuse(_ versions: [SourceVersion], because reason: String, output: String = "") {
         editOffered(versions) {
             $0.stage = .failed
-            $0.output = result.output
-            $0.error = "verify\(subject) failed: \(result.failure ?? "")"
+            $0.output = output
+            $0.error = reason
         }
         refused.formUnion(versions.map(\.source))
     }
@@ -171,11 +223,16 @@ package struct TaskLedger: Sendable {
 
     /// Notes that the files show `versions`. A higher attempt repeats what has failed since.
     mutating func markShown(_ versions: [SourceVersion], atStart: Bool, at time: Timestamp) {
+        for removed in Set(showing.keys).subtracting(versions.map(\.source)) {
+            showing[removed] = nil
+            shownLines[removed] = nil
+        }
         for version in versions {
             let (source, old) = (version.source, shownLines[version.source])
             showing[source] = version
             guard !refused.contains(source) else { continue }
             var line = old ?? HeldVersion()
+            if line.error.hasPrefix(Self.unwritable) { (line.stage, line.error) = (.swapped, "") }
             if line.version != version.version {
                 line = HeldVersion {
                     $0.taskID = task
@@ -203,6 +260,7 @@ package struct TaskLedger: Sendable {
                 line.atStart = false
             }
             if version.trial, line.verified == .zero { line.confirmed = false }
+            line.isTemplate = version.isTemplate
             line.attempt = max(line.attempt, version.attempt)
             shownLines[source] = line
             if line != old { changed.insert(source) }
@@ -252,6 +310,18 @@ package struct TaskLedger: Sendable {
             changed.insert(source)
         }
         return failed
+    }
+
+    private static let unwritable = "the files stay as they are: "
+
+    /// Notes that the files can't be written again, until a later generation is shown.
+    mutating func failShown(_ reason: String) {
+        for (source, var line) in shownLines {
+            (line.stage, line.error, line.confirmed) = (.failed, Self.unwritable + reason, false)
+            line.attempt = max(line.attempt, wanted[source]?.attempt ?? .zero)
+            shownLines[source] = line
+            changed.insert(source)
+        }
     }
 
     /// Whether a line waits for `confirmShown`.

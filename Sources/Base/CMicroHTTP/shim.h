@@ -1,13 +1,18 @@
 #include <microhttpd.h>
 
-// Serves a listening socket from the thread that calls MHD_run_wait. Swift can't call the variadic function itself.
+// Serves a listening socket from the thread that calls MHD_run. Swift can't call the variadic function itself.
 static inline struct MHD_Daemon *cm_start(
     int socket, unsigned connections, unsigned idle_seconds, MHD_AccessHandlerCallback handler,
     MHD_NotifyConnectionCallback notify, void *context) {
     return MHD_start_daemon(
-        MHD_USE_EPOLL, 0, NULL, NULL, handler, context, MHD_OPTION_LISTEN_SOCKET, socket, MHD_OPTION_CONNECTION_LIMIT,
-        connections, MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds, MHD_OPTION_NOTIFY_CONNECTION, notify, context,
-        MHD_OPTION_END);
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, handler, context, MHD_OPTION_LISTEN_SOCKET, socket,
+        MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds,
+        MHD_OPTION_NOTIFY_CONNECTION, notify, context, MHD_OPTION_END);
+}
+
+// The descriptor that is readable when MHD_run has work.
+static inline int cm_events(struct MHD_Daemon *daemon) {
+    return MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
 }
 
 static inline int cm_socket(struct MHD_Connection *connection) {
@@ -16,6 +21,7 @@ static inline int cm_socket(struct MHD_Connection *connection) {
 
 // The names under which Swift imports these constants differ between versions of the library.
 static const enum MHD_Result cm_yes = MHD_YES, cm_no = MHD_NO;
-static const enum MHD_ValueKind cm_header = MHD_HEADER_KIND, cm_argument = MHD_GET_ARGUMENT_KIND;
+static const enum MHD_ValueKind cm_header = MHD_HEADER_KIND;
+static const enum MHD_ValueKind cm_headers_and_arguments = MHD_HEADER_KIND | MHD_GET_ARGUMENT_KIND;
 static const enum MHD_ConnectionNotificationCode cm_started = MHD_CONNECTION_NOTIFY_STARTED;
 static const enum MHD_ResponseMemoryMode cm_copy = MHD_RESPMEM_MUST_COPY;

@@ -11,11 +11,13 @@ import Wire
 // MARK: - The control socket
 
 extension Daemon {
-    /// The monitor socket's users are not administrators, and must not use up the daemon's descriptors or memory.
-    static let maxMonitors = 16
+    /// These sockets' users are not administrators, and must not use up the daemon's descriptors or memory.
+    private static let maxClients: [ClientSocket: Int] = [.monitor: 16, .plugin: 256]
 
-    func acceptClient(_ connection: any Connection, isMonitor: Bool) {
-        guard !isMonitor || monitors.count < Self.maxMonitors else { return connection.abort() }
+    func acceptClient(_ connection: any Connection, on socket: ClientSocket) {
+        guard clientCounts[socket, default: 0] < Self.maxClients[socket, default: .max] else {
+            return connection.abort()
+        }
         let parameters = LinkParameters {
             $0.version = 1
             $0.maxFrame = UInt32(Limits.frameBytes)
@@ -23,17 +25,16 @@ extension Daemon {
             $0.software = "conclaved \(version)"
         }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)
-        peer.isMonitor = isMonitor
+        peer.socket = socket
         clients[peer.number] = peer
-        if isMonitor { monitors.insert(peer.number) }
+        clientCounts[socket, default: 0] += 1
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
             FrameRouter(daemon: self, manager: servingManager).routeFrame(message, from: peer)
         }
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
-            clients[peer.number] = nil
-            monitors.remove(peer.number)
+            if clients.removeValue(forKey: peer.number) != nil { clientCounts[socket, default: 1] -= 1 }
             restoring?.senderClosed(peer)
             currentManager?.channelEndClosed(peer)
         }
@@ -65,6 +66,7 @@ extension Daemon {
         }
         switch request.operation {
         case .unlockNode(let wish): unlockNode(wish, answer)
+        case .claimFolder(let claim): claimFolder(claim, answer)
         case .getStatus(let get) where get.local || servingManager == nil:
             answer(.success(Reply { $0.result = .status(localStatus()) }))
         case .leaveCluster(let wish) where isLocked: leaveWhileLocked(wish, answer)

@@ -29,12 +29,11 @@ package final class Daemon {
     let version: String
     let state: StateDirectory
     var phase = Phase.outside
-    /// The control socket, and the monitor socket if there is one.
+    /// The control socket, and those of the monitor and the volume plugin if there are any.
     private var sockets: [any Listener] = []
     var tcpListener: (any Listener)?
     var clients: [UInt64: Peer] = [:]
-    /// The clients that came through the monitor socket.
-    var monitors: Set<UInt64> = []
+    var clientCounts: [ClientSocket: Int] = [:]
     var joining: Joining?
     /// The restore that a client has begun.
     var restoring: Restoring?
@@ -79,9 +78,12 @@ package final class Daemon {
                 .unspecified, "can't listen on \(settings.listen)", why: "\(error)",
                 try: "--listen with another address")
         }
-        try listen(on: settings.socket, group: settings.socketGroup, isMonitor: false)
+        try listen(on: settings.socket, group: settings.socketGroup, as: .control, flag: "socket")
         if !settings.monitorSocket.isEmpty {
-            try listen(on: settings.monitorSocket, group: settings.monitorGroup, isMonitor: true)
+            try listen(on: settings.monitorSocket, group: settings.monitorGroup, as: .monitor, flag: "monitor-socket")
+        }
+        if !settings.pluginSocket.isEmpty {
+            try listen(on: settings.pluginSocket, group: settings.pluginGroup, as: .plugin, flag: "run-dir")
         }
         if let (identity, keyring) = loaded {
             try resumeNode(identity, keyring)
@@ -96,17 +98,17 @@ package final class Daemon {
             ["address": tcpListener.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
     }
 
-    private func listen(on path: String, group: UInt32?, isMonitor: Bool) throws(Failure) {
+    private func listen(on path: String, group: UInt32?, as kind: ClientSocket, flag: String) throws(Failure) {
         do throws(SystemError) {
             let options = ListenOptions(mode: group == nil ? 0o600 : 0o660, group: group)
             let socket = try environment.sockets.listen(.unix(path: path), options) { [weak self] connection in
-                self?.acceptClient(connection, isMonitor: isMonitor)
+                self?.acceptClient(connection, on: kind)
             }
             sockets.append(socket)
         } catch {
             throw Failure(
                 .unspecified, "can't listen on \(path)", why: "\(error)",
-                try: "--\(isMonitor ? "monitor-socket" : "socket") with another path")
+                try: "--\(flag) with another path")
         }
     }
 

@@ -16,6 +16,9 @@ package struct DaemonSettings: Sendable {
     /// A second socket, which serves only what `Origin.authorize` allows a monitor; empty: none.
     package var monitorSocket = ""
     package var monitorGroup: UInt32?
+    /// The socket of the volume plugin, which may only claim folders; empty: none.
+    package var pluginSocket = ""
+    package var pluginGroup: UInt32?
     /// The highest feature level that this node offers as a manager.
     package var heldLevel = FeatureLevel.own
 

@@ -54,7 +54,7 @@ final class LocalNode {
     let writer: StateWriter
     let links: Links
     var manager: Manager?
-    private var agent: AgentDriver?
+    private(set) var agent: AgentDriver?
     private let sealKey: AgreementKey
     /// The daemon's `--peer` options.
     private let peerAddresses: [(manager: String, address: String)]
@@ -108,6 +108,7 @@ final class LocalNode {
         var description = NodeFacts.describe(
             files: parts.environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: parts.version)
         description.hostname = identity.name
+        description.level = FeatureLevel.own
         description.userIDs = parts.agentOptions.users.describedCount
         description.network = parts.networks?.description
         let agent = AgentDriver(
@@ -215,7 +216,7 @@ final class LocalNode {
         var counts = manager?.counts ?? NodeCounts()
         counts.started = started
         counts.hasSession = hasSession
-        counts.tasks = UInt64(inspectedAgent?.agent.liveTasks.count ?? 0)
+        counts.tasks = UInt64(inspectedAgent?.agent.programCount ?? 0)
         counts.diskFreeBytes = parts.environment.files.space(of: state.path)?.free ?? 0
         return counts
     }

@@ -23,7 +23,7 @@ package final class Recovery {
         package let reached: Index
         /// Whether the state includes the cluster object; otherwise only a backup helps.
         package var hasCluster: Bool { store.cluster != nil }
-        package var services: Int { store.services.count }
+        package var services: Int { store.serviceCount }
         package var secrets: Int { store.secrets.count }
         /// The names of the other managers, as far as there is a trace of them.
         package let others: [String]

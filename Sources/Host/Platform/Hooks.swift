@@ -1,16 +1,21 @@
 import Bytes
 
-/// One run of a hook on a manager.
+/// One run of a hook's or a driver's program on a manager.
 package struct HookLaunch: Sendable {
-    /// The hook's folder, and `prepare` or `retire`.
+    /// The hook or driver, and `obtain`, `prepare` or `retire`.
     package var hook: String
     package var program: String
+    package var isOfDriver = false
     /// `NAME=value`; never a secret's value.
     package var environment: [String]
     /// The program's standard input.
-    package var value: SecretBox
+    package var value: SecretBox?
+    /// What the program finds in a folder in memory, below `secrets/` and `values/`.
+    package var files: [(path: String, content: SecretBox)] = []
+    /// The files that are read from that folder at the end; standard output goes to the first.
+    package var collected: [String] = []
 
-    package init(hook: String, program: String, environment: [String], value: SecretBox) {
+    package init(hook: String, program: String, environment: [String], value: SecretBox?) {
         self.hook = hook
         self.program = program
         self.environment = environment
@@ -18,9 +23,24 @@ package struct HookLaunch: Sendable {
     }
 }
 
-/// Runs the programs that make and remove credentials. On the loop's thread.
+/// How a program has ended.
+package struct HookEnd: Sendable {
+    /// The reason for a failure, without any value; `nil`: the program succeeded.
+    package var failure: String?
+    /// Whether the program says that its login was refused.
+    package var isRefusal = false
+    /// The collected files that are not empty, each cut at the size that no value reaches.
+    package var files: [String: SecretBox] = [:]
+
+    package init(failure: String?) { self.failure = failure }
+}
+
+/// Runs the programs that obtain values, and make and remove credentials. On the loop's thread.
 package protocol Hooks: AnyObject {
-    /// - Parameter done: called once, never inside the call, with the reason for a failure (without the value) or `nil`.
+    /// - Parameter done: called once, never inside the call.
     /// - Returns: a function that kills the program.
-    func runHook(_ launch: HookLaunch, done: @escaping (String?) -> Void) -> () -> Void
+    func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void
+
+    /// Why this host can't run a driver; `nil`: it is installed.
+    func absence(ofDriver name: String) -> String?
 }

@@ -53,6 +53,8 @@ package struct ExecLaunch: Hashable, Sendable {
     /// A staged generation, as `TaskFiles.stageFiles` names it, that this program alone finds in place of the task's
     /// files; empty: none. Only for a runner that `showsStaged`, and with the task's own user.
     package var staged: [FileTree: String] = [:]
+    /// The staged generation of secrets from which the program gets the task's variables; `nil`: the present one.
+    package var stagedVariables: String?
     package init() {}
 
     /// The code of `ExecEvent.failed` if this task can't be shown a staged generation after all.

@@ -34,8 +34,8 @@ package class ChannelEnd {
 
     /// The user at the other end of a control socket.
     package var credentials: Credentials? { nil }
-    /// Whether the other end came through the monitor socket.
-    package var isMonitor = false
+    /// The socket through which a client came.
+    package var socket = ClientSocket.control
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
     /// This end's key in that handshake. The channel keeps both when its nodes renew their certificates.
@@ -64,6 +64,11 @@ package class ChannelEnd {
     package func closeChannel(_ failure: Failure? = nil) {}
 }
 
+/// The sockets on which a daemon serves the clients of its host.
+package enum ClientSocket: Sendable {
+    case control, monitor, plugin
+}
+
 extension ChannelEnd {
     /// The kind of peer, for `FrameType.senders`.
     package var sender: FrameType.Senders { node == .none ? .client : role == .manager ? .managers : .workers }
@@ -72,7 +77,11 @@ extension ChannelEnd {
     package var origin: Origin {
         guard node == .none else { return role == .manager ? .manager(node) : .worker(node) }
         guard let user = credentials else { return .unidentified }
-        return isMonitor ? .monitor(uid: user.uid, gid: user.gid) : .client(uid: user.uid, gid: user.gid)
+        return switch socket {
+        case .control: .client(uid: user.uid, gid: user.gid)
+        case .monitor: .monitor(uid: user.uid, gid: user.gid)
+        case .plugin: .plugin(uid: user.uid, gid: user.gid)
+        }
     }
 
     package func streamAddress(_ stream: UInt32) -> StreamAddress { StreamAddress(channel: number, stream: stream) }

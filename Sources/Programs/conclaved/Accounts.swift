@@ -8,6 +8,7 @@ struct Accounts {
     let hookUser: (uid: UInt32, gid: UInt32)
     let socketGroup: UInt32?
     let monitorGroup: UInt32?
+    let pluginGroup: UInt32?
 
     /// - Throws: `invalid` for a name that the host lacks, or a range of task users that it has given to others.
     init(_ options: DaemonOptions, _ files: any Files) throws(Failure) {
@@ -15,6 +16,9 @@ struct Accounts {
         hookUser = try options.taskUsers.hookUser(named: options.hookUser, in: files)
         socketGroup = try Self.groupID(options.socketGroup, of: "socket-group")
         monitorGroup = try Self.groupID(options.monitorGroup, of: "monitor-group")
+        let packaged = options.hasPlugin ? try? Self.groupID("conclave-volumes", of: "plugin-group") : nil
+        let named = try Self.groupID(options.pluginGroup, of: "plugin-group")
+        pluginGroup = named ?? packaged
     }
 
     private static func groupID(_ name: String, of flag: String) throws(Failure) -> UInt32? {

@@ -10,6 +10,10 @@ extension DaemonOptions {
         return options
     }
 
+    var grantOptions: GrantRunner.Options {
+        GrantRunner.Options(runDirectory: runDirectory, hasPlugin: hasPlugin, grace: grantGrace)
+    }
+
     var containerOptions: ContainerRunner.Options {
         var options = ContainerRunner.Options(stateDirectory: stateDirectory)
         options.trialFolder = "\(runDirectory)/engine-trial"

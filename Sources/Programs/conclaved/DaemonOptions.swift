@@ -32,6 +32,10 @@ struct DaemonOptions: Equatable, Sendable {
     var engine = ""
     /// Whether the node takes part in networks between hosts and publishes ports.
     var hasNetworking = true
+    var hasPlugin = false
+    /// Group that may use the volume plugin's socket; empty: the package's, if the host has it.
+    var pluginGroup = ""
+    var grantGrace = Duration.seconds(300)
     var logLevel = LogLevel.info
     /// `nil`: the journal's if standard error leads there, and otherwise text.
     var logFormat: LogFormat?
@@ -126,6 +130,14 @@ extension DaemonOptions {
                 "Networks between hosts and published ports; off leaves the firewall alone",
                 standard: "on"),
             .choice(
+                "volume-plugin", nil, ["on", "off"],
+                "Hand granted folders to Docker and Podman through conclave-volumes",
+                standard: "off"),
+            .text("plugin-group", nil, "group", "Group that may use the plugin's socket (default conclave-volumes)"),
+            .text(
+                "grant-grace", nil, "duration", "Time for which a granted folder outlives its last consumer",
+                standard: "5m"),
+            .choice(
                 "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
                 standard: standard.logLevel.rawValue),
             .choice(
@@ -187,6 +199,9 @@ extension DaemonOptions {
         taskUsers.allowsRoot = parsed.has("allow-root-tasks")
         engine = try Self.engine(parsed)
         hasNetworking = parsed.text("networking") != "off"
+        hasPlugin = parsed.text("volume-plugin") == "on"
+        pluginGroup = parsed.text("plugin-group") ?? ""
+        grantGrace = try Self.grace(parsed)
         logLevel = parsed.text("log-level").flatMap(LogLevel.init) ?? logLevel
         logFormat = parsed.text("log-format").flatMap(LogFormat.init)
         backups = try Self.backups(parsed)
@@ -208,6 +223,14 @@ extension DaemonOptions {
             peers.append(Peer(manager: parts[0], address: "\(address)"))
         }
         if parsed.isGiven("unlock-file") { unlockFile = try Self.path(parsed, "unlock-file") }
+    }
+
+    private static func grace(_ parsed: Parsed<Work>) throws(UsageError) -> Duration {
+        let text = parsed.text("grant-grace") ?? ""
+        guard let nanoseconds = try? Moments.read(duration: text), nanoseconds >= 1_000_000_000 else {
+            throw parsed.failure(text, of: "grant-grace", "must be a duration of at least 1s, such as 5m")
+        }
+        return .nanoseconds(nanoseconds)
     }
 
     private static func backups(_ parsed: Parsed<Work>) throws(UsageError) -> BackupPlan? {

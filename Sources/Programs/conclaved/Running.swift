@@ -53,6 +53,8 @@ final class Running {
         settings.monitorSocket = options.monitorSocket
         settings.heldLevel = options.heldLevel
         settings.monitorGroup = accounts.monitorGroup
+        if options.hasPlugin { settings.pluginSocket = "\(options.runDirectory)/\(GrantedFolder.socketName)" }
+        settings.pluginGroup = accounts.pluginGroup
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: programVersion,
             parts: { [self] in makeNodeParts(hookUser: accounts.hookUser) },
@@ -152,21 +154,14 @@ final class Running {
 
     private func makeFolders() throws(Failure) {
         do throws(SystemError) {
-            try makeFolderWithParents(options.runDirectory, mode: 0o711)
+            try environment.files.makeFolderWithParents(options.runDirectory, mode: 0o711)
             for socket in [options.socket, options.monitorSocket] {
                 let folder = String(socket[..<(socket.lastIndex(of: "/") ?? socket.startIndex)])
-                if !folder.isEmpty { try makeFolderWithParents(folder, mode: 0o711) }
+                try environment.files.makeFolderWithParents(folder, mode: 0o711)
             }
         } catch {
             throw Failure(.unspecified, "the run directory can't be created", why: "\(error)", try: "--run-dir")
         }
-    }
-
-    private func makeFolderWithParents(_ path: String, mode: UInt32) throws(SystemError) {
-        guard try environment.files.status(path) == nil else { return }
-        let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        if !parent.isEmpty { try makeFolderWithParents(parent, mode: 0o755) }
-        try environment.files.makeDirectory(path, mode: mode)
     }
 
     /// Registers this daemon's directories, so that the host's other daemons hide them from their tasks.
@@ -211,9 +206,10 @@ final class Running {
         agent.users = options.taskUsers
         agent.boot = Boot.id
         let engine = ContainerRunner(host: environment, options: options.containerOptions, finder: engineFinder)
+        let grants = GrantRunner(host: environment, options: options.grantOptions, finder: engineFinder, memory: files)
         var parts = NodeParts(
             environment: environment,
-            runners: [runner, engine], taskFiles: files,
+            runners: [runner, engine, grants], taskFiles: grants.taskFiles,
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
         parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
         parts.networks = LinuxNetworks(networkSupport, containers: engine, version: programVersion, host: environment)

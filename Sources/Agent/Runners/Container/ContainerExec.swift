@@ -35,8 +35,8 @@ final class ContainerExec: Execution {
         size = launch.terminal
     }
 
-    func createExec(in task: ContainerTask?, _ engine: Engine?) {
-        guard let task, let container = task.runningContainer else {
+    func createExec(in container: String?, _ engine: Engine?) {
+        guard let container else {
             host.time.atEndOfTurn { self.fail("the task is not running") }
             return
         }

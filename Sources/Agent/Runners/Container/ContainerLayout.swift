@@ -7,7 +7,7 @@ import Text
 /// These are `/run/secrets`, `/run/configs` and the absolute targets, with two precautions:
 ///
 /// - A folder with no file of its own is omitted, or is mounted at `/.conclave-secrets` or `/.conclave-configs` for the
-///   links of mounted files. Its usual path is left to the image and the service.
+///   links of mounted files and for variables. Its usual path is left to the image and the service.
 /// - Engines mount shorter paths first, and paths of equal depth in any order. Through a link in the image, such as
 ///   `/var/run` or `/lib`, a later mount can thus cover a target. The engine is then given a deeper path to the same
 ///   place, through the links in `/.conclave-root`. `covered(in:)` detects the cases that this misses.
@@ -21,6 +21,7 @@ struct ContainerLayout {
     private(set) var folders: [Bind] = []
     /// Where the container sees each tree.
     private(set) var treeFolders: [FileTree: String] = [:]
+    let starter: Starter?
     /// The task's in-memory file system.
     private let memory: String?
     /// The targets of the service's own mounts.
@@ -32,18 +33,23 @@ struct ContainerLayout {
 
     init(_ launch: TaskLaunch) {
         let program = launch.spec.program ?? ProgramSpec()
+        func shown(_ target: FileTarget?, in tree: FileTree) -> [FileLocation] {
+            target?.isVariable == true ? [] : FileLocation.all(of: target?.name ?? "", in: tree)
+        }
         let places =
-            program.secrets.flatMap { FileLocation.all(of: $0.target?.name ?? "", in: .secrets) }
-            + program.configs.flatMap { FileLocation.all(of: $0.target?.name ?? "", in: .configs) }
+            program.secrets.flatMap { shown($0.target, in: .secrets) }
+            + program.configs.flatMap { shown($0.target, in: .configs) }
         func folder(of tree: FileTree) -> String {
             places.contains { $0.tree == tree && $0.mountPoint == nil } ? tree.folder : "/.conclave-\(tree.rawValue)"
         }
         mounted = program.mounts.map(\.target.pathParts)
         memory = launch.memoryFolder
+        starter = Starter(launch, secrets: folder(of: .secrets))
         for tree in FileTree.allCases { treeFolders[tree] = folder(of: tree) }
         guard let memory else { return }
         for (tree, source) in [(FileTree.secrets, launch.secretsDirectory), (.configs, launch.configsDirectory)] {
-            if let source, places.contains(where: { $0.tree == tree }) { folders.append((source, folder(of: tree))) }
+            let isUsed = places.contains { $0.tree == tree } || tree == .secrets && starter != nil
+            if let source, isUsed { folders.append((source, folder(of: tree))) }
         }
         files = places.enumerated().compactMap { number, place in
             MountedFile(place, number: number, memory: memory, treeFolder: folder(of: place.tree))
@@ -83,6 +89,7 @@ struct ContainerLayout {
 
     /// Puts the current files where the engine mounts them from. Only for a container that has not started.
     func prepareSources() throws(RunnerError) {
+        try starter?.install()
         for file in files { try file.prepareSource() }
         guard let memory, detourPrefix != nil else { return }
         try Folder(memory).makeFolder(Self.detour, mode: 0o755)

@@ -33,6 +33,7 @@ struct ContainerPlan {
         needs.addresses = addresses
         needs.mounts = isForPodman ? program.mounts : nil
         needs.body = body()
+        needs.starter = ContainerLayout(launch).starter?.words() ?? []
         return needs
     }
 
@@ -51,7 +52,7 @@ struct ContainerPlan {
     /// The body of `containers/create`.
     func body() -> JSON {
         var body: JSONObject = [
-            "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": program.environment.dockerJSON,
+            "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": program.plainEnvironment.dockerJSON,
             "Labels": labels, "Tty": JSON(program.terminal), "OpenStdin": JSON(program.openInput),
             // The agent runs health checks itself, in the same way for all runners.
             "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(hostConfig()),

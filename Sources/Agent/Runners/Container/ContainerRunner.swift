@@ -152,8 +152,10 @@ package final class ContainerRunner: Runner, TaskKeeper {
             session.startVerification(launch, in: tasks[task], engine)
             return session
         }
+        var launch = launch
+        launch.arguments = (tasks[task]?.layout.starter?.words(for: launch) ?? []) + launch.arguments
         let session = ContainerExec(launch, host: host, events: events)
-        session.createExec(in: tasks[task], engine)
+        session.createExec(in: tasks[task]?.runningContainer, engine)
         return session
     }
 

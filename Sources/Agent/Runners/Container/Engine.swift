@@ -63,14 +63,14 @@ package final class Engine {
     }
 
     /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
-    private func requestAction(_ request: HTTPRequest, done: @escaping Answer<JSON>) {
+    func requestAction(_ request: HTTPRequest, done: @escaping Answer<JSON>) {
         Self.performRequest(
             request, at: socket, prefix: prefix(of: request), sockets, time, silence: Self.silence, readsBody: false,
             done: done)
     }
 
     /// Sends a request whose response is a stream.
-    private func requestStream(
+    func requestStream(
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
         EngineCall(

@@ -26,7 +26,7 @@ package final class EngineFinder {
     private var awaited: RememberedEngine?
     /// The engines that answered their last ping, usable or not.
     private var examined: [SocketAddress: EngineContact] = [:]
-    private var isKnown: Bool
+    private(set) var isKnown: Bool
     private(set) var isPolling = false
     private var waiting: [() -> Void] = []
     private var lastLine = ""

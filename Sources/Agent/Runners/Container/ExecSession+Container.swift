@@ -33,16 +33,9 @@ extension ExecSession {
         for launch: ExecLaunch, into task: ContainerTask, _ found: ContainerState
     ) throws(RunnerError) -> Entry {
         guard let program = task.liveProgram else { throw .gone }
-        let members = try CgroupMembership.filesToJoin(program.pid)
-        // An engine adds these when it starts a program, and does not list them.
-        let usual = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME=\(found.hostname)"]
-        let missing = usual.filter { word in
-            !found.environment.contains { $0.hasPrefix(word.prefix { $0 != "=" } + "=") }
-        }
-        return Entry(
-            words: ["join", "proc=/proc/\(program.pid)"] + members.map { "member=\($0)" }, process: program,
-            environment: found.environment + missing,
-            directory: found.directory.hasPrefix("/") ? found.directory : "/\(found.directory)",
-            view: task.layout.binds(showing: launch.staged))
+        var entry = try Entry(joining: program, view: task.layout.binds(showing: launch.staged))
+        entry.takeSettings(of: found)
+        entry.words += task.layout.starter?.options(for: launch) ?? []
+        return entry
     }
 }

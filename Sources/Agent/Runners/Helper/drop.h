@@ -18,30 +18,12 @@ struct drop {
     int environment;  // A file of zero-terminated `NAME=value` words. -1: keep the inherited environment.
     const char *directory;
     int dies_with_parent;
+    int names_program;  // No daemon reads the report and adds the program's name.
     char **command;
 };
 
 static char environment_bytes[ENVIRONMENT_BYTES];
 static char *environment_words[ENVIRONMENT_WORDS + 1];
-
-/// Writes `what`, a space and the error's number to `to`, in one line.
-static void explain(int to, const char *what, long error) {
-    char line[256];
-    word at = 0;
-    for (const char *who = "helper: "; *who != 0; who++) line[at++] = *who;
-    for (; *what != 0 && at < 200; what++) line[at++] = *what;
-    if (error != 0) {
-        char digits[24];
-        int count = 0;
-        word rest = (word)(error < 0 ? -error : error);
-        while (rest > 0) { digits[count++] = (char)('0' + rest % 10); rest /= 10; }
-        const char *middle = ": error ";
-        while (*middle != 0) line[at++] = *middle++;
-        while (count > 0) line[at++] = digits[--count];
-    }
-    line[at++] = '\n';
-    if (to >= 0) CALL3(write, to, line, at);
-}
 
 __attribute__((noreturn)) static void fail(const struct drop *drop, const char *what, long error, int code) {
     explain(drop->report, what, error);
@@ -111,7 +93,7 @@ static int drop_option(struct drop *drop, const char *option) {
         return *value == '/';
     }
     if (same(option, "dies-with-parent")) return drop->dies_with_parent = 1;
-    return 0;
+    return variables_option(option);
 }
 
 /// Returns the environment that the daemon wrote, or exits with the reason why it can't.
@@ -248,8 +230,13 @@ __attribute__((noreturn)) static void execute(const struct drop *drop, char **en
             if (there && result != -ENOENT && result != -ENOTDIR) worst = result;
         }
     }
-    if (worst == -ENOENT || worst == -ENOTDIR) fail(drop, "the program was not found", worst, 127);
-    fail(drop, "the program cannot be executed", worst, 126);
+    int is_missing = worst == -ENOENT || worst == -ENOTDIR;
+    if (!drop->names_program)
+        explain(drop->report, is_missing ? "the program was not found" : "the program cannot be executed", worst);
+    else if (is_missing) explain_name(drop->report, "the program was not found: ", name, 0);
+    else if (worst == -EACCES) explain_name(drop->report, "no permission to execute ", name, 0);
+    else explain_name(drop->report, "cannot execute ", name, worst);
+    leave(is_missing ? 127 : 126);
 }
 
 /// `files` are open `cgroup.procs` files.
@@ -273,7 +260,9 @@ __attribute__((noreturn)) static void execute_in_directory(const struct drop *dr
     if (result < 0) fail(drop, "cannot enter the working directory", result, 125);
     // The kernel clears this setting when the user changes, so it comes last.
     if (drop->dies_with_parent) CALL5(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-    execute(drop, environment);
+    char *all[count_with_variables(environment)];
+    add_variables(drop->report, environment, all);
+    execute(drop, all);
 }
 
 __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, char **inherited) {

@@ -5,19 +5,24 @@ __attribute__((noreturn)) static void hook_main(char **words, char **environment
     struct drop drop;
     int status = 0;
     long result;
+    char **options = words;
     drop_defaults(&drop);
     drop.report = 2;
     drop.dies_with_parent = 1;
     for (; *words != 0 && !same(*words, "--"); words++) {
+        if (is_hook_file_option(*words)) continue;
         if (!drop_option(&drop, *words)) fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || drop.has_user != 3) fail(&drop, "user or command is missing", 0, 125);
     drop.command = words + 1;
+    long output = prepare_hook_files(&drop, options);
     long child = CALL5(clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0);
     if (child < 0) fail(&drop, "cannot fork", child, 125);
+    if (child == 0 && output >= 0) hook_step(&drop, CALL3(dup3, output, 1, 0));
     if (child == 0) drop_and_execute(&drop, environment);
-    for (int each = 0; each < 3; each++) CALL1(close, each);
+    CALL1(close, 0);
     do result = CALL4(wait4, child, &status, 0, 0); while (result == -EINTR);
     if (result < 0) leave(125);
+    send_hook_files(&drop, options);
     leave_like(status);
 }

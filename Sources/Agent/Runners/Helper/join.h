@@ -3,8 +3,11 @@
 //   task=N        a pidfd of process 1
 //   proc=PATH     its folder in the host's /proc
 //   member=PATH   the `cgroup.procs` of one of its control groups; once for each
+//   unit          no engine runs commands beside the process, as in a systemd unit; so the view is optional
 //
-// `control`, `report` and `directory` are those of `enter`. The container's processes may be user 0 with capabilities,
+// `control`, `report`, `directory` and the variables are those of `enter`.
+//
+// The container's processes may be user 0 with capabilities,
 // and they see the child from the moment of the fork. So by then this process has no more rights than they have, and
 // no descriptor of the host's file systems.
 
@@ -70,12 +73,13 @@ __attribute__((noreturn)) static void join_main(char **words, char **environment
         if ((value = after(*words, "task="))) task = (int)number(&value, &ok);
         else if ((value = after(*words, "control="))) control = (int)number(&value, &ok);
         else if ((value = after(*words, "proc="))) process = value;
+        else if (same(*words, "unit")) view.is_of_unit = 1;
         else if (after(*words, "report=") || after(*words, "directory=")) ok = drop_option(&drop, *words);
-        else ok = after(*words, "member=") || view_option(*words);
+        else ok = after(*words, "member=") || view_option(*words) || variables_option(*words);
         if (!ok) fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     // The view is also the proof that the process is in the container, and is not a hypervisor.
-    if (*words == 0 || words[1] == 0 || task < 0 || control < 3 || process == 0 || view.count == 0)
+    if (*words == 0 || words[1] == 0 || task < 0 || control < 3 || process == 0 || (view.count == 0 && !view.is_of_unit))
         fail(&drop, "task, files or command are missing", 0, 125);
     drop.command = words + 1;
 

@@ -14,6 +14,7 @@ enum { MOST_STAGED = 514 };
 static struct {
     struct { const char *source, *target; long copy; } mounts[MOST_STAGED];
     int count;
+    int is_of_unit;  // A unit's credentials are copies, in a file system of systemd's.
 } view;
 
 /// Parses one option; returns 0 if it is invalid or not one of the view's.
@@ -55,7 +56,8 @@ static void show_staged(const struct drop *drop) {
         long copy = view.mounts[at].copy, place = open_in_root(view.mounts[at].target);
         if (place < 0 && !leads_nowhere(place)) fail_at_path(drop, "cannot find ", view.mounts[at].target, place);
         // A container that has a kernel of its own, as under gVisor or Kata, keeps its mounts there.
-        if (place < 0 || !is_same_device(place, copy)) fail(drop, "the task's files are not this host's mounts", 0, NO_VIEW);
+        if (place < 0 || !(view.is_of_unit || is_same_device(place, copy)))
+            fail(drop, "the task's files are not this host's mounts", 0, NO_VIEW);
         if ((result = CALL5(move_mount, copy, "", place, "", MOVE_BY_DESCRIPTORS)) < 0)
             fail_at_path(drop, "cannot mount at ", view.mounts[at].target, result);
         CALL1(close, place);

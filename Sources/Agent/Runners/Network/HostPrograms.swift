@@ -3,7 +3,7 @@ import Glibc
 import Networking
 import Platform
 
-/// Runs the host's programs for networks: `ip`, `nft`, `wg` and the like.
+/// Runs the host's programs: `ip`, `nft`, `wg`, `systemctl` and the like.
 struct HostPrograms {
     struct Outcome {
         var output = ""

@@ -14,13 +14,7 @@ final class NetworkHelper {
     var ended: () -> Void = {}
 
     /// Beside the daemon's own program; `nil`: it is missing.
-    static var program: String? {
-        guard let own = (try? Folder("/proc/self/."))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
-            return nil
-        }
-        let path = "\(own[..<slash])/conclave-net"
-        return unsafe access(path, X_OK) == 0 ? path : nil
-    }
+    static var program: String? { HostPath.besideDaemon("conclave-net") }
 
     init(_ arguments: [String], recordPath: String, version: String, host: any Host) {
         self.arguments = arguments

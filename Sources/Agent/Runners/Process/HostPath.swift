@@ -53,6 +53,15 @@ enum HostPath {
         }
     }
 
+    /// The path of a program beside the daemon's own; `nil`: it is missing.
+    static func besideDaemon(_ name: String) -> String? {
+        guard let own = (try? Folder("/proc/self/."))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
+            return nil
+        }
+        let path = "\(own[..<slash])/\(name)"
+        return unsafe access(path, X_OK) == 0 ? path : nil
+    }
+
     /// `nil`: nothing is at `path`.
     static func facts(of path: String) -> stat? {
         var facts = stat()

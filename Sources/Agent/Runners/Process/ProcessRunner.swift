@@ -162,6 +162,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         // A different user does not get the task's supplementary groups.
         if launch.uid == nil { words += task.record.groups.map { "group=\($0)" } }
         words += ResourceLimits.options(task.launch.spec.program?.ulimits ?? []) ?? []
+        words += task.launch.variableOptions(for: launch)
         let folders = [(FileTree.secrets, task.launch.secretsDirectory), (.configs, task.launch.configsDirectory)]
         return ExecSession.Entry(
             words: words, process: reaper, groupFiles: task.groupFiles,

@@ -211,13 +211,13 @@ final class SandboxedTask: KeptTask {
         return ["tasks=\(folder[..<slash])", "keep=\(folder[folder.index(after: slash)...])"]
     }
 
-    /// The helper's options for the task's user, groups, limits and working directory.
+    /// The helper's options for the task's user, groups, limits, working directory and variables.
     private func dropOptions(report: Descriptor) -> [String] {
         var words = ["uid=\(launch.uid)", "gid=\(launch.gid)", "report=\(report)"]
         words += launch.groups.map { "group=\($0)" }
         words += ResourceLimits.options(launch.spec.program?.ulimits ?? []) ?? []
         if let directory = launch.directory { words.append("directory=\(directory)") }
-        return words
+        return words + launch.variableOptions()
     }
 
     /// Called when the helper has executed the program or reported a failure, or bwrap has failed before that.

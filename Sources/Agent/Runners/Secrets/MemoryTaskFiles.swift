@@ -46,7 +46,7 @@ package final class MemoryTaskFiles: TaskFiles {
         do {
             let system = try SecretsFileSystem.mount(
                 at: path(task), capacity: SecretsFileSystem.capacity(for: files),
-                demand: required ? .required : .preferred, allowsPrograms: files.contains { $0.mode & 0o111 != 0 })
+                demand: required ? .required : .preferred, allowsPrograms: files.contains(where: \.needsPrograms))
             systems[task] = system
         } catch {
             throw Self.error(error, task)

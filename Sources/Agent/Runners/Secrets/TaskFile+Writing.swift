@@ -4,6 +4,9 @@ import Model
 import Platform
 
 extension TaskFile {
+    /// Whether the file is a program, or a variable, which brings the `Starter`.
+    var needsPrograms: Bool { mode & 0o111 != 0 || path.hasPrefix(FileTarget.variablesFolder + "/") }
+
     func borrow<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R {
         switch content {
         case .secret(let box): unsafe box.borrow(body)

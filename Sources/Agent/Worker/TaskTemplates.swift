@@ -1,0 +1,74 @@
+import Bytes
+import Model
+import Text
+
+/// The results of one task's templates. A result is kept until a content that it was made from changes, so a change of
+/// another file neither costs its time nor alters it unannounced.
+package struct TaskTemplates: Sendable {
+    enum Key: Hashable {
+        case file(Source)
+        case variable(String)
+    }
+
+    struct Refusal: Error {
+        let reason: String
+        /// The template, and what it had read.
+        let culprits: Set<Source>
+    }
+
+    private struct Entry {
+        let filled: PayloadTemplate.Filled
+        let madeFrom: [Source: PublishedFile.Content]
+        let cost: Int
+    }
+
+    /// As in `AssignedVersions`.
+    var context = ""
+    /// Why the task can't have its first files.
+    var failure: String?
+    private var entries: [Key: Entry] = [:]
+    /// The references that the entries were made with; those of a grant change in place.
+    private var layout: [[String]] = []
+    private var formerForms: [SecretBox] = []
+
+    var isEmpty: Bool { entries.isEmpty && formerForms.isEmpty }
+
+    subscript(key: Key) -> SecretBox? { entries[key]?.filled.text }
+
+    /// The values as the results have them, which a program may quote.
+    package var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms }
+
+    /// Fills in all templates of a generation, or changes nothing.
+    ///
+    /// - Parameter keepsFormer: whether commands run in the task, which may still quote the results that are replaced.
+    mutating func fillAll(
+        of spec: TaskSpec?, _ versions: [SourceVersion], contents: [Source: PublishedFile.Content], keepsFormer: Bool
+    ) throws(Refusal) {
+        let sources = versions.filter(\.isTemplate).map(\.source)
+        let keys = sources.map(Key.file) + (spec?.program?.variableTemplates ?? []).map { Key.variable($0.name) }
+        let filler = TemplateFiller(spec, context: context, contents: contents, templates: Set(sources))
+        var (next, replaced, left) = ([Key: Entry](), [SecretBox](), PayloadTemplate.Limits.workBytes)
+        let layout = spec.files.map { [$0.source.kind, $0.name, $0.target?.label ?? ""] }
+        for key in keys {
+            if layout == self.layout, let old = entries[key], old.cost <= left,
+                old.madeFrom.allSatisfy({ contents[$0.key] == $0.value })
+            {
+                next[key] = old
+                left -= old.cost
+                continue
+            }
+            let before = left
+            let (filled, read) = try filler.fillTemplate(key, within: &left)
+            next[key] = Entry(filled: filled, madeFrom: contents.filter { read.contains($0.key) }, cost: before - left)
+            replaced += entries[key]?.filled.inserted ?? []
+        }
+        (entries, self.layout) = (next, layout)
+        if keepsFormer, !replaced.isEmpty { formerForms = replaced }
+    }
+
+    /// Forgets the results, when no file is a template any more or the task has ended.
+    mutating func dropResults() {
+        entries = [:]
+        formerForms = []
+    }
+}

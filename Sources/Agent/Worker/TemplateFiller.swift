@@ -1,0 +1,98 @@
+import Bytes
+import Model
+import Text
+
+/// Fills in a template from one generation of one task, and from nothing else that the node holds.
+struct TemplateFiller {
+    private let references: [SourceReference]
+    private let names: ReferenceNames
+    private let environment: [String: String]
+    private let hiddenVariables: Set<String>
+    private let context: String
+    private let contents: [Source: PublishedFile.Content]
+    private let templates: Set<Source>
+
+    init(_ spec: TaskSpec?, context: String, contents: [Source: PublishedFile.Content], templates: Set<Source>) {
+        references = spec.files
+        names = ReferenceNames(references)
+        environment = spec?.program?.environmentByName ?? [:]
+        hiddenVariables = Set(spec?.program?.hiddenVariables ?? [])
+        self.context = context
+        self.contents = contents
+        self.templates = templates
+    }
+
+    func fillTemplate(_ key: TaskTemplates.Key, within left: inout Int) throws(TaskTemplates.Refusal)
+        -> (filled: PayloadTemplate.Filled, read: Set<Source>)
+    {
+        var read: Set<Source> = []
+        let (subject, text, variables) = describe(key)
+        if case .file(let source) = key { read.insert(source) }
+        var known: [Source: SecretBox] = [:]
+        let inputs = PayloadTemplate.Inputs(
+            context: (try? JSON.read(context)) ?? .null,
+            content: { (kind, name) throws(TextError) in
+                let (source, content) = try findContent(kind, name)
+                read.insert(source)
+                let value = known[source] ?? (variables.isEmpty ? content.locked : content.locked.withoutFinalNewline)
+                known[source] = value
+                return value
+            }, variable: findVariable)
+        do throws(TextError) {
+            let isSecret = if case .secret = text { true } else { false }
+            let filled = try PayloadTemplate.fill(text.locked, isSecret: isSecret, from: inputs, within: &left)
+            for name in variables { try Self.checkVariable(name, filled.text) }
+            return (filled, read)
+        } catch {
+            throw TaskTemplates.Refusal(reason: "\(subject) can't be filled in: \(error)", culprits: read)
+        }
+    }
+
+    /// - Returns: as `variables`, those that get the result.
+    private func describe(_ key: TaskTemplates.Key) -> (subject: String, PublishedFile.Content, variables: [String]) {
+        switch key {
+        case .variable(let name): return ("the variable \(name)", .config(Bytes(utf8: environment[name] ?? "")), [name])
+        case .file(let source):
+            let own = references.filter { $0.source == source }
+            let variables = own.compactMap(\.target).filter(\.isVariable).map(\.variable)
+            return ("\(source.kind) \(own.first?.name ?? "")", contents[source] ?? .config(Bytes()), variables)
+        }
+    }
+
+    private func findContent(_ kind: PayloadTemplate.Kind, _ name: String) throws(TextError)
+        -> (Source, PublishedFile.Content)
+    {
+        guard let place = names.place(of: name, kind: kind.rawValue), case let reference = references[Int(place)],
+            let content = contents[reference.source]
+        else { throw .invalid("\(kind.rawValue) target \(name.truncated(to: 80).printable) not found") }
+        guard !templates.contains(reference.source) else {
+            throw .invalid("\(kind.rawValue) \(reference.name) is a template itself")
+        }
+        return (reference.source, content)
+    }
+
+    private func findVariable(_ name: String) throws(TextError) -> String {
+        guard !hiddenVariables.contains(name) else {
+            throw .invalid("env can't read \(name), which comes from a secret or config; name that instead")
+        }
+        return environment[name] ?? ""
+    }
+
+    private static func checkVariable(_ name: String, _ value: SecretBox) throws(TextError) {
+        guard unsafe value.borrow({ unsafe !$0.contains(0) }) else {
+            throw .invalid("no variable can hold a zero byte; base64 encodes it")
+        }
+        guard name.utf8.count + 1 + value.count <= LaunchLimits.wordBytes else {
+            throw .invalid("no variable can hold more than \(LaunchLimits.wordBytes) bytes")
+        }
+    }
+}
+
+extension PublishedFile.Content {
+    fileprivate var locked: SecretBox {
+        switch self {
+        case .secret(let value): value
+        case .config(let data): SecretBox(SecretBytes(copying: data))
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import Bytes
+import CommandLine
+import Glibc
+import HTTPServing
+import Linux
+import Model
+import Platform
+import VolumePlugin
+
+@main
+struct Main {
+    private enum Work { case serve, showSupportFile }
+
+    private static let declaration = Command<Work>(
+        "conclave-volumes", "Gives the containers of Docker and Podman a grant's folder as a volume",
+        discussion: """
+            Gives the containers of Docker and Podman a grant's folder as a volume of the driver "conclave". A volume stands \
+            for the grant in its option "grant", or else for the grant of its own name.
+
+            It asks the daemon where the folder is, and tells the engine. It has no key and never sees a value. Under \
+            systemd, "volume-plugin = on" in conclaved.conf turns it on. Otherwise start it before the engine.
+            """,
+        flags: [
+            .text(
+                "listen", nil, "string", "Socket to serve on, unless systemd passes one",
+                standard: "unix:///run/docker/plugins/\(GrantedFolder.driver).sock"),
+            .text("state-dir", nil, "path", "Folder for the volumes' names", standard: "/var/lib/conclave-volumes"),
+            .text(
+                "host", "H", "string", "The daemon's socket for grants",
+                standard: "unix:///run/conclave/\(GrantedFolder.socketName)"),
+            .truth("version", nil, "Show the version"),
+        ], action: .serve
+    ).with(commands: [
+        Command(
+            "completion", "Print a completion script, or the manual page",
+            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
+            action: .showSupportFile)
+    ])
+
+    static func main() {
+        do throws(UsageError) {
+            write(try answer(programArguments()), to: STDOUT_FILENO)
+        } catch {
+            write(error.text(program: declaration.name), to: STDERR_FILENO)
+            exit(FailureCode.invalid.exitCode)
+        }
+    }
+
+    /// The output of a command line; does not return if the line asks to serve.
+    private static func answer(_ words: [String]) throws(UsageError) -> String {
+        guard words.first != Shell.request else {
+            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
+        }
+        switch try declaration.parse(words) {
+        case .help(let text): return text
+        case .run(let parsed) where parsed.has("version"): return "\(declaration.name) \(programVersion)\n"
+        case .run(let parsed) where parsed.command.action == .showSupportFile:
+            guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
+                throw parsed.failure("unknown shell \(parsed.arguments[0])")
+            }
+            return text
+        case .run(let parsed): try serve(parsed)
+        }
+    }
+
+    private static func serve(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        func socketPath(_ option: String) throws(UsageError) -> String {
+            let text = parsed.text(option) ?? ""
+            guard case .unix(let path)? = SocketAddress(text) else {
+                throw parsed.failure(text, of: option, "must be the path of a socket")
+            }
+            return path
+        }
+        let (path, host, loop) = (try socketPath("listen"), try socketPath("host"), Loop())
+        do throws(SystemError) {
+            let plugin = try Plugin(
+                loop, host: "unix://\(host)", records: VolumeRecords(in: parsed.text("state-dir") ?? ""))
+            try HTTPServer(
+                loop, socket: listeningSocket(at: path), bodyBytes: VolumeDriver.callBytes, handler: plugin.serve)
+        } catch {
+            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            exit(1)
+        }
+        while true { loop.run() }
+    }
+
+    private static func listeningSocket(at path: String) throws(SystemError) -> Descriptor {
+        // sd_listen_fds(3).
+        if environmentVariable("LISTEN_PID") == "\(getpid())", environmentVariable("LISTEN_FDS") == "1" { return 3 }
+        try LinuxFiles().makeFolderWithParents(
+            String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), mode: 0o700)
+        let socket = try Loop.openListeningSocket(.unix(path: path), ListenOptions())
+        write("serving on \(socket.address)\n", to: STDERR_FILENO)
+        return socket.descriptor
+    }
+
+    private static func write(_ text: String, to descriptor: Descriptor) {
+        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
+    }
+}

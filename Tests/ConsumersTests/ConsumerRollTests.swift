@@ -1,0 +1,102 @@
+import Consumers
+import Model
+import Testing
+
+@Suite final class ConsumerRollTests {
+    private var core = ConsumerRoll()
+    private let db = GrantPosition(grant: "db", volume: "")
+    private let id = ConsumerID.container("c")
+
+    /// Process `pid` starts in second `pid`.
+    private func sighting(pid: Int32, _ health: Sighting.Health = .sound, of other: ConsumerID? = nil) -> Sighting {
+        var seen = Sighting(other ?? id, name: "web")
+        (seen.pid, seen.health, seen.folders) = (pid, health, [db: []])
+        seen.started = Timestamp(seconds: UInt64(pid))
+        return seen
+    }
+
+    @discardableResult
+    private func step(_ event: ConsumerRoll.Event, at seconds: UInt64) -> [String] {
+        core.step(event, at: Moment(milliseconds: seconds * 1000)).map { effect in
+            switch effect {
+            case .joined: "joined"
+            case .left: "left"
+            case .failed(_, let reason): reason
+            }
+        }
+    }
+
+    private func crash(at seconds: UInt64) -> [String] {
+        step(.ended(id, crash: "crashed", Timestamp(seconds: seconds)), at: seconds)
+    }
+
+    @Test func `a consumer stays on the roll until its end is judged`() {
+        #expect(step(.seen(sighting(pid: 1)), at: 1) == ["joined"])
+        #expect(step(.processEnded(id, pid: 1), at: 2) == [] && core.usedFolders == [db])
+        #expect(crash(at: 3) == ["web crashed", "left"] && core.usedFolders == [])
+    }
+
+    @Test func `neither a stop nor the end of the engine is a failure`() {
+        step(.seen(sighting(pid: 1)), at: 1)
+        step(.stopping(id, Timestamp(seconds: 2)), at: 2)
+        #expect(crash(at: 3) == ["left"])
+        step(.seen(sighting(pid: 4)), at: 4)
+        step(.processEnded(id, pid: 4), at: 5)
+        #expect(step(.wake, at: 35) == ["left"] && core.nextWake == nil)
+    }
+
+    @Test func `late events of an earlier process are ignored`() {
+        step(.seen(sighting(pid: 5)), at: 5)
+        step(.stopping(id, Timestamp(seconds: 4)), at: 6)
+        #expect(step(.ended(id, crash: "crashed", Timestamp(seconds: 4)), at: 6) == [])
+        #expect(crash(at: 7) == ["web crashed", "left"])
+    }
+
+    @Test func `a consumer that keeps crashing fails once, until it has recovered`() {
+        for (start, end, counts) in [(1, 2, true), (3, 4, false), (5, 10, true)] {
+            step(.seen(sighting(pid: Int32(start))), at: UInt64(start))
+            #expect(crash(at: UInt64(end)).contains("web crashed") == counts)
+        }
+    }
+
+    @Test func `a container that only the kernel knows fails by ending, unless its engine has named it since`() {
+        for pid: Int32 in [1, 2] { step(.seen(sighting(pid: pid, of: .process(pid))), at: 2) }
+        #expect(step(.seen(sighting(pid: 1)), at: 3) == ["left", "joined"])
+        #expect(step(.processEnded(.process(1), pid: 1), at: 4) == [])
+        #expect(step(.processEnded(.process(2), pid: 2), at: 4) == ["web has ended", "left"])
+    }
+
+    @Test func `turning unhealthy is one failure`() {
+        step(.seen(sighting(pid: 1)), at: 1)
+        #expect(step(.seen(sighting(pid: 1, .unhealthy)), at: 2) == ["web is unhealthy"])
+        #expect(step(.seen(sighting(pid: 1, .unhealthy)), at: 3) == [])
+        #expect(crash(at: 1000) == ["left"])
+    }
+
+    @Test func `a unit that systemd has restarted has failed, and one that its owner has restarted has not`() {
+        step(.seen(sighting(pid: 1, of: .unit("u"))), at: 1)
+        #expect(step(.seen(sighting(pid: 2, of: .unit("u"))), at: 2) == ["left", "joined"])
+        var again = sighting(pid: 3, of: .unit("u"))
+        again.restarts = 1
+        #expect(step(.seen(again), at: 3) == ["web ended and was restarted", "left", "joined"])
+    }
+
+    @Test func `a consumer that started before a swap and is found after it gets its notices`() {
+        var notices = FolderNotices<String>()
+        for (second, notice) in [(3, "old"), (5, "HUP"), (5, "HUP")] {
+            notices.noteSwap(at: Timestamp(seconds: UInt64(second)))
+            notices.noteNotice(notice)
+        }
+        let missed = [notices.noteArrival(of: sighting(pid: 2)), notices.noteArrival(of: sighting(pid: 6))]
+        #expect(missed == [["HUP"], []])
+    }
+
+    @Test func `a restart brings back only what the last restart has ended`() {
+        var notices = FolderNotices<String>()
+        let all = ["crashed", "stopped", "other"].map { sighting(pid: 1, of: .unit($0)) }
+        _ = notices.beginRestart(of: [all[0], all[1]], at: Timestamp(seconds: 2))
+        for failed in [all[0], all[2]] { notices.noteFailure(of: failed, at: Timestamp(seconds: 3)) }
+        let next = notices.beginRestart(of: [], at: Timestamp(seconds: 4))
+        #expect(next == [all[0]])
+    }
+}
