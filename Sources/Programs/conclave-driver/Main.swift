@@ -1,0 +1,95 @@
+import CommandLine
+import Glibc
+import Text
+
+@main
+struct Main {
+    private enum Work {
+        case showVersion, showSupportFile
+        case drive(any Driver.Type)
+    }
+
+    private static let declaration = Command<Work>(
+        "conclave-driver", "Fetches secrets from Vault, and rotates the passwords of databases",
+        discussion: """
+            Fetches secrets from Vault, and rotates the passwords of databases. The leader runs it, without privileges, for \
+            a secret that was made with "conclave secret create --driver". The help of each command lists the settings of \
+            that driver.
+            """,
+        flags: [.truth("version", nil, "Show the version")], action: .showVersion
+    ).with(commands: [
+        Command(
+            "completion", "Print a completion script, or the manual page",
+            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
+            action: .showSupportFile),
+        command("mariadb", "Make a user of MariaDB for each version", MariaDBRotator.self),
+        command("mysql", "Make a user of MySQL for each version", MariaDBRotator.self),
+        command("openbao", "Fetch values, logins or certificates from OpenBao", VaultDriver.self),
+        command("postgres", "Make a login of PostgreSQL for each version", PostgresRotator.self),
+        command("redis", "Give a user of Redis a password for each version", RedisRotator.self),
+        command("vault", "Fetch values, logins or certificates from Vault", VaultDriver.self),
+    ])
+
+    private static func command(_ name: String, _ summary: String, _ driver: any Driver.Type) -> Command<Work> {
+        Command(
+            name, summary, discussion: (["\(summary)."] + driver.settings.map(\.help)).joined(separator: "\n\n"),
+            arguments: [Argument("obtain|prepare|retire")], action: .drive(driver))
+    }
+
+    static func main() {
+        do {
+            let output = try answer(Array(Swift.CommandLine.arguments.dropFirst()))
+            exit(Files.writeText(output, to: STDOUT_FILENO) ? 0 : 1)
+        } catch let error as UsageError {
+            Files.writeText(error.text(program: declaration.name), to: STDERR_FILENO)
+            exit(2)
+        } catch {
+            Files.writeText("\(error)\n", to: STDERR_FILENO)
+            exit((error as? Failure)?.exitCode ?? 1)
+        }
+    }
+
+    /// The standard output of a command line.
+    private static func answer(_ words: [String]) throws -> String {
+        guard words.first != Shell.request else {
+            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
+        }
+        switch try declaration.parse(words) {
+        case .help(let text): return text
+        case .run(let parsed): return try run(parsed)
+        }
+    }
+
+    private static func run(_ parsed: Parsed<Work>) throws -> String {
+        switch parsed.command.action {
+        case .showVersion, nil:
+            guard parsed.has("version") else { throw parsed.failure("the name of a driver is needed") }
+            return "\(declaration.name) \(programVersion)\n"
+        case .showSupportFile:
+            guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
+                throw parsed.failure("unknown shell \(parsed.arguments[0].printable)")
+            }
+            return text
+        case .drive(let kind):
+            restrictProcess()
+            let run = try DriverRun(driver: parsed.command.name, settings: kind.settings)
+            switch parsed.arguments[0] {
+            case "obtain": return try kind.init(run).obtain()
+            case "prepare": try kind.init(run).prepare()
+            case "retire": try kind.init(run).retire()
+            default: throw parsed.failure("unknown step \(parsed.arguments[0].printable)")
+            }
+            return ""
+        }
+    }
+
+    /// Clients inherit the limits. They can't inherit the lock: the daemon's control group keeps them out of swap.
+    private static func restrictProcess() {
+        for (resource, bytes) in [(RLIMIT_CORE, 0), (RLIMIT_FSIZE, ClientProgram.outputLimitBytes)] {
+            var limit = rlimit(rlim_cur: rlim_t(bytes), rlim_max: rlim_t(bytes))
+            unsafe setrlimit(Int32(resource.rawValue), &limit)
+        }
+        // This fails under a low limit of locked memory, and then changes nothing.
+        mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT)
+    }
+}

@@ -1,0 +1,53 @@
+import Cryptography
+import Glibc
+
+/// A user's name and password at a database.
+///
+/// A rotator's `obtain` only invents a login, and `prepare` makes it once the cluster has stored it. So a leader that dies
+/// between the two leaves nothing at the database that the cluster does not know.
+struct Login {
+    var name: String
+    var password: String
+
+    private static let smallCharacters = "abcdefghijklmnopqrstuvwxyz0123456789"
+    private static let suffixLength = 12
+
+    /// Letters and digits, which need no quoting in a URL or a file. 32 of them have 190 bits.
+    static func randomText(_ count: Int, of characters: String = smallCharacters + "ABCDEFGHIJKLMNOPQRSTUVWXYZ")
+        -> String
+    {
+        var generator = SecureGenerator()
+        return String((0..<count).compactMap { _ in characters.randomElement(using: &generator) })
+    }
+
+    /// A name that begins like `stem`, and fits into MySQL's 32 characters.
+    static func newName(after stem: String) -> String {
+        let start = stem.lowercased().filter { smallCharacters.contains($0) || $0 == "_" }.prefix(19)
+        // PostgreSQL reserves the names that begin with pg_.
+        let isUsable = start.first?.isLetter == true && !"\(start)_".hasPrefix("pg_")
+        return (isUsable ? start : "login") + "_" + randomText(suffixLength, of: smallCharacters)
+    }
+
+    /// The name in a run's handle. A rotator changes no user whose name it could not have invented.
+    static func inventedName(in run: DriverRun) throws(Failure) -> String {
+        let parts = run.handle.split(separator: "_")
+        guard parts.count > 1, parts.last?.count == suffixLength, parts.joined().allSatisfy(smallCharacters.contains)
+        else { throw Failure("this version's login was not made by the driver \(run.driver)") }
+        return run.handle
+    }
+
+    /// The main value that `prepare` is given.
+    static func readPassword() throws(Failure) -> String {
+        let text = String(validating: try Files.readBytes(from: STDIN_FILENO), as: UTF8.self)
+        guard let text, !text.isEmpty, text.isOneLine else { throw Failure("a password is one line of text") }
+        return text
+    }
+
+    /// Makes this login the result of `obtain`, and returns the main value.
+    func offer(to run: DriverRun, handle: String) throws(Failure) -> String {
+        try run.report(.kind, "prepare")
+        try run.report(.handle, handle)
+        try run.writeFields(["username": name])
+        return password
+    }
+}

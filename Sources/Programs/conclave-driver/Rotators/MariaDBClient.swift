@@ -1,0 +1,61 @@
+/// Statements for MariaDB or MySQL, through the client of either.
+struct MariaDBClient {
+    let product: String
+    private let program: ClientProgram
+    private let admin: Login
+    /// Lines of an option file.
+    private var options: [String]
+
+    init(_ access: DatabaseAccess, prefersMySQL: Bool) throws(Failure) {
+        product = prefersMySQL ? "MySQL" : "MariaDB"
+        program = try ClientProgram(
+            prefersMySQL ? ["mysql", "mariadb"] : ["mariadb", "mysql"], package: "mariadb-client")
+        admin = access.admin
+        let host = access.host.doubleQuoted
+        options = access.isSocket ? ["socket=\(host)"] : ["protocol=tcp", "host=\(host)", "port=\(access.port)"]
+        // Without local-infile=0, a server can ask for any file that the client can read.
+        options += [
+            "connect-timeout=\(ClientProgram.connectSeconds)", "default-character-set=utf8mb4", "local-infile=0",
+        ]
+        let isMariaDB = try program.runClient(["--no-defaults", "--version"]).output.contains("MariaDB")
+        switch access.tls {
+        case .standard: break
+        case .off: options += isMariaDB ? ["skip-ssl"] : ["ssl-mode=DISABLED", "get-server-public-key"]
+        case .verified(let authority):
+            options += [
+                "ssl-ca=\(authority.doubleQuoted)", isMariaDB ? "ssl-verify-server-cert" : "ssl-mode=VERIFY_IDENTITY",
+            ]
+        }
+    }
+
+    /// Also right for the two parts of an account. A backslash means nothing here, in any SQL mode.
+    static func identifier(_ name: String) -> String { name.enclosed(in: "`") }
+
+    /// Runs a script up to its first error, and returns the rows.
+    ///
+    /// - Parameter harmless: the number of an error that does not count. With one, the script runs to its end.
+    @discardableResult
+    func runScript(_ script: String, as other: Login? = nil, ignoring harmless: Int? = nil) throws(Failure) -> [String]
+    {
+        let login = other ?? admin
+        let path = DriverRun.temporaryPath("client.cnf")
+        let lines =
+            ["[client]", "user=\(login.name.doubleQuoted)", "password=\(login.password.doubleQuoted)"] + options
+        try Files.writeText(lines.joined(separator: "\n") + "\n", at: path)
+        // --binary-mode turns the client's own commands off.
+        let arguments = ["--defaults-file=\(path)", "--batch", "--binary-mode", "--skip-column-names"]
+        let result = try program.runClient(arguments + (harmless == nil ? [] : ["--force"]), input: script + "\n")
+        // The client repeats a failed statement, which may have a password's hash.
+        let errors = result.errors.lines.filter { $0.hasPrefix("ERROR ") }
+        let number = { (line: String) in Int(line.dropFirst(6).prefix(while: \.isNumber)) ?? 0 }
+        guard let error = errors.first(where: { number($0) != harmless }) else {
+            guard result.exitCode != 0, errors.isEmpty else { return result.output.lines }
+            throw Failure("the client of \(product) failed", why: result.errors)
+        }
+        if error.contains(" at line ") { throw Failure("\(product) refused a statement", why: error) }
+        guard number(error) / 1000 != 2 else {
+            throw Failure("\(product) can't be reached", why: error, try: DatabaseAccess.reachAdvice)
+        }
+        throw Failure("\(product) refused the administrator's login", why: error, try: DatabaseAccess.loginAdvice)
+    }
+}

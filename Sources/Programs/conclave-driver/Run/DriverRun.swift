@@ -1,0 +1,127 @@
+import Glibc
+import Text
+
+/// What the leader gives to one run, and the files in which it takes the results. All of its folders are in memory.
+struct DriverRun {
+    /// The files of `$CONCLAVE_OUTPUT`.
+    enum Detail: String { case handle, kind, expires, refresh, warning }
+
+    let driver: String
+    let handle = variable("CONCLAVE_HANDLE")
+    let hasSchedule = !variable("CONCLAVE_SCHEDULE").isEmpty
+    /// The fields that are wanted beside the main value.
+    let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
+    private var values: [String: String] = [:]
+
+    init(driver: String, settings: [Setting]) throws(Failure) {
+        self.driver = driver
+        let seeds = Self.variable("CONCLAVE_SECRETS")
+        guard !seeds.isEmpty, !Self.variable("TMPDIR").isEmpty else {
+            throw Failure("only the leader runs a driver", try: "conclave secret create --driver \(driver) … NAME")
+        }
+        for key in Self.variable("CONCLAVE_OPTIONS").split(separator: " ") {
+            let setting = try find(String(key), in: settings)
+            guard !setting.needsSeed else {
+                throw Failure(
+                    "\(key) can't be an option", why: "secret inspect shows options",
+                    try: "put it into a secret, and give \(setting.usage)")
+            }
+            try take(Self.variable("CONCLAVE_OPT_" + key.uppercased().replacing("-", with: "_")), for: setting)
+        }
+        for name in try Files.names(in: seeds) {
+            let setting = try find(name, in: settings)
+            let path = "\(seeds)/\(name)"
+            let value = if case .file = setting.form { path } else { try Self.readSeed(name, at: path) }
+            try take(value, for: setting)
+        }
+        for setting in settings where values[setting.name] == nil { values[setting.name] = setting.standard }
+        let missing = settings.filter { values[$0.name] == nil }
+        guard missing.isEmpty else {
+            throw Failure(
+                "the driver \(driver) needs more settings",
+                why: missing.map { "\($0.name) is \($0.meaning)" }.joined(separator: "; "),
+                try: "add " + missing.map(\.usage).joined(separator: " "))
+        }
+    }
+
+    static func variable(_ name: String) -> String { unsafe getenv(name).map { unsafe String(cString: $0) } ?? "" }
+
+    static func temporaryPath(_ name: String) -> String { "\(variable("TMPDIR"))/\(name)" }
+}
+
+// MARK: - Settings
+
+extension DriverRun {
+    /// Empty: the setting was not given, and has no default.
+    subscript(name: String) -> String {
+        guard let value = values[name] else { preconditionFailure("\(driver) does not declare \(name)") }
+        return value
+    }
+
+    func isOn(_ name: String) -> Bool { self[name] == "true" }
+
+    /// The file with the authority of the server's certificate, if one was given.
+    func authorityPath() throws(Failure) -> String? {
+        let paths = [self["ca"], self["ca-file"]].filter { !$0.isEmpty }
+        guard paths.count < 2 else { throw Failure("ca and ca-file exclude each other") }
+        guard let path = paths.first else { return nil }
+        guard unsafe access(path, R_OK) == 0 else {
+            var failure = Files.failure("the hook user can't read \(path)")
+            failure.advice = "put the file into a secret, and give --seed ca=SECRET"
+            throw failure
+        }
+        return path
+    }
+
+    private func find(_ key: String, in settings: [Setting]) throws(Failure) -> Setting {
+        // Stack files often spell keys with an underscore.
+        if let setting = settings.first(where: { $0.name == key.replacing("_", with: "-") }) { return setting }
+        let names = settings.map(\.name)
+        throw Failure(
+            "the driver \(driver) has no setting \(key)", why: "it has " + names.joined(separator: ", "),
+            try: NearestName.find(key, in: names) ?? "conclave-driver \(driver) --help")
+    }
+
+    private mutating func take(_ value: String, for setting: Setting) throws(Failure) {
+        try setting.checkValue(value)
+        guard values.updateValue(value, forKey: setting.name) == nil else {
+            throw Failure("\(setting.name) is given twice", try: "give it as an option or as a seed")
+        }
+    }
+
+    /// Drops the byte order mark and the line ends that editors add.
+    private static func readSeed(_ name: String, at path: String) throws(Failure) -> String {
+        var bytes = try Files.readBytes(at: path).trimmingPrefix([0xef, 0xbb, 0xbf])
+        while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
+        guard let text = String(validating: bytes, as: UTF8.self) else {
+            throw Failure("the seed \(name) is not text in UTF-8", try: "save it as UTF-8, and update its secret")
+        }
+        return text
+    }
+}
+
+// MARK: - Values and results
+
+extension DriverRun {
+    /// Checks the wanted fields before anything is made.
+    ///
+    /// - Parameter needed: the field without which the main value is useless.
+    func checkFields(offered: [String], needed: String? = nil) throws(Failure) {
+        if let unknown = fields.first(where: { !offered.contains($0) }) {
+            throw Failure("there is no field \(unknown)", why: "the fields are " + offered.joined(separator: ", "))
+        }
+        if let needed, !fields.contains(needed) {
+            throw Failure("each version has its own \(needed), which needs a secret", try: "add --with \(needed)=NAME")
+        }
+    }
+
+    func writeFields(_ offered: [String: String]) throws(Failure) {
+        for field in fields {
+            try Files.writeText(offered[field] ?? "", at: "\(Self.variable("CONCLAVE_VALUES"))/\(field)")
+        }
+    }
+
+    func report(_ detail: Detail, _ text: String) throws(Failure) {
+        try Files.writeText(text, at: "\(Self.variable("CONCLAVE_OUTPUT"))/\(detail.rawValue)")
+    }
+}

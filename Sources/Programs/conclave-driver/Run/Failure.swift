@@ -1,0 +1,31 @@
+import Text
+
+/// What went wrong, why, and what to do. Its text fits into the 512 bytes that the leader keeps.
+struct Failure: Error, CustomStringConvertible {
+    /// Tells the leader that a login was refused, and that repeating it soon would lock the account.
+    static let refusedLoginCode: Int32 = 77
+
+    var what: String
+    var why: String
+    var advice: String
+    var exitCode: Int32
+
+    init(_ what: String, why: String = "", try advice: String = "", exitCode: Int32 = 1) {
+        self.what = what
+        self.why = why
+        self.advice = advice
+        self.exitCode = exitCode
+    }
+
+    var description: String {
+        let head = Self.line(what, bytes: 160)
+        let tail = advice.isEmpty ? "" : "\ntry: " + Self.line(advice, bytes: 200)
+        let room = 490 - head.utf8.count - tail.utf8.count
+        return head + (why.isEmpty ? "" : "\nwhy: " + Self.line(why, bytes: room)) + tail
+    }
+
+    private static func line(_ text: String, bytes: Int) -> String {
+        let line = text.prefix(4 * bytes).split(whereSeparator: \.isWhitespace).joined(separator: " ").printable
+        return line.utf8.count <= bytes ? line : String(decoding: line.utf8.prefix(bytes - 6), as: UTF8.self) + "…"
+    }
+}

@@ -1,0 +1,175 @@
+import Text
+
+/// Values from Vault or OpenBao: KV version 2, dynamic and static database credentials, and certificates.
+struct VaultDriver: Driver {
+    static let settings =
+        [
+            Setting("address", "the server's URL"), Setting("path", "a path of the API, such as secret/data/shop"),
+            Setting("namespace", "the namespace of the login and the path", standard: ""),
+        ] + VaultSession.settings + Setting.authority + keyValueSettings + certificateSettings
+
+    private static let keyValueSettings = [
+        Setting("field", "for KV, the field that is the secret's value", standard: ""),
+        Setting("version", "for KV, a version other than the newest", standard: ""),
+    ]
+    private static let certificateSettings = [
+        Setting("common-name", "for PKI, the certificate's name", standard: ""),
+        Setting("alt-names", "for PKI, more names, separated by commas", standard: ""),
+        Setting("ip-sans", "for PKI, addresses, separated by commas", standard: ""),
+        Setting("uri-sans", "for PKI, URIs, separated by commas", standard: ""),
+        Setting("ttl", "for PKI, the certificate's life", standard: ""),
+    ]
+    /// How often a value that may change at any time is read, unless the secret has a schedule.
+    private static let pollSeconds: Int64 = 300
+    private static let revokePath = "sys/leases/revoke"
+
+    private let run: DriverRun
+    private let path: VaultPath
+
+    init(_ run: DriverRun) throws(Failure) {
+        self.run = run
+        path = try VaultPath(run["path"])
+        let foreign =
+            (path.engine == .keyValue ? [] : Self.keyValueSettings)
+            + (path.engine == .certificate ? [] : Self.certificateSettings)
+        if let stray = foreign.first(where: { !run[$0.name].isEmpty }) {
+            throw Failure("\(stray.name) means nothing for \(path.text)", try: "leave it out")
+        }
+    }
+
+    func obtain() throws(Failure) -> String {
+        switch path.engine {
+        case .keyValue: try readKeyValue()
+        case .dynamicLogin: try leaseLogin()
+        case .staticLogin: try readStaticLogin()
+        case .certificate: try issueCertificate()
+        }
+    }
+
+    func prepare() throws(Failure) {
+        throw Failure("Vault can't make a credential again", try: "conclave secret rotate NAME")
+    }
+
+    func retire() throws(Failure) {
+        let session = try VaultSession(run)
+        defer { session.logOut() }
+        try session.client.request(Self.revokePath, body: ["lease_id": JSON(run.handle), "sync": true]).accepted()
+    }
+}
+
+// MARK: - The engines
+
+extension VaultDriver {
+    private func readKeyValue() throws(Failure) -> String {
+        let version = UInt32(run["version"])
+        guard version != nil || run["version"].isEmpty else { throw Failure("version is not a number") }
+        let data = try readData(query: version.map { "?version=\($0)" } ?? "")
+        guard let content = data["data"], let names = content.object?.keys, data["metadata"] != nil else {
+            throw Failure("\(path.text) is not a value of KV version 2", try: "--driver-opt path=MOUNT/data/NAME")
+        }
+        // Even a lone field is not guessed: one day it may be another, or have a neighbour.
+        guard !run["field"].isEmpty else {
+            throw Failure(
+                "the field of \(path.text) is not named", why: "it has: " + names.joined(separator: ", "),
+                try: "add --driver-opt field=NAME")
+        }
+        if !run.hasSchedule { try run.report(.refresh, "+\(Self.pollSeconds)") }
+        return try deliver(content, main: run["field"])
+    }
+
+    private func readStaticLogin() throws(Failure) -> String {
+        try run.checkFields(offered: ["username"])
+        let data = try readData()
+        // Vault changes the password some seconds after its `ttl`, or at any time on request.
+        try run.report(.kind, "sole")
+        try run.report(.refresh, "+\(min(data.limitField("ttl") ?? 0, Self.pollSeconds - 1) + 1)")
+        return try deliver(data, main: "password")
+    }
+
+    private func leaseLogin() throws(Failure) -> String {
+        try run.checkFields(offered: ["username"], needed: "username")
+        let session = try VaultSession(run)
+        do {
+            try checkLeasing(session)
+            let body = try session.client.request(path.text).accepted()
+            try run.report(.handle, body.textField("lease_id"))
+            try reportLife(body.limitField("lease_duration"), session)
+            return try deliver(body["data"] ?? .null, main: "password")
+        } catch {
+            session.logOut()
+            throw error
+        }
+    }
+
+    private func issueCertificate() throws(Failure) -> String {
+        try run.checkFields(offered: ["key", "ca"], needed: "key")
+        var request = JSONObject()
+        for name in Self.certificateSettings.map(\.name) where !run[name].isEmpty {
+            request[name.replacing("-", with: "_")] = JSON(run[name])
+        }
+        let session = try VaultSession(run)
+        var isLeased = false
+        defer { if !isLeased { session.logOut() } }
+        let answer = try session.client.request(path.text, body: .object(request))
+        let body = try answer.accepted()
+        let data = body["data"] ?? .null
+        if !answer.warnings.isEmpty { try run.report(.warning, "Vault: " + answer.warnings.truncated(to: 300)) }
+        // A role with `generate_lease` revokes the certificate when the token ends.
+        isLeased = body["lease_id"]?.string?.isEmpty == false
+        if isLeased {
+            try reportLife(body.limitField("lease_duration"), session)
+        } else if let end = data.limitField("expiration") {
+            try run.report(.expires, "\(end)")
+        }
+        var chain = (data["ca_chain"]?.array ?? []).compactMap(\.string)
+        if chain.isEmpty { chain = [try data.textField("issuing_ca")] }
+        // Vault's PEM has no final newline.
+        let joined = { (blocks: [String]) in blocks.flatMap(\.lines).joined(separator: "\n") + "\n" }
+        try run.writeFields(["key": joined([data.textField("private_key")]), "ca": joined(chain)])
+        return joined([try data.textField("certificate")] + chain)
+    }
+}
+
+// MARK: - Helpers
+
+extension VaultDriver {
+    private func readData(query: String = "") throws(Failure) -> JSON {
+        let session = try VaultSession(run)
+        defer { session.logOut() }
+        return try session.client.request(path.text, query: query).accepted()["data"] ?? .null
+    }
+
+    private func deliver(_ content: JSON, main: String) throws(Failure) -> String {
+        var fields: [String: String] = [:]
+        for name in run.fields { fields[name] = try content.textField(name) }
+        try run.writeFields(fields)
+        return try content.textField(main)
+    }
+
+    /// Takes no lease whose end is unknown, or that `retire` could not revoke.
+    private func checkLeasing(_ session: VaultSession) throws(Failure) {
+        if let failure = session.lookupFailure { throw failure }
+        guard !session.hasLimitedUses else {
+            throw Failure(
+                "the token has a limited number of uses", why: "its last use would end the lease",
+                try: "set token_num_uses=0")
+        }
+        let answer = try session.client.request("sys/capabilities-self", body: ["paths": [JSON(Self.revokePath)]])
+        let rights = try answer.accepted()["data"]?["capabilities"]?.array ?? []
+        guard rights.contains("update") || rights.contains("root") else {
+            throw Failure(
+                "the login may not revoke leases, so no old credential could be retired",
+                try: "add to its policy: path \"\(Self.revokePath)\" { capabilities = [\"update\"] }")
+        }
+    }
+
+    /// A lease ends with the token that asked for it, whatever its own duration says.
+    private func reportLife(_ leaseSeconds: Int64?, _ session: VaultSession) throws(Failure) {
+        guard let leaseSeconds else { throw Failure("Vault's lease has no duration") }
+        let seconds = min(leaseSeconds, session.tokenSeconds ?? .max)
+        try run.report(.expires, "+\(seconds)")
+        guard seconds < leaseSeconds - leaseSeconds / 10 else { return }
+        let cure = session.ownsToken ? "raise the AppRole's token_ttl" : "give the seed a token that lives longer"
+        try run.report(.warning, "the lease of \(leaseSeconds) s ends with its token, after \(seconds) s; \(cure)")
+    }
+}

@@ -1,0 +1,75 @@
+import Text
+
+/// A login to Vault, by a token or by AppRole, for one run.
+struct VaultSession {
+    static let settings = [
+        Setting("token", "a token", .secret, standard: ""),
+        Setting("role-id", "the ID of an AppRole", standard: ""),
+        Setting("secret-id", "a secret ID of that role", .secret, standard: ""),
+        Setting("auth-mount", "where AppRole is enabled", standard: "approle"),
+    ]
+
+    private(set) var client: VaultClient
+    /// The token's remaining life; `nil`: it has no end.
+    private(set) var tokenSeconds: Int64?
+    private(set) var hasLimitedUses = false
+    /// Whether the token was made for this run.
+    let ownsToken: Bool
+    /// Why a given token's life is unknown.
+    private(set) var lookupFailure: Failure?
+
+    init(_ run: DriverRun) throws(Failure) {
+        client = try VaultClient(run)
+        ownsToken = run["token"].isEmpty
+        switch (ownsToken, run["role-id"].isEmpty, run["secret-id"].isEmpty) {
+        case (false, true, true): try adoptToken(run["token"])
+        case (true, false, false): try logIn(run)
+        default:
+            throw Failure(
+                "Vault needs one login: a token or an AppRole",
+                try: "--seed token=SECRET, or --driver-opt role-id=ID --seed secret-id=SECRET")
+        }
+    }
+
+    /// Renews the token, so that a periodic one lives for as long as it is used.
+    private mutating func adoptToken(_ token: String) throws(Failure) {
+        client.token = token
+        let answer = try client.request("auth/token/lookup-self")
+        let facts: JSON
+        do { facts = try answer.accepted()["data"] ?? .null } catch {
+            // A token without the default policy can still read.
+            guard answer.status == 403 else { throw error }
+            lookupFailure = error
+            return
+        }
+        tokenSeconds = facts.limitField("ttl")
+        hasLimitedUses = facts.limitField("num_uses") != nil
+        guard facts["renewable"] == true else { return }
+        let renewed = try client.request("auth/token/renew-self", body: [:])
+        tokenSeconds = renewed.body?["auth"]?.limitField("lease_duration") ?? tokenSeconds
+    }
+
+    private mutating func logIn(_ run: DriverRun) throws(Failure) {
+        let answer = try client.request(
+            (["auth"] + run["auth-mount"].pathParts + ["login"]).joined(separator: "/"),
+            body: ["role_id": JSON(run["role-id"]), "secret_id": JSON(run["secret-id"])])
+        if [400, 403].contains(answer.status), answer.body != nil {
+            throw Failure(
+                "Vault refused the AppRole's login", why: answer.errors,
+                try: answer.status == 400
+                    ? "check role-id and secret-id; five wrong logins lock the role"
+                    : "check auth-mount and namespace; after five wrong logins the role is locked for 15 minutes",
+                exitCode: Failure.refusedLoginCode)
+        }
+        let login = try answer.accepted()["auth"] ?? .null
+        client.token = try login.textField("client_token")
+        guard client.token.isOneLine else { throw Failure("the token in Vault's answer is not one line") }
+        tokenSeconds = login.limitField("lease_duration")
+        hasLimitedUses = login.limitField("num_uses") != nil
+    }
+
+    /// Revokes a token of this run, or each poll would leave one in Vault. That also ends every lease of the token.
+    func logOut() {
+        if ownsToken { _ = try? client.request("auth/token/revoke-self", body: [:]) }
+    }
+}

@@ -1,0 +1,101 @@
+"""The rotator for MariaDB and MySQL."""
+
+import os
+from pathlib import Path
+
+from support import ADMIN_PASSWORD, AWKWARD, Case, Rotator, authority, run, start, wait_for
+
+MYSQL = os.environ.get("MYSQL")
+
+
+def client(version):
+    user = ["-h127.0.0.1", f"-u{version.username}", f"-p{version.value}"] if version else ["-uroot", "-S/run/my.sock"]
+    program = f"{MYSQL}/mysql" if MYSQL else "mariadb"
+    # With TLS, each start of MariaDB's client reads all of the system's authorities.
+    user += [] if MYSQL else ["--skip-ssl"]
+    return [program, "--no-defaults", "-BNr", "--binary-mode", "--default-character-set=utf8mb4", *user]
+
+
+def sql(script, version=None):
+    return run(*client(version), input=script).stdout.strip()
+
+
+def accepts(version, script="SELECT 1"):
+    return run(*client(version), input=script, check=False).returncode == 0
+
+
+def setUpModule():
+    authority()
+    common = ["--no-defaults", "--datadir=/run/my", "--user=root"]
+    if MYSQL:
+        run(f"{MYSQL}/mysqld", *common, "--initialize-insecure")
+    else:
+        common.append("--innodb-log-file-size=8M")
+        run("mariadb-install-db", *common[:2], common[3], "--skip-test-db", "--skip-name-resolve")
+    options = "--socket=/run/my.sock --skip-name-resolve --general-log --general-log-file=/run/statements.log"
+    options += " --ssl-cert=/run/server.crt --ssl-key=/run/server.key" + (" --log-raw --mysqlx=0" if MYSQL else "")
+    start("my.log", f"{MYSQL}/mysqld" if MYSQL else "mariadbd", *common, *options.split(), "--skip-log-bin")
+    wait_for(lambda: accepts(None))
+    password = ADMIN_PASSWORD.replace("\\", "\\\\").replace("'", "''")
+    sql(f"""CREATE DATABASE my_shop; CREATE DATABASE myxshop;
+        CREATE USER admin IDENTIFIED BY '{password}', weak IDENTIFIED BY '{password}', mighty IDENTIFIED BY '{password}';
+        GRANT CREATE USER, PROCESS, CONNECTION{"_" if MYSQL else " "}ADMIN ON *.* TO admin;
+        GRANT ALL ON my_shop.* TO admin WITH GRANT OPTION; GRANT ALL ON *.* TO mighty WITH GRANT OPTION""")
+
+
+class MariaDB(Rotator, Case):
+    driver, fields, tls_port = "mysql" if MYSQL else "mariadb", "username", 3306
+    accepts = staticmethod(accepts)
+
+    def setUp(self):
+        self.options = {"host": "127.0.0.1", "admin": "admin", "database": "my_shop", "tls": "false"}
+        self.seeds = {"password": ADMIN_PASSWORD}
+
+    def statements(self):
+        return Path("statements.log").read_text(errors="replace")
+
+    def test_tables_views_and_triggers_outlive_the_login_that_made_them(self):
+        plain, definer, new = self.rotate(), self.rotate(), self.rotate()
+        sql("CREATE TABLE my_shop.orders (id int)", plain)
+        script = """USE my_shop; CREATE VIEW latest AS SELECT max(id) FROM orders;
+            CREATE TRIGGER twice BEFORE INSERT ON orders FOR EACH ROW SET NEW.id = 2 * NEW.id"""
+        sql(script, definer)
+        self.must("retire", plain)
+        self.must("retire", definer)
+        self.assertEqual(sql("USE my_shop; INSERT INTO orders VALUES (4); SELECT * FROM latest", new), "8")
+        self.assertFalse(accepts(definer))
+        self.assertNotIn(plain.username, sql("SELECT user FROM mysql.user"))
+        self.must("prepare", definer)
+        self.assertTrue(accepts(definer))
+
+    def test_retire_ends_a_running_query(self):
+        version = self.rotate()
+        query = start("query.log", *client(version), "-e", "SELECT sleep(999)")
+        wait_for(lambda: "sleep(999)" in sql("SHOW PROCESSLIST"))
+        self.must("retire", version)
+        wait_for(lambda: query.poll() is not None)
+        self.assertNotEqual(query.returncode, 0)
+
+    def test_a_user_gets_no_more_than_was_asked(self):
+        version = self.rotate(privileges="select, show view", host="/run/my.sock", tls=None)
+        scripts = ["USE my_shop", "USE myxshop", "CREATE TABLE my_shop.t (i int)"]
+        self.assertEqual([accepts(version, script) for script in scripts], [True, False, False])
+
+    def test_names_stay_text(self):
+        name = "`" + AWKWARD.replace("`", "``") + "`"
+        sql(f"CREATE DATABASE {name}")
+        self.addCleanup(sql, "SET GLOBAL sql_mode = DEFAULT")
+        for number, mode in enumerate(["", "ANSI_QUOTES,NO_BACKSLASH_ESCAPES"]):
+            sql(f"SET GLOBAL sql_mode = '{mode}'")
+            self.assertTrue(
+                accepts(self.rotate(admin="mighty", database=AWKWARD), f"CREATE TABLE {name}.t{number} (i int)")
+            )
+        self.refused("is no privilege", privileges="ALL ON *.* TO weak; --")
+
+    def test_what_is_missing_is_named(self):
+        self.refused("GRANT CREATE USER, PROCESS, CONNECTION", admin="weak")
+        self.refused("sees no database absent", database="absent")
+        self.refused("can't be reached", seeds={"ca": authority()}, tls=None)
+        self.refused("try-login=false", "prepare", self.must(), user_host="10.%")
+        sql("CREATE DATABASE shown; GRANT SELECT ON shown.* TO admin")
+        self.refused("WITH GRANT OPTION", "prepare", self.must(database="shown"), database="shown")

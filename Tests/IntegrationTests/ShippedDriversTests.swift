@@ -1,0 +1,35 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// `conclave-driver` against real servers: by itself, with the cases in `Tests/Drivers`, and as the pages use it.
+@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+struct ShippedDriversTests {
+    private let driver = productsFolder.path + "/conclave-driver"
+
+    private func expectCases(_ cases: String) throws {
+        let script = Repository.root.appending(path: "Tests/Drivers/run.py").path
+        let variables = ["VAULT": FetchedProgram.vault ?? ""]
+        let finished = try run("/usr/bin/python3", [script, driver, cases], environment: variables)
+        #expect(finished.code == 0, "\(finished.all)")
+    }
+
+    @Test func `bad settings and broken answers give no value`() throws { try expectCases("inputs") }
+
+    @Test(arguments: ["postgres", "mariadb", "redis_server"])
+    func `a rotator makes and removes logins`(cases: String) throws { try expectCases(cases) }
+
+    @Test(.enabled(if: FetchedProgram.vault != nil, "Vault comes by micromamba"))
+    func `Vault gives values, logins and certificates`() throws { try expectCases("vault") }
+
+    @Test func `the pages on databases work, and the one on Vault where it can be fetched`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try Tour.databases.followPages(on: hosts)
+        if let vault = FetchedProgram.vault {
+            try hosts.installProgram(vault, on: 1)
+            // The page uses the cluster and the PostgreSQL of the earlier ones.
+            try Tour.vault.followPages(on: hosts)
+        }
+    }
+}
