@@ -84,7 +84,7 @@ let targets: [Target] = [
         "Store", "Wire"),
     module("Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "Model", "Schedules", "Text", "Wire"),
     module("Sources/Manager/ManagerState", "Model", "Store"),
-    module("Sources/Manager/Planning", "Bytes", "Model", "Schedules", "Store", "Wire"),
+    module("Sources/Manager/Planning", "Bytes", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
     module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Wire"),
     module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
@@ -100,18 +100,22 @@ let targets: [Target] = [
         "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform", "Raft",
         "RaftLog", "Relaying", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
 
-    module("Sources/Agent/Worker", "Bytes", "Model", "Wire"),
+    module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
+    module("Sources/Agent/VolumePlugin", "Model", "Text"),
+    module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/NameService"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model", "NameService",
+        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model",
+        "NameService",
         "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
+    module("Sources/Host/HTTPServing", "CMicroHTTP", "Linux", "Platform"),
     module(
         "Sources/Host/Transport", "Bytes", "Cryptography", "Identity", "Link", "Logging", "Model", "Platform",
         "Sealing", "Wire"),
@@ -133,16 +137,20 @@ let targets: [Target] = [
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
+    program("Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "Text"),
     program("Sources/Programs/conclave-net", "CSockets", "CommandLine", "NameService"),
     program(
-        "Sources/Programs/conclave-web", "Bytes", "CMicroHTTP", "Client", "CommandLine", "Cryptography", "DockerJSON",
-        "Linux", "Metrics", "Model", "Platform", "Text", "Wire",
+        "Sources/Programs/conclave-volumes", "Bytes", "Client", "CommandLine", "HTTPServing", "Linux", "Model",
+        "Platform", "Text", "VolumePlugin", "Wire"),
+    program(
+        "Sources/Programs/conclave-web", "Bytes", "Client", "CommandLine", "Cryptography", "DockerJSON",
+        "HTTPServing", "Linux", "Metrics", "Model", "Platform", "Text", "Wire",
         resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }),
 
     module(
         "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Containers", "Cryptography", "Dispatching",
         "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "NameService", "Networking",
-        "Node", "NodeAgent", "Platform",
+        "Node", "NodeAgent", "Planning", "Platform",
         "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
     module("Sources/Simulation/Linearizability"),
@@ -185,6 +193,7 @@ let targets: [Target] = [
     tests("CommandLine", "CommandLine"),
     tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
+    tests("Consumers", "Bytes", "Consumers", "Model", "Text"),
     tests("Containers", "Containers", "Model", "Text", "Wire"),
     tests("Cryptography", "Bytes", "Cryptography", "TestSupport"),
     tests("Dispatching", "Bytes", "Dispatching", "Model", "Store", "TestSupport", "Wire"),
@@ -192,19 +201,23 @@ let targets: [Target] = [
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Cryptography", "Dispatching", "DockerJSON", "HostChecks", "Identity", "Link", "Model",
+        "Conformance", "Consumers", "Cryptography", "Dispatching", "DockerJSON", "HostChecks", "Identity", "Link",
+        "Model",
         "NameService", "Noise",
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport",
-        "Text", "Wire", "Worker"),
+        "Text", "VolumePlugin", "Wire", "Worker"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
+    tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
     tests("HostChecks", "HostChecks"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(
         "Integration", "Bytes", "CommandLine", "Cryptography", "Identity", "Link", "Linux", "Managing", "Model",
         "NetworkHosts", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
-        "WireTools", "client-example", "conclave", "conclave-net", "conclave-web", "conclaved", "wire"),
+        "WireTools", "client-example", "conclave", "conclave-driver", "conclave-net", "conclave-volumes",
+        "conclave-web", "conclaved",
+        "wire"),
     tests(
         "KeyManagement", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport",
         "Model", "Sealing", "Store", "TestSupport", "Wire"),
@@ -253,6 +266,7 @@ let targets: [Target] = [
     tests(
         "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Membership",
         "Model", "Platform", "Sealing", "TestSupport", "Transport", "Wire"),
+    tests("VolumePlugin", "Model", "Text", "VolumePlugin"),
     tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
     tests("WireTools", "wire", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
@@ -270,7 +284,9 @@ let package = Package(
     products: [
         .executable(name: "conclave", targets: ["conclave"]),
         .executable(name: "conclaved", targets: ["conclaved"]),
+        .executable(name: "conclave-driver", targets: ["conclave-driver"]),
         .executable(name: "conclave-net", targets: ["conclave-net"]),
+        .executable(name: "conclave-volumes", targets: ["conclave-volumes"]),
         .executable(name: "conclave-web", targets: ["conclave-web"]),
         // For clients, and for programs beside this package: the messages and their codec.
         .library(name: "ConclaveMessages", targets: ["Raft", "Model", "Wire", "Bytes"]),

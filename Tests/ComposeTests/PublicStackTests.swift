@@ -10,7 +10,7 @@ private func rows(of file: String) throws -> [[String]] {
 }
 
 @Test(.enabled(if: folder.exists, "\(folder.skipReason)"))
-func `each public stack file that Swarm takes is taken, unless it has a template driver`() throws {
+func `each public stack file that Swarm takes is taken`() throws {
     let needs = try rows(of: "needs.tsv").filter { $0[1] == "variable" }
     let accepted = try rows(of: "expected.tsv").filter { $0[1] == "accepted" }.map { $0[0] }
     #expect(accepted.count > 100)
@@ -21,7 +21,7 @@ func `each public stack file that Swarm takes is taken, unless it has a template
             variables[String(pair[0])] = String(pair[1])
         }
         let read = ReadStack(try folder.text("files/\(number).yml"), variables: variables, envFile: "A=1")
-        #expect(read.isTaken || read.said.allSatisfy { $0.contains("template_driver") }, "\(number): \(read.said)")
+        #expect(read.isTaken, "\(number): \(read.said)")
         #expect(!read.isTaken || ReadStack(read.whole, envFile: "A=1").definition.services == read.definition.services)
     }
 }

@@ -121,8 +121,11 @@ private struct StackStory {
     private static func source(_ source: StackDefinition.Source) -> String {
         switch source {
         case .external: "elsewhere"
+        case .driver: "its driver"
+        case .member(let head, let field): "field \(field) of \(head)"
         case .file(let path): "file \(path)"
         case .environment(let name): "variable \(name)"
+        case .command(let command): "\(command.words) in \(command.folder)"
         case .content(let text): "\(text.debugDescription)"
         }
     }

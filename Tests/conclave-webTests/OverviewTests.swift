@@ -50,6 +50,20 @@ final class OverviewTests {
         }
     }
 
+    @Test func `a grant's view names its consumers, and shows nothing that they printed`() {
+        sample.grants = sample.services
+        sample.services = []
+        sample.grants[0].service?.spec?.task?.grant = GrantSpec()
+        task.task?.serviceName = "grant:web"
+        task.task?.status = TaskStatus {
+            $0.folder = FolderStatus { $0.consumers = [Consumer(name: "unit a.service")] }
+        }
+        task.held = [HeldVersion { ($0.stage, $0.error, $0.output) = (.failed, failure, "hunter2") }]
+        let query = PageQuery { ["kind": "grant", "name": "web"][$0] }
+        let text = overview.json(for: query).text
+        #expect(text.contains("unit a.service") && text.contains("verify failed") && !text.contains("hunter2"))
+    }
+
     @Test func `a secret opens its history, its tasks and its rollout, without a program's output`() {
         let secret = ["kind": "secret", "name": "db"]
         #expect(rows("History", secret) == ["v2|rolled back|yearly", "v1|current|1970-01-02"])
@@ -77,6 +91,23 @@ final class OverviewTests {
             now = time
             #expect(rows("Secrets and configs")[0].hasSuffix("|1970-01-02" + mark))
         }
+    }
+
+    @Test func `the page and the metrics show the last and the next rotation, and one that is overdue`() throws {
+        var secret = try #require(sample.sources[0].object as? Secret)
+        secret.rotation = RotationStatus { ($0.last, $0.next) = (Timestamp(seconds: 5), Timestamp(seconds: 7210)) }
+        secret.rotation?.error = "on m1: exit code 1: hunter2"
+        sample.sources = [SourceSummary(ShownSecret { ($0.secret, $0.current) = (secret, 1) })]
+        func values() -> [Double] {
+            sample.metrics.filter { $0.name.hasPrefix("rotation") }.flatMap(\.samples).map(\.value)
+        }
+        #expect(rows("Secrets and configs")[0].hasSuffix("|5 seconds ago|in 2 hours"))
+        #expect(values() == [7210, 5, 0, 0])
+        now = Timestamp(seconds: 7810)
+        sample.taken = now
+        #expect(rows("Secrets and configs")[0].hasSuffix("|overdue by 10 minutes"))
+        #expect(values() == [7210, 5, 0, 1])
+        #expect(rows("History", ["kind": "secret", "name": "db"]).count == 2)
     }
 
     @Test func `a rollback is a problem only if it failed`() {

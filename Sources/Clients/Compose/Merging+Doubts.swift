@@ -24,5 +24,7 @@ extension Merging {
     }
 
     private static func source(_ item: YAMLNode) -> String? { item.text ?? item["source"]?.text }
-    private static func target(_ item: YAMLNode) -> String? { item["target"]?.text ?? source(item) }
+    private static func target(_ item: YAMLNode) -> String? {
+        item["target"]?.text ?? item["x-env"]?.text ?? source(item)
+    }
 }

@@ -100,7 +100,7 @@ enum Merging {
         case "env_file", "tmpfs", "dns", "dns_search", "dns_opt", "label_file": return .texts
         case "networks": return .names
         case "command", "entrypoint", "healthcheck.test": return .replace
-        case "secrets", "configs": return .keyed(["target", "source"])
+        case "secrets", "configs": return .keyed(["target", "x-env", "source"])
         case "volumes": return .keyed(["target"])
         case "ports": return .ports
         case "logging": return .logging

@@ -31,11 +31,11 @@ extension ServiceReader {
         program.dropEmptyReactions()
     }
 
-    /// Reads each `name`, or `source`, `target`, `uid`, `gid`, `mode` and a reaction; sources become names in the cluster.
+    /// Reads each `name`, or `source`, `target`, `x-env`, `uid`, `gid`, `mode` and a reaction; sources become names in the cluster.
     private mutating func references(_ key: String, _ declared: [String: String]) -> [(
         String, FileTarget, Reaction?, UInt64
     )] {
-        section.items(key).enumerated().compactMap { index, item in
+        section.items(key).enumerated().flatMap { index, item -> [(String, FileTarget, Reaction?, UInt64)] in
             var target = FileTarget()
             var source: String?
             var reaction: Reaction?
@@ -48,24 +48,38 @@ extension ServiceReader {
                 target.gid = inner.text("gid") ?? ""
                 target.mode = inner.mode("mode") ?? 0
                 reaction = readReaction(&inner)
+                target.variable = readVariable(&inner, reaction)
                 inner.reportUnknownKeys()
             } else {
                 source = Section.text(item, section.name("\(key)[\(index)]"), report)
             }
             guard let source else {
                 report.error(item.mark, "\(section.name(key)) needs a source")
-                return nil
+                return []
             }
             let reference = try? VersionReference(source)
-            if target.name.isEmpty { target.name = reference?.name ?? source }
+            if target.label.isEmpty { target.name = reference?.name ?? source }
             guard let name = declared[reference?.name ?? source] else {
                 report.error(
                     item.mark,
                     "\(section.path) uses \(key) '\(source.printable)', which is not declared at the top level")
-                return nil
+                return []
             }
-            return (name, target, reaction, reference?.number ?? 0)
+            return target.separated.map { (name, $0, reaction, reference?.number ?? 0) }
         }
+    }
+
+    private func readVariable(_ inner: inout Section, _ reaction: Reaction?) -> String {
+        guard let name = inner.text("x-env") else { return "" }
+        if !FileTarget.isVariableName(name) {
+            report.error(
+                inner.mark(of: "x-env"), "\(inner.name("x-env")) must be a variable's name, such as DB_PASSWORD")
+        } else if reaction?.notifies == true || reaction?.silent == true {
+            report.error(
+                inner.mark(of: "x-on-change"),
+                "\(inner.name("x-on-change")) can't stand beside x-env: a variable changes only by a restart")
+        }
+        return name
     }
 
     private func readReaction(_ inner: inout Section) -> Reaction? {

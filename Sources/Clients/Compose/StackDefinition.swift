@@ -13,6 +13,11 @@ package struct StackDefinition: Equatable, Sendable {
         case environment(String)
         /// The value is inline in the stack file.
         case content(String)
+        case command(ValueCommand)
+        /// The item's driver gives the values.
+        case driver
+        /// The driver of the secret with this key in the file gives them.
+        case member(of: String, field: String)
     }
 
     /// A secret or a config of the stack.
@@ -21,6 +26,9 @@ package struct StackDefinition: Equatable, Sendable {
         package var name: String
         package var labels: [String: String] = [:]
         package var source: Source
+        package var templating: Driver?
+        package var driver: Driver?
+        package var rotation: RotationSpec?
         /// The position of the declaration.
         package var mark: Mark
     }

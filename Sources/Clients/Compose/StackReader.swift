@@ -93,6 +93,7 @@ package struct StackReader {
         ])
         var names = StackNames(stack: context.stack)
         definition.secrets = readItems(&top, "secrets", &names.secrets)
+        definition.secrets = DriverReader.link(definition.secrets, names: names.secrets, report)
         definition.configs = readItems(&top, "configs", &names.configs)
         let networks = readNetworks(&top, &names)
         names.volumes = volumes(&top)
@@ -156,7 +157,9 @@ package struct StackReader {
                     "file": external, "labels": external, "template_driver": external, "driver": external,
                     "driver_opts": external,
                 ])
-                if section.node("environment") != nil || section.node("content") != nil {
+                if section.node("environment") != nil || section.node("content") != nil
+                    || section.node("x-from-command") != nil
+                {
                     report.error(mark, "\(kind).\(key.printable) is external; it can only have a name")
                 }
             } else {
@@ -170,6 +173,9 @@ package struct StackReader {
                     )
                 }
             }
+            if section.node("x-env") != nil {
+                section.note("x-env", "has no effect here: put it beside source, in a service's \(kind)")
+            }
             section.reportUnknownKeys()
             names[key] = item.name
             items.append(item)
@@ -180,15 +186,21 @@ package struct StackReader {
     private func readValueSource(_ section: inout Section, _ kind: String, _ item: inout StackDefinition.Item) {
         for (label, value) in section.pairs("labels") { item.labels[label] = value ?? "" }
         item.labels[StackLabel.namespace] = context.stack
-        let sources: [StackDefinition.Source] = [
+        let folder = context.absolute(section.text("x-working-dir") ?? ".")
+        var sources: [StackDefinition.Source] = [
             section.text("file").map { .file(context.absolute($0)) },
             section.text("environment").map { .environment($0) },
             section.text("content").map { .content($0) },
+            section.valueCommand("x-from-command", folder: folder).map { .command($0) },
         ].compactMap { $0 }
-        section.reportUnsupportedKeys(["template_driver": "values can't be templates"])
-        if kind == "secrets" {
-            let cluster = "values are stored in the cluster itself"
-            section.reportUnsupportedKeys(["driver": cluster, "driver_opts": cluster])
+        if section.text("template_driver")?.isEmpty == false {
+            item.templating = section.choice("template_driver", ["golang": Driver.golang])
+        }
+        if kind == "secrets" { sources += DriverReader.readKeys(&section, into: &item) }
+        // As in Swarm, a driver's file is not read.
+        if sources.count == 2, case .file = sources[0], sources[1] == .driver {
+            section.note("file", "is ignored: the driver gives the value")
+            sources.removeFirst()
         }
         if sources.count != 1 {
             report.error(item.mark, "\(section.path) needs exactly one of file, environment, content or external")

@@ -11,7 +11,7 @@ struct WholeFile {
     ]
     /// The mappings whose keys are the user's, and whose values are strings.
     private static let freeMappings: Set<String> = [
-        "environment", "labels", "options", "driver_opts", "sysctls", "args", "extra_hosts",
+        "environment", "labels", "options", "driver_opts", "sysctls", "args", "extra_hosts", "x-seeds",
     ]
 
     /// - Parameter path: the keys that lead to the node; a list item has the path of its list.
@@ -23,6 +23,11 @@ struct WholeFile {
         case .sequence(let items):
             node.content = .sequence(items.map { rewritten($0, path: path) })
         case .mapping(var mapping):
+            if path.count == 2, let command = mapping.pair("x-from-command"), mapping["x-working-dir"] == nil {
+                var folder = command.value
+                folder.content = .scalar(Scalar(".", isPlain: false))
+                mapping.set("x-working-dir", folder, at: command.mark)
+            }
             // A volume's source is a name; a bind mount's source is a path.
             let isBind = path.last == "volumes" && mapping["type"]?.text == "bind"
             for pair in mapping.pairs {
@@ -63,7 +68,7 @@ struct WholeFile {
     private func rewritten(_ text: String, _ path: [String]) -> String {
         switch (path.first, path.dropFirst(2).joined(separator: ".")) {
         case ("secrets", "file"), ("configs", "file"), ("services", "env_file"), ("services", "env_file.path"),
-            ("services", "volumes.bind.source"):
+            ("services", "volumes.bind.source"), ("secrets", "x-working-dir"), ("configs", "x-working-dir"):
             return context.absolute(text)
         case ("services", "volumes"):
             let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)

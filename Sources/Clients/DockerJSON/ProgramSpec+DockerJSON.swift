@@ -23,18 +23,20 @@ extension ProgramSpec {
         object["Secrets"] = .array(
             secrets.map { reference in
                 Self.adding(
-                    reference.reaction,
+                    shownReaction(SourceReference(reference)),
                     to: [
-                        "File": Self.fileJSON(reference.target), "SecretID": .string(reference.secretID.description),
+                        Self.key(of: reference.target): Self.targetJSON(reference.target),
+                        "SecretID": .string(reference.secretID.description),
                         "SecretName": .string(reference.secretName), "Version": JSON(reference.version),
                     ])
             })
         object["Configs"] = .array(
             configs.map { reference in
                 Self.adding(
-                    reference.reaction,
+                    shownReaction(SourceReference(reference)),
                     to: [
-                        "File": Self.fileJSON(reference.target), "ConfigID": .string(reference.configID.description),
+                        Self.key(of: reference.target): Self.targetJSON(reference.target),
+                        "ConfigID": .string(reference.configID.description),
                         "ConfigName": .string(reference.configName), "Version": JSON(reference.version),
                     ])
             })
@@ -65,8 +67,15 @@ extension ProgramSpec {
         return .object(object)
     }
 
-    private static func fileJSON(_ target: FileTarget?) -> JSON {
-        [
+    private func shownReaction(_ reference: SourceReference) -> Reaction? {
+        reference.target?.isVariable == true ? .ofVariable(reference.reaction, shared: reaction) : reference.reaction
+    }
+
+    private static func key(of target: FileTarget?) -> String { target?.isVariable == true ? "Env" : "File" }
+
+    private static func targetJSON(_ target: FileTarget?) -> JSON {
+        if let target, target.isVariable { return ["Name": .string(target.variable)] }
+        return [
             "Name": .string(target?.name ?? ""), "UID": .string(target?.uid ?? ""),
             "GID": .string(target?.gid ?? ""), "Mode": JSON(target?.mode ?? 0),
         ]

@@ -25,6 +25,7 @@ extension Versioned {
             "ExpiresAt": version.expires.dockerJSON, "Generated": .string(version.recipe),
             "PublicKey": .string(version.publicKeyText), "Credential": .string(version.credential.word),
             "HookErr": .string(version.hook?.error ?? ""), "Exposed": .bool(version.exposed),
+            "Handle": .string(version.obtained?.handle ?? ""),
         ]
     }
 
@@ -86,16 +87,7 @@ extension ShownRollout {
         var object = JSONObject(id: rollout.id.description, meta: rollout.meta)
         for (key, value) in zip(progressMembers.keys, progressMembers.values) { object[key] = value }
         object["Author"] = .string(rollout.actor?.authorText ?? "")
-        let pace = rollout.pace
-        object["Spec"] = [
-            "Parallelism": pace.parallelism.map { JSON($0) } ?? .null, "Canary": JSON(rollout.spec?.canary ?? 0),
-            "Delay": JSON(milliseconds: pace.delayMilliseconds),
-            "Monitor": JSON(milliseconds: pace.effectiveMonitorMilliseconds),
-            "MaxFailureRatio": pace.ratioJSON,
-            "FailureAction": pace.failureAction == .pause
-                ? "pause" : pace.failureAction == .continue ? "continue" : "rollback",
-            "Overlap": JSON(milliseconds: rollout.spec?.overlapMilliseconds ?? 0),
-        ]
+        object["Spec"] = (rollout.spec ?? RolloutSpec()).dockerJSON
         object["Waiting"] = .array(waiting.map(\.dockerJSON))
         return .object(object)
     }

@@ -15,10 +15,12 @@ extension ShownSecret {
         }
         if let templating = secret.spec?.templating { spec["Templating"] = ["Name": .string(templating.name)] }
         if !secret.hook.isEmpty { spec["Hook"] = .string(secret.hook) }
+        if let rotation = secret.spec?.rotation { spec["Rotation"] = rotation.dockerJSON }
         object["Spec"] = .object(spec)
         object.addVersions(of: secret, current: current, holding: holding, using: using, rollout)
         object["ExposedTo"] = .array(exposures.map(\.dockerJSON))
         object["Services"] = services.dockerJSON
+        object.addRotation(of: secret, seedOf: seedOf)
         return .object(object)
     }
 }

@@ -10,7 +10,7 @@ extension ClusterSample {
         var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states)]
         if let own { metrics += Self.nodeMetrics(own) }
         if let own, own.role == .manager, let counts = own.counts { metrics += Self.managerMetrics(own, counts) }
-        if let cluster { metrics += Self.clusterMetrics(cluster) + objectMetrics }
+        if let cluster { metrics += Self.clusterMetrics(cluster) + objectMetrics + grantMetrics }
         return metrics
     }
 
@@ -70,6 +70,17 @@ extension ClusterSample {
         ]
     }
 
+    private var grantMetrics: [Metric] {
+        func each(_ value: (ShownService) -> UInt64) -> [Sample] {
+            grants.map { Sample(["grant": $0.service?.spec?.name ?? ""], value($0)) }
+        }
+        return [
+            Metric("grant_folders", "Folders of the grant, also on nodes that are down.", each(\.desired)),
+            Metric("grant_ready_folders", "Folders whose nodes report that they have the files.", each(\.running)),
+            Metric("grant_consumers", "Containers and units that use the grant.", each(\.consumers)),
+        ]
+    }
+
     private var objectMetrics: [Metric] {
         func each(_ sources: [SourceSummary], _ value: (SourceSummary) -> UInt64) -> [Sample] {
             sources.map { Sample(["kind": $0.object.source.kind, "name": $0.object.name], value($0)) }
@@ -78,7 +89,7 @@ extension ClusterSample {
             Sample(["node": $0.name, "id": $0.id.short], $0.status?.state == .ready)
         }
         let states: [RolloutState] = [.staged, .preparing, .running, .monitoring, .paused, .rollingBack]
-        return [
+        return rotationMetrics + [
             Metric("node_ready", "1 if the node has a session with the leader.", ready),
             Metric(
                 "service_running_tasks", "Running tasks of the service.",

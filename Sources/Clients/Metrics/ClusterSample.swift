@@ -2,6 +2,8 @@ import Model
 
 /// All that one daemon has said about itself and its cluster at one moment.
 package struct ClusterSample {
+    /// When the sample was taken.
+    package var taken = Timestamp.zero
     /// The daemon's own status; `nil`: it does not answer.
     package var own: ClusterStatus?
     /// The leader's status; `nil`: the daemon is no manager, or has no leader.
@@ -11,6 +13,7 @@ package struct ClusterSample {
     /// Without `cluster`, the lists are a manager's own copy, which knows of no running task.
     package var nodes: [ShownNode] = []
     package var services: [ShownService] = []
+    package var grants: [ShownService] = []
     package var sources: [SourceSummary] = []
     /// Newest first.
     package var rollouts: [ShownRollout] = []

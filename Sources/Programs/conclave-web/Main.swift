@@ -2,6 +2,7 @@ import Bytes
 import CommandLine
 import Cryptography
 import Glibc
+import HTTPServing
 import Linux
 import Model
 import Platform
@@ -92,10 +93,11 @@ struct Main {
             var access = address.host == nil ? Site.Access.byFileMode : .loopback
             if let path = parsed.text("token-file") { access = .token(try token(at: path)) }
             let socket = try Loop.openListeningSocket(address, ListenOptions(mode: 0o660))
-            let server = try HTTPServer(socket.descriptor, Site(access, Observer(host: host)))
+            let (loop, site) = (Loop(), Site(access, Observer(host: host)))
+            try HTTPServer(loop, socket: socket.descriptor, bodyBytes: 0, handler: site.serve)
             write("serving on \(socket.address)\n", to: STDERR_FILENO)
             ServiceManager.notify("READY=1")
-            server.serveForEver()
+            while true { loop.run() }
         } catch {
             write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
             exit(1)

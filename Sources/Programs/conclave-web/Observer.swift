@@ -41,6 +41,11 @@ final class Observer: SiteSource {
                     guard sample.cluster != nil, case .tasks(let list) = try ask(.listTasks(ListTasks()), sample)
                     else { return }
                     tasks = list.tasks
+                    let folders = ListTasks { $0.grants = sample.grants.compactMap(\.service?.id.description) }
+                    // A grant may have been removed since the sample was taken.
+                    if !folders.grants.isEmpty, case .tasks(let list)? = try? ask(.listTasks(folders), sample) {
+                        tasks += list.tasks
+                    }
                 }
             }
             return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock)
@@ -49,6 +54,7 @@ final class Observer: SiteSource {
 
     private func fetchStatuses() -> ClusterSample {
         var sample = ClusterSample()
+        sample.taken = client.loop.wallClock
         attempt(&sample) { sample throws(Failure) in
             try client.reconnectIfLost()
             let own = try client.localStatus()
@@ -79,6 +85,8 @@ final class Observer: SiteSource {
                 default: throw .unexpected
                 }
             }
+            guard sample.own?.level ?? 0 >= FeatureLevel.consumers else { return }
+            if case .services(let list)? = try ask(.listGrants(all), sample) { sample.grants = list.services }
         }
         return sample
     }
@@ -116,7 +124,10 @@ struct RecentEvents {
     mutating func append(_ events: [ClusterEvent]) {
         for event in events {
             lastTime = Timestamp(rawValue: event.time.rawValue &+ 1)
-            guard event.type != "task" || event.event == "update" && ["failed", "rejected"].contains(event.state) else {
+            guard
+                !["task", "folder"].contains(event.type)
+                    || event.event == "update" && ["failed", "rejected"].contains(event.state)
+            else {
                 continue
             }
             // An object that changes again and again shows once.

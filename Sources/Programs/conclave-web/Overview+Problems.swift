@@ -12,7 +12,8 @@ extension Overview {
     func findProblems() -> [Problem] {
         let status = sample.cluster ?? sample.own ?? ClusterStatus()
         let warnings = (status.warnings + status.careful).map { Problem(tone: .warning, text: $0.withoutProgramOutput) }
-        let ofObjects = isLed ? nodeProblems + sample.services.compactMap(serviceProblem) + rolloutProblems : []
+        let ofObjects =
+            isLed ? nodeProblems + sample.services.compactMap(serviceProblem) + grantProblems + rolloutProblems : []
         let all = daemonProblems + managerProblems(status) + ofObjects + warnings
         return all.filter { $0.tone == .bad } + all.filter { $0.tone != .bad }
     }

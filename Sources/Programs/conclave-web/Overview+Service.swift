@@ -52,7 +52,7 @@ extension Overview {
             isByTime: true, rows)
     }
 
-    private func fileTable(_ service: Service) -> PageTable {
+    func fileTable(_ service: Service) -> PageTable {
         let rows = (service.spec?.task).files.map { file -> [Cell] in
             [Cell(Subject(kind: file.source.kind, name: file.name)), Cell(file.source.kind), Cell(file.changeText)]
         }

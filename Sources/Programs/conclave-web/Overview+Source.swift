@@ -14,6 +14,7 @@ extension Overview {
                 ("Hook", Cell(source.object.hook)),
             ],
             tables: [historyTable(source, latest?.rollout?.state ?? .unspecified), holderTable(source.object.source)])
+        view.facts += rotationFacts(source)
         guard let latest, let rollout = latest.rollout else { return view }
         view.facts.append(("Rollout", Self.rolloutCell(latest, of: source.object.source)))
         view.facts.append(("Why", Cell(rollout.message.withoutProgramOutput)))
@@ -49,7 +50,8 @@ extension Overview {
             return [
                 task.nameCell, Cell(shown.nodeName), Cell(held.holdingText),
                 Cell(held.stageText, held.stage == .failed ? .bad : held.confirmed ? .good : .busy),
-                Cell(reference.changeText), Cell(held.error.withoutProgramOutput),
+                Cell((shown.reactingReference(to: source) ?? reference).changeText),
+                Cell(held.error.withoutProgramOutput),
             ]
         }
         return PageTable(

@@ -13,6 +13,7 @@ extension Overview {
 
     var sourceTable: PageTable {
         let rollouts = Dictionary(sample.rollouts.map { ($0.rollout?.id ?? .none, $0) }) { first, _ in first }
+        let hasRotations = sample.sources.contains { ($0.object as? Secret)?.rotation != nil }
         let rows = sample.sources.map { source -> [Cell] in
             [
                 Cell(Subject(source.object)), Cell(source.object.source.kind), Self.versionCell(source),
@@ -21,15 +22,18 @@ extension Overview {
                 } ?? "",
                 Cell(source.services.prefix(5).joined(separator: ", ") + (source.services.count > 5 ? ", …" : "")),
                 Cell(ago(source.object.newest?.created ?? now)), expiryCell(source),
-            ]
+            ] + (hasRotations ? rotationCells(source) : [])
         }
         return PageTable(
-            "Secrets and configs", ["Name", "Kind", "Version", "Rollout", "Used by", "Changed", "Expires"],
+            "Secrets and configs",
+            ["Name", "Kind", "Version", "Rollout", "Used by", "Changed", "Expires"]
+                + (hasRotations ? Self.rotationHeadings : []),
             empty: "None yet: conclave secret create", rows)
     }
 
     static func versionCell(_ source: SourceSummary) -> Cell {
-        "v\(source.current) \(source.using == 0 ? "" : "on \(source.holding)/\(source.using) tasks")"
+        source.current == 0
+            ? "none yet" : "v\(source.current) \(source.using == 0 ? "" : "on \(source.holding)/\(source.using) tasks")"
     }
 
     func expiryCell(_ source: SourceSummary) -> Cell {
@@ -100,7 +104,7 @@ extension Overview {
     func taskTable(of tasks: [ShownTask]) -> PageTable {
         let names = Dictionary(sample.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
         let rows = tasks.compactMap { shown -> [Cell]? in
-            guard let task = shown.task, !task.hasEnded else { return nil }
+            guard let task = shown.task, !task.hasEnded, !task.isOfGrant else { return nil }
             let error = task.shownError
             let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
             return [

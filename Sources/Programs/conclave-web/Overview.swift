@@ -48,6 +48,7 @@ struct Overview {
         problems = findProblems()
         if sample.own?.role == .manager, sample.state != .locked {
             clusterView = View(tables: [sourceTable, serviceTable, nodeTable, taskTable, eventTable])
+            if !sample.grants.isEmpty { clusterView.tables.insert(grantTable, at: 2) }
         }
     }
 
@@ -71,6 +72,9 @@ struct Overview {
     private func view(of subject: Subject) -> View {
         if subject.kind == "service", let shown = sample.services.first(where: { $0.service?.name == subject.name }) {
             return serviceView(shown)
+        }
+        if let shown = sample.grants.first(where: { Subject(service: $0.service?.name ?? "") == subject }) {
+            return grantView(shown)
         }
         if let source = sample.sources.first(where: { Subject($0.object) == subject }) { return sourceView(source) }
         let isComplete = isLed && sample.failure == nil

@@ -29,7 +29,7 @@ struct PageQuery {
 
 /// An object that has a view of its own.
 struct Subject: Equatable {
-    /// `service`, `secret` or `config`.
+    /// `service`, `grant`, `secret` or `config`.
     var kind: String
     var name: String
 
@@ -37,6 +37,8 @@ struct Subject: Equatable {
 }
 
 extension Subject {
-    init(service name: String) { self.init(kind: "service", name: name) }
+    init(service name: String) {
+        self.init(kind: name.grantName == nil ? "service" : "grant", name: name.grantName ?? name)
+    }
     init(_ object: any Versioned) { self.init(kind: object.source.kind, name: object.name) }
 }

@@ -50,7 +50,7 @@ enum CompletionCommand {
 
 /// The kinds of named objects in a cluster.
 enum ObjectKind: String {
-    case service, task, secret, config, node, network, stack
+    case service, task, secret, config, node, network, stack, grant
 
     /// The names of all objects of this kind, as commands take them.
     fileprivate func names(_ session: Session) throws(Failure) -> [String] {
@@ -72,6 +72,7 @@ enum ObjectKind: String {
             guard case .nodes(let list)? = try session.askDaemon(.listNodes(all)).result else { throw .unexpected }
             return list.nodes.compactMap(\.node?.name)
         case .network: return try NetworkCommands.listNetworks(all, session).compactMap(\.network?.name)
+        case .grant: return try GrantCommands.listGrants(all, session).compactMap(\.service?.spec?.name)
         case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
         }
     }
@@ -84,6 +85,7 @@ extension Offer {
     static let configs = Offer.names(ObjectKind.config.rawValue)
     static let nodes = Offer.names(ObjectKind.node.rawValue)
     static let networks = Offer.names(ObjectKind.network.rawValue)
+    static let grants = Offer.names(ObjectKind.grant.rawValue)
     static let stacks = Offer.names(ObjectKind.stack.rawValue)
 
     static let availabilities = Offer.words(["active", "pause", "drain"])

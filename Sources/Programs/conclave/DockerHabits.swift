@@ -25,12 +25,12 @@ enum DockerHabits {
         return 0
     }
 
-    private static let inspected: [ObjectKind] = [.service, .task, .secret, .config, .node, .network]
+    private static let inspected: [ObjectKind] = [.service, .task, .secret, .config, .node, .network, .grant]
 
     private static let inspect: Verb = Verb(
         "inspect", "Show objects of any type in detail",
         discussion: """
-            Show services, tasks, secrets, configs, nodes or networks in detail.
+            Show services, tasks, secrets, configs, nodes, networks or grants in detail.
 
             If objects of several types have the same name, the first type in that order is shown; --type chooses \
             another. A secret's value is never shown.
@@ -60,6 +60,7 @@ enum DockerHabits {
         case .config: try ConfigCommands.findConfig(reference, session).dockerJSON
         case .node: try NodeCommands.findNode(reference, session).dockerJSON
         case .network: try NetworkCommands.findNetwork(reference, session).dockerJSON
+        case .grant: try GrantCommands.grantJSON(reference, session)
         case .stack: preconditionFailure("a stack is a label, not an object that is inspected")
         }
     }
@@ -107,7 +108,7 @@ enum DockerHabits {
 
     static let secret = table([
         (["get", "read", "show", "cat"], "values are never shown; a task reads its secrets in /run/secrets"),
-        (["rotate", "set"], "use conclave secret update SECRET FILE"),
+        (["set"], "use conclave secret update SECRET FILE"),
     ])
 
     static let service = table([

@@ -16,11 +16,13 @@ enum Tree {
         refused: ["version": "use conclave version", "v": "use conclave version"],
         commands: [
             SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
-            ServiceCommands.group, NetworkCommands.group, StackCommands.group, TaskCommands.group, BackupCommands.group,
+            ServiceCommands.group, GrantCommands.group, NetworkCommands.group, StackCommands.group, TaskCommands.group,
+            BackupCommands.group,
             ExecCommand.command,
         ] + DockerHabits.commands + [
             EventsCommand.command, StatusCommands.status, VersionCommand.command, CompletionCommand.command,
             AuditCommands.command, ClusterCommands.group, DevCommand.command, RunCommand.command, DialCommand.command,
+            ImportCommands.group,
         ], refusedCommands: DockerHabits.program)
 }
 

@@ -357,7 +357,7 @@ extension BackupCommands {
             "Index": JSON(backup.head.index.rawValue), "Version": .string(backup.head.version),
             "StateHash": .string(hash(store)), "Nodes": JSON(UInt64(store.nodes.count)),
             "Secrets": JSON(UInt64(store.secrets.count)), "Values": JSON(UInt64(values)),
-            "Configs": JSON(UInt64(store.configs.count)), "Services": JSON(UInt64(store.services.count)),
+            "Configs": JSON(UInt64(store.configs.count)), "Services": JSON(UInt64(store.serviceCount)),
             "Tasks": JSON(UInt64(store.tasks.count)),
         ]
     }
@@ -374,7 +374,7 @@ extension BackupCommands {
             ("As of", "\(moment(head.taken)), \(session.ago(head.taken)), entry \(head.index)"),
             ("Made by", "conclave \(head.version)"), ("Nodes", "\(store.nodes.count)"),
             ("Secrets", "\(store.secrets.count), with \(values) values, all of which open"),
-            ("Configs", "\(store.configs.count)"), ("Services", "\(store.services.count)"),
+            ("Configs", "\(store.configs.count)"), ("Services", "\(store.serviceCount)"),
             ("Tasks", "\(store.tasks.count)"), ("State hash", hash(store)),
         ])
     }

@@ -25,7 +25,7 @@ enum EventsCommand {
             Flags.filter([
                 "type": [.words(EventFilter.kinds)], "event": [], "id": [], "name": [], "config": [.configs],
                 "network": [.networks], "node": [.nodes], "secret": [.secrets], "service": [.services],
-                "task": [.tasks],
+                "task": [.tasks], "grant": [.grants],
             ]),
             .text("format", nil, "string", "\"json\", or a template for each event, such as '{{.Type}} {{.Name}}'")
                 .offering([.words(["json"])]),
@@ -51,7 +51,7 @@ enum EventsCommand {
 /// Selects the events to show: values of one key are alternatives, and all keys must match.
 private struct EventFilter {
     private var wanted: [String: [String]] = [:]
-    static let kinds = ["cluster", "config", "network", "node", "secret", "service", "task"]
+    static let kinds = ["cluster", "config", "folder", "grant", "network", "node", "secret", "service", "task"]
 
     init(_ filters: [String]) throws(Failure) {
         for filter in filters {

@@ -9,7 +9,7 @@ enum CompromisedCommand {
         "compromised", "Stage new values for every secret that a node ever held",
         discussion: """
             Stage new values for every secret that a node ever held, even if the node has been removed.
-            The node is drained first, so that it is sent no new value. A secret whose current value was generated gets \
+            The node is drained and leaves all grants first, so that it is sent no new value. A secret whose current value was generated gets \
             another of the same kind; any other gets the kind that --generate names or, if it has hooks, a password. No \
             task gets the value before "conclave secret rollout resume". The other secrets, and services with pins, are \
             listed for you; the exit code is then 10. Going back to a version that the node held needs --force from then on. \
@@ -39,6 +39,12 @@ enum CompromisedCommand {
         var (staged, left) = ([String](), 0)
         let code = session.tryEach(exposed.secrets) { (shown) throws(Failure) in
             let secret = shown.secret ?? Secret()
+            guard !secret.isObtained else {
+                left += 1
+                return table.append([
+                    secret.name, "get a new one from its driver: conclave secret rotate \(secret.name)",
+                ])
+            }
             var change = change
             change.recipe =
                 [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]
@@ -80,12 +86,19 @@ enum CompromisedCommand {
         guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
             throw .unexpected
         }
+        var users = list.services
+        do throws(Failure) {
+            users += try GrantCommands.listGrants(ListObjects(), session)
+        } catch {
+            // A cluster that is not upgraded yet has no grants.
+            guard error.code == .unimplemented else { throw error }
+        }
         var count = 0
-        for service in list.services.compactMap(\.service) {
+        for service in users.compactMap(\.service) {
             for pinned in service.spec?.task?.secrets ?? []
             where pinned.version != 0 && secrets.contains(pinned.secretID) {
                 session.printWarning(
-                    "service \(service.name) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
+                    "\(service.name.asServiceOrGrant) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
                 )
                 count += 1
             }

@@ -7,8 +7,10 @@ struct PieceUpload {
     private let session: Session
     private var deploy: DeployStack
 
-    /// - Parameter stack: empty for a set.
-    init(stack: String, _ session: Session) throws(Failure) {
+    /// - Parameters:
+    ///   - stack: empty for a set.
+    ///   - isWhole: whether all of the stack follows, so that the rest may be pruned.
+    init(stack: String, isWhole: Bool = true, _ session: Session) throws(Failure) {
         self.session = session
         var generator = SystemRandomNumberGenerator()
         deploy = DeployStack {
@@ -16,7 +18,7 @@ struct PieceUpload {
             $0.stack = stack
             $0.set = stack.isEmpty
         }
-        deploy.prune = session.parsed.has("prune")
+        deploy.prune = isWhole && session.parsed.has("prune")
         deploy.rollout = try RolloutFlags.rolloutSpec(session)
     }
 

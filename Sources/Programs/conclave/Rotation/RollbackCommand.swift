@@ -62,7 +62,9 @@ extension VersionCommands {
             let names = others.prefix(20).map(\.name).joined(separator: ", ") + (others.count > 20 ? ", …" : "")
             if others.isEmpty {
                 if takesSets, found.set.isEmpty { session.printWarning("no set is on record for \(found.object.name)") }
-            } else if takesSets || found.isRolling && reference.number == 0 {
+            } else if takesSets || found.isRolling && reference.number == 0
+                || (found.object as? Secret)?.isObtained == true
+            {
                 if takesSets { targets += others.map { SourceVersion($0.source, $0.to) } }
                 session.printNote("going back together with \(found.object.name): \(names)")
             } else {

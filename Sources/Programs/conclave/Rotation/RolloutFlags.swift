@@ -13,6 +13,8 @@ enum RolloutFlags {
         "hook", nil, "name", "Hooks on the managers that make and remove the value's credential")
     static let wait = Flag.truth("wait", nil, "Follow the rollout to its end; exit with code 11 if it is rolled back")
 
+    static let stage = Flag.truth(
+        "stage", nil, "Only store the version; \"conclave secret rollout resume\" begins its rollout")
     static let force = Flag.truth(
         "force", nil, "Allow a certificate that has ended, or a value that a compromised node held")
 
@@ -40,8 +42,7 @@ enum RolloutFlags {
     /// For commands that begin a rollout.
     static let all: [Flag] =
         pace + [
-            .truth("stage", nil, "Only store the version; \"conclave secret rollout resume\" begins its rollout"), wait,
-            force, Flags.dryRun,
+            stage, wait, force, Flags.dryRun,
         ]
 
     /// For `secret update` and `config update`.
@@ -52,6 +53,8 @@ enum RolloutFlags {
         (pace.map(\.name) + ["stage", "wait"]).contains(where: session.parsed.isGiven)
     }
 
+    static func hasPace(_ session: Session) -> Bool { pace.contains { session.parsed.isGiven($0.name) } }
+
     /// `--keep`; `nil`: it was not given.
     static func keptVersions(_ session: Session) throws(Failure) -> UInt32? {
         guard let number = session.parsed.number("keep") else { return nil }
@@ -61,19 +64,20 @@ enum RolloutFlags {
         return UInt32(clamping: number)
     }
 
-    static func rolloutSpec(_ session: Session) throws(Failure) -> RolloutSpec {
+    /// - Parameter stored: the settings that count where no option is given.
+    static func rolloutSpec(_ session: Session, over stored: RolloutSpec? = nil) throws(Failure) -> RolloutSpec {
         let parsed = session.parsed
         guard !parsed.has("stage") || !parsed.has("wait") else {
             throw Failure(
                 .invalid, "--stage and --wait can't be used together", try: "conclave secret rollout resume --wait")
         }
         var spec = RolloutSpec {
-            $0.canary = UInt32(clamping: parsed.number("canary") ?? 0)
+            $0.canary = parsed.number("canary").map { UInt32(clamping: $0) } ?? stored?.canary ?? 0
             $0.stage = parsed.has("stage")
         }
-        spec.pace = try UpdateFlags.changed(nil, prefix: "", session)
-        spec.overlapMilliseconds = try session.milliseconds("overlap") ?? 0
-        spec.retiresUntold = parsed.isGiven("overlap") && spec.overlapMilliseconds == 0
+        spec.pace = try UpdateFlags.changed(stored?.pace, prefix: "", session)
+        spec.overlapMilliseconds = try session.milliseconds("overlap") ?? stored?.overlapMilliseconds ?? 0
+        spec.retiresUntold = parsed.isGiven("overlap") ? spec.overlapMilliseconds == 0 : stored?.retiresUntold == true
         return spec
     }
 

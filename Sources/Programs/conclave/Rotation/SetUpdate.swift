@@ -8,7 +8,11 @@ enum SetUpdate {
     static let flag = Flag.text("file", "f", "path", "File that lists several secrets and configs to change together")
 
     static func updateSet(from path: String, _ session: Session) throws(Failure) -> Int32 {
-        let single = ["generate", "keep", "hook", "label-add", "label-rm", "revision"].filter(session.parsed.isGiven)
+        let single =
+            (RotationFlags.update.map(\.name) + [
+                "generate", "from-command", "keep", "hook", "label-add", "label-rm", "revision",
+            ]).filter(
+                session.parsed.isGiven)
         guard session.parsed.arguments.isEmpty, single.isEmpty else {
             throw Failure(
                 .invalid, "--file can't be combined with " + (single.first.map { "--\($0)" } ?? "a secret's name"))
@@ -22,7 +26,12 @@ enum SetUpdate {
         }
         for member in set.secrets + set.configs where !member.path.isEmpty { try ValueInput.checkReadable(member.path) }
         var upload = try PieceUpload(stack: "", session)
-        do throws(Failure) { try stageMembers(of: set, &upload, session) } catch {
+        var outputs = CommandValues()
+        let commanded = [("secret", set.secrets), ("config", set.configs)].flatMap { kind, members in
+            members.compactMap { member in member.command.map { (kind, member.name, $0) } }
+        }
+        try outputs.runCommands(of: commanded, session)
+        do throws(Failure) { try stageMembers(of: set, outputs, &upload, session) } catch {
             upload.discardPieces(after: error)
             throw error
         }
@@ -32,7 +41,9 @@ enum SetUpdate {
         return try session.reportRollout(reply, of: "the set", kind: "secret", name: reply.rolloutID.short)
     }
 
-    private static func stageMembers(of set: SetFile, _ upload: inout PieceUpload, _ session: Session) throws(Failure) {
+    private static func stageMembers(
+        of set: SetFile, _ outputs: CommandValues, _ upload: inout PieceUpload, _ session: Session
+    ) throws(Failure) {
         let change = try RolloutFlags.versionChange(session)
         for member in set.secrets {
             var put = PutSecret {
@@ -41,7 +52,8 @@ enum SetUpdate {
             }
             put.change?.recipe = member.recipe
             try naming(piece: "secret \(member.name)") { () throws(Failure) in
-                if member.recipe.isEmpty { put.value = try ValueInput.secret(member.path) }
+                if member.command != nil { put.value = outputs.secret(member.name) }
+                if !member.path.isEmpty { put.value = try ValueInput.secret(member.path) }
                 if let value = put.value { session.noteStrayBytes(in: value, of: member.name) }
                 try upload.stagePiece(.secret(put))
             }
@@ -52,7 +64,7 @@ enum SetUpdate {
                 $0.change = change
             }
             try naming(piece: "config \(member.name)") { () throws(Failure) in
-                put.data = try ValueInput.config(member.path)
+                put.data = member.command != nil ? outputs.config(member.name) : try ValueInput.config(member.path)
                 try upload.stagePiece(.config(put))
             }
         }

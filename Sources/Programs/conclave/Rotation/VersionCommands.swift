@@ -61,7 +61,8 @@ struct VersionCommands: Sendable {
                     .init("Version", "VERSION"), .init("State", "STATE", .whole), .init("Created", "CREATED"),
                     .init("Author", "BY"), .init("Expires", "EXPIRES"),
                 ]
-                    + (found.object.hook.isEmpty ? [] : [.init("Credential", "CREDENTIAL")]) + [.init("Note", "NOTE")]
+                    + (!found.object.hasCredential(found.object.completed) ? [] : [.init("Credential", "CREDENTIAL")])
+                    + [.init("Note", "NOTE")]
                     + (found.object.versions.contains(where: \.exposed) ? [.init("Exposed", "EXPOSED", .whole)] : []))
             for version in found.object.versions.reversed() {
                 var row = found.object.dockerMembers(of: version, current: found.current, found.rollout)
@@ -118,7 +119,7 @@ struct VersionCommands: Sendable {
     private func addUsage(of source: Source, by shown: ShownTask, to listing: inout Listing, _ session: Session) {
         let task = shown.task ?? StoredTask()
         let line = shown.held[source] ?? HeldVersion { $0.version = shown.due[source]?.version ?? 0 }
-        let reference = task.spec.files.first { $0.source == source }
+        let reference = shown.reactingReference(to: source)
         var row = line.dockerMembers
         row["Service"] = .string(task.serviceName)
         row["Task"] = .string(task.name)
@@ -128,6 +129,10 @@ struct VersionCommands: Sendable {
             reference == nil ? "" : reference?.pin != 0 ? "pinned" : reference?.reaction?.onChangeText ?? "none")
         row["Since"] = .string(session.ago(max(line.delivered, line.verified, line.swapped, line.notified)))
         row["Report"] = .string([line.error, line.output].filter { !$0.isEmpty }.joined(separator: ": ").printable)
+        if task.isOfGrant {
+            row["Consumers"] = shown.folderMembers["Consumers"]
+            if line.error.isEmpty { row["Report"] = .string("consumers: \(shown.consumersText)") }
+        }
         listing.append(
             id: task.id.description, row,
             cells: [
@@ -189,7 +194,7 @@ struct VersionCommands: Sendable {
         guard task.state == .running || !line.atStart else { return "task \(task.name) is not running yet" }
         if level.map(line.hasReached) ?? line.confirmed { return nil }
         if line.stage == .failed { return "task \(task.name): \(line.error)" }
-        let isSilent = level == .notified && !references.contains { $0.reaction?.notifies == true }
+        let isSilent = level == .notified && shown.reactingReference(to: source)?.reaction?.notifies != true
         return "task \(task.name) has it \(line.stage.word)"
             + (isSilent ? ", and has no on-change that would notify it" : "")
     }

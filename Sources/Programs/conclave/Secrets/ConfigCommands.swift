@@ -21,7 +21,7 @@ enum ConfigCommands {
 
     private static let create: Verb = Verb(
         "create", "Create a config from a file or standard input",
-        flags: [Flags.label, RolloutFlags.keep] + RolloutFlags.version, refused: RefusedFlags.value,
+        flags: [Flags.label, RolloutFlags.keep, TemplateFlag.flag] + RolloutFlags.version, refused: RefusedFlags.value,
         arguments: [Argument("CONFIG"), Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
         var spec = ConfigSpec {
@@ -29,6 +29,7 @@ enum ConfigCommands {
             $0.labels = session.labels(session.parsed.list("label"))
         }
         spec.keep = try RolloutFlags.keptVersions(session) ?? 0
+        spec.templating = TemplateFlag.driver(session)
         var put = PutConfig()
         put.spec = spec
         put.change = try RolloutFlags.versionChange(session)
@@ -140,7 +141,8 @@ enum ConfigCommands {
             [
                 ("ID", object["ID"]?.string ?? ""), ("Name", object["Spec"]?["Name"]?.string ?? ""),
                 ("Created at", object["CreatedAt"]?.string ?? ""), ("Updated at", object["UpdatedAt"]?.string ?? ""),
-            ] + Showing.selectedVersion(in: object))
+            ] + (object["Spec"]?["Templating"]?["Name"]?.string.map { [("Templating", $0)] } ?? [])
+                + Showing.selectedVersion(in: object))
         return head + Showing.pretty(labels: object["Spec"]?["Labels"]) + "Data:\n"
             + (data ?? "").printableText + "\n"
     }

@@ -16,10 +16,10 @@ enum SecretCommands {
             A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
             only in memory. No command takes a value as an argument or prints one.
             """,
-        commands: ([create, inspect, list, SecretRemoval.command, update] + VersionCommands(kind: "secret").all).sorted
-        {
-            $0.name < $1.name
-        }, refusedCommands: DockerHabits.secret)
+        commands: ([create, inspect, list, SecretRemoval.command, RotateCommand.command, update]
+            + VersionCommands(kind: "secret").all).sorted {
+                $0.name < $1.name
+            }, refusedCommands: DockerHabits.secret)
 
     private static let create: Verb = Verb(
         "create", "Create a secret from a file or standard input",
@@ -29,20 +29,28 @@ enum SecretCommands {
             Without FILE, or with "-", the value is read from standard input; on a terminal the command prompts for it \
             without showing what you type. The value is stored byte for byte, including a trailing newline. The command \
             prints the secret's ID.
+
+            With --driver, a program on the managers gives the values. The command waits for the first one; if the \
+            program fails, the command shows its message and creates nothing. With --driver or --generate, the options \
+            of a rollout are stored for --rotate-every and "secret rotate".
             """,
         examples: [
             Example("conclave secret create db-password password.txt", "Read the value from a file"),
-            Example("pass show db | conclave secret create db-password -", "Read the value from another program"),
+            Example(
+                "conclave secret create --from-command 'pass show db' db-password",
+                "Read the value from another program"),
             Example(
                 "conclave secret create --generate password:32 db-password",
                 "Let a manager make a value that nobody sees"),
+            Example(
+                "conclave secret create --generate hex:32 --rotate-every 30d session-key", "Replace it every 30 days"),
         ],
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
             .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
-            RolloutFlags.force,
-        ] + RolloutFlags.version,
-        refused: RefusedFlags.value, arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
+            RolloutFlags.force, CommandValues.flag, TemplateFlag.flag,
+        ] + RolloutFlags.version + RotationFlags.create + RolloutFlags.pace + [RotateCommand.detach],
+        arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let arguments = session.parsed.arguments
         var spec = SecretSpec()
@@ -50,9 +58,17 @@ enum SecretCommands {
         spec.labels = session.labels(session.parsed.list("label"))
         spec.keep = try RolloutFlags.keptVersions(session) ?? 0
         spec.hook = session.parsed.text("hook") ?? ""
+        spec.templating = TemplateFlag.driver(session)
+        try RotationFlags.applyFlags(to: &spec, storesPace: true, session)
+        guard
+            spec.driver != nil || session.parsed.isGiven("generate")
+                || spec.rotation?.rollout == nil && spec.rotation?.isScheduled != true
+        else {
+            throw Failure(.invalid, "only a secret with --generate or --driver can be rotated by the cluster")
+        }
         var put = PutSecret { $0.spec = spec }
         put.change = try RolloutFlags.versionChange(session)
-        put.value = try newValue(session)
+        if spec.driver == nil { put.value = try newValue(session) }
         let reply: Reply
         do throws(Failure) {
             reply = try session.askDaemon(.putSecret(put))
@@ -60,6 +76,9 @@ enum SecretCommands {
             return try updateExisting(put, session)
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
+        }
+        if spec.driver != nil, !session.parsed.has("detach") {
+            _ = try RotationWatch(session: session).awaitSetUp(of: spec.name, replacing: nil)
         }
         session.print(SecretID(bytes: reply.id))
         // A service that is created next must find its credential.
@@ -73,6 +92,13 @@ enum SecretCommands {
         replace.change = put.change
         replace.labelsAdded = put.spec?.labels ?? [:]
         let old = try findSecret(replace.reference, session)
+        try TemplateFlag.checkUnchanged(old.secret?.spec, session)
+        if let rotation = try RotationUpdate(of: replace.reference, session) {
+            rotation.addSettings(to: &replace)
+            if rotation.hasDriver {
+                return try rotation.changeDriver(by: replace, printing: "\(old.secret?.id ?? .none)")
+            }
+        }
         // A script that runs again must not rotate the value each time.
         guard put.value == nil, old.secret?[version: old.current]?.recipe == put.change?.recipe else {
             let reply = try session.askDaemon(.replaceSecret(replace))
@@ -89,13 +115,15 @@ enum SecretCommands {
 
     private static func hasSettings(_ session: Session) -> Bool {
         ["label", "label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: session.parsed.isGiven)
+            || RotationFlags.areGiven(session)
     }
 
     /// The value from the file or standard input; `nil`: a manager generates it.
     private static func newValue(_ session: Session) throws(Failure) -> SecretBox? {
         let path = session.parsed.arguments.dropFirst().first
+        let output = try CommandValues.outputOfFlag(session)
         guard session.parsed.isGiven("generate") else {
-            let value = try ValueInput.secret(path ?? "-", isNew: true)
+            let value = if let output { output } else { try ValueInput.secret(path ?? "-", isNew: true) }
             session.noteStrayBytes(in: value, of: session.parsed.arguments[0])
             return value
         }
@@ -123,9 +151,11 @@ enum SecretCommands {
             A new value becomes a new version, which a rollout takes to the running tasks: at the same path, without a \
             restart unless a service asks for one, and back again if tasks fail. The same value again changes nothing.
             Without FILE the value is read from standard input, as with "secret create". With an option that changes a \
-            setting (labels, --keep, --hook, --note, --expires), the value changes only if FILE, "-" or --generate is given.
+            setting (labels, --keep, --hook, --note, --expires), the value changes only if FILE, "-", --from-command or --generate is given.
+            With --rotate-every, or for a secret with a driver, the options of a rollout are stored for its rotations. Other \
+            options or seeds of a driver are tried at once, and taken back if they fail; --driver "" takes the driver away.
             With --file, several secrets and configs change together. The file has the keys "secrets" and "configs", each \
-            with lines of NAME: PATH, or NAME: {generate: RECIPE}.
+            with lines of NAME: PATH, NAME: {from-command: COMMAND}, or NAME: {generate: RECIPE}.
             """,
         examples: [
             Example("pass show db | conclave secret update db-password -", "Store a new value"),
@@ -135,7 +165,8 @@ enum SecretCommands {
             Example("conclave secret update -f set.yaml", "Change a certificate and its key together"),
             Example("conclave secret update --label-add env=prod db-password", "Change only a label"),
         ],
-        flags: [SetUpdate.flag, RolloutFlags.generate, RolloutFlags.hook] + RolloutFlags.update,
+        flags: [SetUpdate.flag, CommandValues.flag, CommandValues.allowFlag, RolloutFlags.generate, RolloutFlags.hook]
+            + RolloutFlags.update + RotationFlags.update + [RotateCommand.detach],
         arguments: [
             Argument("SECRET", .optional, offering: [.secrets]), Argument("FILE|-", .optional, offering: [.files]),
         ]
@@ -148,9 +179,12 @@ enum SecretCommands {
         }
         var replace = try settingsRequest(session)
         replace.change = try RolloutFlags.versionChange(session)
+        let rotation = try RotationUpdate(of: name, session)
+        rotation?.addSettings(to: &replace)
+        if let rotation, rotation.hasDriver { return try rotation.changeDriver(by: replace, printing: name) }
         let hasValue =
             parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings(session)
-            || RolloutFlags.expectsVersion(session)
+            || RolloutFlags.expectsVersion(session) && rotation?.storesPace != true || parsed.isGiven("from-command")
         if hasValue {
             // The name is checked first, so that the user does not type a value twice in vain.
             if parsed.arguments.count == 1, Output.isTerminal(STDIN_FILENO) { _ = try findSecret(name, session) }
@@ -167,7 +201,8 @@ enum SecretCommands {
             List secrets.
 
             TASKS shows how many running tasks have a secret's current version, out of all running tasks that use the \
-            secret. The filter node=NODE lists the secrets that a node ever held.
+            secret. The filter node=NODE lists the secrets that a node ever held. Once a secret is rotated by the cluster, \
+            ROTATED and NEXT show when that last happened, and when it is due.
             """,
         flags: [
             Flags.filter(["id": [], "label": [], "name": [.secrets], "node": [.nodes]]), Flags.listFormat, Flags.full,
@@ -178,18 +213,24 @@ enum SecretCommands {
         else {
             throw .unexpected
         }
-        var listing = Listing([
-            .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
-            .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES"),
-            .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
-        ])
+        let rotated = answer.secrets.compactMap(\.secret).filter { $0.rotation != nil }
+        let heads = Dictionary(rotated.map { ($0.name, $0) }) { first, _ in first }
+        let times: [Listing.Column] =
+            rotated.isEmpty ? [] : [.init("LastRotation", "ROTATED"), .init("NextRotation", "NEXT")]
+        var listing = Listing(
+            [
+                .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
+                .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES"),
+                .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+            ] + times)
         for shown in answer.secrets {
             let secret = shown.secret ?? Secret()
+            let head = heads[secret.head] ?? secret
             listing.append(
                 id: secret.id.description,
                 [
                     "ID": .string(secret.id.description), "Name": .string(secret.spec?.name ?? ""),
-                    "Driver": .string(secret.spec?.driver?.name ?? ""), "Version": .string("v\(shown.current)"),
+                    "Driver": .string(head.driverName), "Version": .string("v\(shown.current)"),
                     "Tasks": .string(shown.using == 0 ? "" : "\(shown.holding)/\(shown.using)"),
                     "CreatedAt": .string(session.ago(secret.meta?.created ?? .zero)),
                     "UpdatedAt": .string(session.ago(secret.meta?.updated ?? .zero)),
@@ -198,6 +239,10 @@ enum SecretCommands {
                     "CurrentVersion": JSON(shown.current), "TasksCurrent": JSON(shown.holding),
                     "TasksTotal": JSON(shown.using), "Rollout": .string(shown.rollout.word),
                     "Expires": .string(session.expiry(of: secret[version: secret.completed])),
+                    "LastRotation": .string(head.lastRotation.map { session.ago($0) } ?? ""),
+                    "LastRotationTime": (head.lastRotation ?? .zero).dockerJSON,
+                    "NextRotation": .string(nextRotationText(of: head, session)),
+                    "NextRotationTime": (head.nextRotation ?? .zero).dockerJSON,
                 ], meta: secret.meta, cells: session.shortened(secret.id))
         }
         try listing.showListing(session)
@@ -225,6 +270,26 @@ enum SecretCommands {
 
     // MARK: - Showing
 
+    private static func nextRotationText(of secret: Secret, _ session: Session) -> String {
+        guard let next = secret.nextRotation else { return "" }
+        if secret.isRotationOverdue(at: Timestamp(rawValue: UInt64(clamping: session.now))) { return "overdue" }
+        return secret.rotation?.error.isEmpty == false
+            ? "failing" : Moments.timestamp(Int64(clamping: Timestamp(seconds: next.seconds).rawValue))
+    }
+
+    /// The lines on hooks and rotations that have something to say.
+    private static func rotationLines(_ object: JSON) -> [(String, String)] {
+        let (spec, status) = (object["Spec"] ?? .null, object["Rotation"] ?? .null)
+        let seeded = (object["SeedOf"]?.array ?? []).compactMap(\.string).joined(separator: ", ")
+        let lines: [(String, JSON?)] = [
+            ("Hook", spec["Hook"]), ("Member of", object["MemberOf"]), ("Seed of", .string(seeded)),
+            ("Schedule", spec["Rotation"]?["Schedule"]), ("Rotated at", status["LastAt"]),
+            ("Next at", status["NextAt"]),
+            ("Failure", status["Err"]), ("Warning", status["Warning"]),
+        ]
+        return lines.map { ($0, $1?.string ?? "") }.filter { !$0.1.isEmpty }
+    }
+
     private static func pretty(_ object: JSON) -> String {
         let spec = object["Spec"] ?? .null
         return Showing.block(
@@ -241,7 +306,7 @@ enum SecretCommands {
                     "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
                 ),
                 ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
-            ] + (spec["Hook"]?.string.map { [("Hook", $0)] } ?? []) + Showing.selectedVersion(in: object))
+            ] + rotationLines(object) + Showing.selectedVersion(in: object))
             + Showing.pretty(labels: spec["Labels"])
     }
 }

@@ -11,10 +11,11 @@ enum SecretRemoval {
         discussion: """
             Remove secrets.
 
-            A secret can't be removed while a service uses it. If only the tasks of removed services still use the \
+            A secret can't be removed while a service or a grant uses it. If only the tasks of removed services still use the \
             secret, the command waits for those tasks to end, for at most --timeout.
 
-            The credential of a secret with hooks stays valid, unless --retire is given. At a terminal the command asks.
+            The credential of a secret with hooks stays valid, unless --retire is given. At a terminal the command asks. \
+            A driver's credentials are retired, unless --retire=false is given, and the other secrets of its set are removed too.
 
             Each manager then replaces its log key, so that nothing on its disk opens the value. The command waits up to \
             5 seconds for that, and names the managers that have not done it yet.
@@ -31,29 +32,84 @@ enum SecretRemoval {
     ) { session throws(Failure) in
         var limit = try session.removalLimit()
         var removed = Index.zero
+        var members: Set<String> = []
         defer { session.awaitPurge(through: removed) }
         return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            // Only --retire depends on the answer; a plain removal reports its own failure.
-            let shown =
-                session.parsed.has("retire")
-                ? try SecretCommands.findSecret(reference, session) : try? SecretCommands.findSecret(reference, session)
-            var isValid = shown?.secret?.hook.isEmpty == false && shown?.secret?.unretired.isEmpty == false
-            if isValid, let shown, let secret = shown.secret, wantsRetirement(shown, session) {
+            guard !members.contains(reference) else { return session.print(reference) }
+            let shown = try SecretCommands.findSecret(reference, session)
+            let secret = shown.secret ?? Secret()
+            let set = try findMembers(of: secret, session).compactMap(\.secret)
+            var isValid = secret.head.isEmpty && !secret.unretired.isEmpty
+            // A driver may be making a credential right now.
+            if isValid || secret.spec?.driver != nil, wantsRetirement(shown, session) {
                 limit = try session.removalLimit()
                 try retireCredentials(of: secret, until: limit, session)
                 isValid = false
             }
             removed = max(removed, try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit))
             session.print(reference)
-            if isValid, let hook = shown?.secret?.hook {
+            for member in set {
+                members.formUnion([member.name, member.id.description])
+                session.printNote("\(member.name) belonged to its set, and is removed too")
+            }
+            if isValid {
+                let program = secret.hook.isEmpty ? "driver \(secret.driverName)" : "hook \(secret.hook)"
                 session.printWarning(
-                    "the credential of \(reference) is still valid: its hook \(hook) did not retire it")
+                    "the credential of \(reference) is still valid: its \(program) did not retire it")
             }
         }
     }
 
+    /// Removes a secret whose set-up has failed, even if a half-made credential can't be retired.
+    static func discardSecret(_ name: String, _ session: Session) throws(Failure) {
+        var secret = Secret()
+        // No credential can be retired while it is being prepared.
+        _ = try session.poll(firstPause: .milliseconds(5)) { (_) throws(Failure) in
+            secret = try SecretCommands.findSecret(name, session).secret ?? Secret()
+            return secret.versions.contains { $0.credential == .preparing } ? "" : nil
+        }
+        do throws(Failure) {
+            if secret.spec?.driver != nil { try retireCredentials(of: secret, until: .now, session) }
+        } catch {
+            warnOfCredentials(of: secret.unretired, session)
+        }
+        _ = try session.askDaemon(.deleteSecret(.named(secret.id.description)))
+    }
+
+    static func warnOfCredentials(of versions: [StoredVersion], _ session: Session) {
+        for handle in versions.compactMap(\.obtained?.handle) {
+            session.printWarning("the credential \(handle) may exist, and could not be retired")
+        }
+    }
+
+    /// Secrets in an order in which each goes before its seeds; without the members, which go with their heads.
+    static func removalOrder(_ secrets: [Secret]) -> [Secret] {
+        var (order, left) = ([Secret](), secrets.filter(\.head.isEmpty))
+        while true {
+            let seeds = Set(left.flatMap(\.rotationSpec.seedNames))
+            func isFree(_ secret: Secret) -> Bool {
+                seeds.isDisjoint(with: [secret.name] + secret.rotationSpec.memberNames)
+            }
+            guard left.contains(where: isFree) else { return order + left }
+            order += left.filter(isFree)
+            left.removeAll(where: isFree)
+        }
+    }
+
+    /// The services that use a secret or its members.
+    static func users(of reference: String, _ session: Session) throws(Failure) -> [String] {
+        let shown = try SecretCommands.findSecret(reference, session)
+        let others = try findMembers(of: shown.secret ?? Secret(), session).flatMap(\.services)
+        return shown.services + Set(others).subtracting(shown.services).sorted()
+    }
+
+    private static func findMembers(of head: Secret, _ session: Session) throws(Failure) -> [ShownSecret] {
+        try head.rotationSpec.memberNames.map { (name) throws(Failure) in try SecretCommands.findSecret(name, session) }
+    }
+
     private static func wantsRetirement(_ shown: ShownSecret, _ session: Session) -> Bool {
         if session.parsed.isGiven("retire") { return session.parsed.has("retire") }
+        if shown.secret?.spec?.driver != nil { return true }
         guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO), !session.hasService(of: shown.services)
         else { return false }
         let question =
@@ -62,7 +118,7 @@ enum SecretRemoval {
         return ["y", "yes"].contains(readLine()?.lowercased() ?? "")
     }
 
-    private static func retireCredentials(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)
+    static func retireCredentials(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)
         throws(Failure)
     {
         let (reference, change) = (secret.id.description, VersionChange { $0.retire = true })
@@ -86,11 +142,13 @@ enum SecretRemoval {
             error.isEmpty ? .timedOut : .conflict, "secret \(secret.name) was not removed",
             why: "the retire hook of version \(version.number) "
                 + (error.isEmpty ? "has not ended" : "failed \(error)"),
-            try: "this command again; the managers go on trying the hook")
+            try: "this command again; the managers go on trying the hook"
+                + (secret.isObtained
+                    ? ". To leave the credential valid: conclave secret rm --retire=false \(secret.name)" : ""))
     }
 }
 
 extension Secret {
     /// The versions whose credentials may be valid.
-    fileprivate var unretired: [StoredVersion] { versions.filter { $0.hook != nil && $0.credential != .retired } }
+    fileprivate var unretired: [StoredVersion] { versions.filter(\.isUnretired) }
 }

@@ -14,24 +14,29 @@ enum ReactionFlags {
             "on-change", nil, "action",
             "What follows a change of secrets and configs: signal:NAME, exec:COMMAND, restart or none"
         ).offering([.words(["signal:HUP", "restart", "none"])]),
-        .text("reaction-timeout", nil, "duration", "How long --verify and --on-change may each take (default 30s)"),
+        timeout,
     ]
+    static let timeout = Flag.text(
+        "reaction-timeout", nil, "duration", "How long --verify and --on-change may each take (default 30s)")
 
     static let discussion = """
         When a secret or config changes, --verify runs in the task first. It finds the new files at the paths that the \
         program uses, and in $CONCLAVE_SECRETS and $CONCLAVE_CONFIGS, while the program still sees the old ones. If it \
         succeeds, the files change and --on-change follows, once for all files that changed together. A command with \
         shell syntax runs in /bin/sh. The fields verify= and on-change= of a --secret or --config replace the service's \
-        for that file.
+        for that file. With env=NAME, a secret or config is a variable, and a change restarts the tasks; --verify then \
+        runs in the old task, with the new variable.
         """
 
     /// Applies the given options, after the program's references are complete.
     static func applyReactionFlags(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         var reaction = program.reaction ?? Reaction()
-        if let text = session.parsed.text("on-change") { try reaction.setOnChange(text, in: "--on-change") }
+        if let text = session.parsed.text("on-change") {
+            try reaction.setOnChange(text, in: "--on-change", isOfGrant: session.isAboutGrant)
+        }
         guard session.parsed.list("verify").count <= 1 else {
             throw Failure(
-                .invalid, "--verify is given twice", why: "a service has one check",
+                .invalid, "--verify is given twice", why: "a \(session.receiverKind) has one check",
                 try: "'A && B'; or a check for one file, as in --secret source=site.crt,verify=builtin:certificate")
         }
         if let text = session.parsed.list("verify").first {
@@ -48,11 +53,15 @@ enum ReactionFlags {
 }
 
 extension Reaction {
-    mutating func setOnChange(_ text: String, in context: String) throws(Failure) {
+    mutating func setOnChange(_ text: String, in context: String, isOfGrant: Bool) throws(Failure) {
+        if isOfGrant, let builtIn = ["reload": Self.reloadConsumers, "restart": Self.restartConsumers][text] {
+            (command, signal, silent) = ([builtIn], "", false)
+            return
+        }
         guard try !readOnChange(text, split: ReactionCommand.words) else { return }
         throw Failure(
             .invalid, "invalid on-change in \(context): \(text.printable)",
-            try: "none, restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
+            try: "none, \(isOfGrant ? "reload, " : "")restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
     }
 
     mutating func setVerify(_ text: String, in context: String) throws(Failure) {

@@ -4,10 +4,11 @@ import Model
 import Text
 import Wire
 
-/// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout=`.
+/// Parses `--secret` and `--config`: a name, or `source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout=`.
 struct FileReference {
     /// `secret` or `config`.
     let kind: String
+    private let isOfGrant: Bool
     var source = ""
     /// The part of the source after `@`; 0: follow the rollouts.
     var version: UInt64 = 0
@@ -17,8 +18,9 @@ struct FileReference {
     private var reaction = Reaction()
 
     /// - Throws: `Failure` in Docker's words.
-    init(_ text: String, kind: String) throws(Failure) {
+    init(_ text: String, kind: String, isOfGrant: Bool = false) throws(Failure) {
         self.kind = kind
+        self.isOfGrant = isOfGrant
         let fields = Self.splitFields(text)
         if fields.count == 1, !text.contains("=") {
             source = text
@@ -29,7 +31,13 @@ struct FileReference {
         let pinned = try VersionReference(source)
         source = pinned.name
         version = pinned.number
-        if target.name.isEmpty { target.name = source }
+        if target.label.isEmpty { target.name = source }
+        guard !target.isVariable || !reaction.silent else {
+            throw Failure(
+                .invalid, "the variable \(target.variable.printable) can't have on-change=none",
+                why: "a variable changes only by a restart", try: "to keep one version, pin it: source=\(source)@NUMBER"
+            )
+        }
     }
 
     /// Splits at commas, except for those within a command that are quoted or not followed by `key=`.
@@ -57,12 +65,19 @@ struct FileReference {
         switch parts[0].lowercased() {
         case "source", "src": source = parts[1]
         case "target": target.name = parts[1]
+        case "env":
+            guard !parts[1].isEmpty, !target.isVariable else {
+                throw Failure(
+                    .invalid, "env in \(kind) request takes the name of one variable",
+                    try: "env=DB_PASSWORD; give --\(kind) again for a second one")
+            }
+            target.variable = parts[1]
         case "uid": target.uid = parts[1]
         case "gid": target.gid = parts[1]
         case "mode":
             target.mode = try Self.mode(parts[1])
             doubt = Quantities.doubt(aboutMode: parts[1])
-        case "on-change": try reaction.setOnChange(parts[1], in: "\(kind) request")
+        case "on-change": try reaction.setOnChange(parts[1], in: "\(kind) request", isOfGrant: isOfGrant)
         case "verify": try reaction.setVerify(parts[1], in: "\(kind) request")
         case "timeout":
             guard let nanoseconds = try? Moments.read(duration: parts[1]), nanoseconds >= 1_000_000 else {
@@ -84,20 +99,23 @@ struct FileReference {
     /// Prints the warnings about the references that `flags` give; their faults are reported when they are used.
     static func warnOfModes(in flags: [String], _ session: Session) {
         for text in flags.flatMap(session.parsed.list) {
-            session.printWarning((try? FileReference(text, kind: ""))?.doubt ?? "")
+            session.printWarning((try? FileReference(text, kind: "", isOfGrant: session.isAboutGrant))?.doubt ?? "")
         }
     }
 
     /// Parses several references of one kind; no two may have the same target.
-    static func parseAll(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
+    static func parseAll(_ texts: [String], kind: String, isOfGrant: Bool = false) throws(Failure) -> [FileReference] {
         var references: [FileReference] = []
         var targets: Set<String> = []
         for text in texts {
-            let reference = try FileReference(text, kind: kind)
-            guard targets.insert(reference.target.name).inserted else {
-                throw Failure(.invalid, "duplicate \(kind) target for \(reference.source.printable) not allowed")
+            var reference = try FileReference(text, kind: kind, isOfGrant: isOfGrant)
+            for target in reference.target.separated {
+                guard targets.insert(target.label).inserted else {
+                    throw Failure(.invalid, "duplicate \(kind) target for \(reference.source.printable) not allowed")
+                }
+                reference.target = target
+                references.append(reference)
             }
-            references.append(reference)
         }
         return references
     }

@@ -11,11 +11,9 @@ enum RefusedFlags {
         for suffix in flag.isList ? ["-add", "-rm"] : [""] { flags[flag.name + suffix] = flag.reason }
     }
 
-    /// The options refused by `secret create` and `config create`.
+    /// The options refused by `config create`.
     static let value: [String: String] = [
         "driver": provider, "d": provider,
-        "template-driver":
-            "values are delivered unchanged; only environment variables, mounts and host names may have placeholders",
     ]
 
     static let networkCreate: [String: String] = [
@@ -28,7 +26,7 @@ enum RefusedFlags {
 
     static let networkInspect = ["verbose": verbose, "v": verbose]
 
-    private static let provider = "there are no secret plugins; a value comes from a file or standard input"
+    private static let provider = "only a secret can have a driver"
     private static let volume = "use --mount type=volume,source=NAME,target=PATH, or type=bind for a folder of the host"
     private static let ipam = "the cluster gives out a network's addresses; --subnet chooses their range"
     private static let template = "give each network its own options"

@@ -40,12 +40,12 @@ enum ServiceCreate {
             .truth("process", nil, "Run a program of the host, in a sandbox"),
             .list(
                 "secret", nil, "secret",
-                "Secret to use: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+                "Secret to use: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
             ).offering(
                 Offer.reference(to: .secrets)),
             .list(
                 "config", nil, "config",
-                "Config to use: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+                "Config to use: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
             ).offering(
                 Offer.reference(to: .configs)),
             .list(

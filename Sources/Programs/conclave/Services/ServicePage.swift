@@ -236,7 +236,11 @@ struct ServicePage {
         guard let references = references?.array, !references.isEmpty else { return }
         line(head)
         for reference in references {
-            line(" Target:\t", reference["File"]?["Name"])
+            if let variable = reference["Env"] {
+                line(" Variable:\t", variable["Name"])
+            } else {
+                line(" Target:\t", reference["File"]?["Name"])
+            }
             let version = reference["Version"]?.integer ?? 0
             line("  Source:\t" + (reference[name]?.string ?? "") + (version > 0 ? "@\(version)" : ""))
             reaction(reference)

@@ -28,13 +28,13 @@ enum ServiceUpdate {
             .text("args", nil, "command", "Arguments of the program"),
             .list(
                 "secret-add", nil, "secret",
-                "Add or change a secret: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+                "Add or change a secret: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
             )
             .offering(Offer.reference(to: .secrets)),
             .list("secret-rm", nil, "list", "Remove a secret by its name or ID").offering([.secrets]),
             .list(
                 "config-add", nil, "config",
-                "Add or change a config: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+                "Add or change a config: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
             )
             .offering(Offer.reference(to: .configs)),
             .list("config-rm", nil, "list", "Remove a config by its name or ID").offering([.configs]),

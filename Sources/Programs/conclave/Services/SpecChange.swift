@@ -67,17 +67,19 @@ enum SpecChange {
         program.hosts = program.hosts.without(removed).joined(with: added)
     }
 
-    private static func changeFiles(_ program: inout ProgramSpec, isContainer: Bool, _ session: Session) throws(Failure)
-    {
-        let parsed = session.parsed
+    static func changeFiles(_ program: inout ProgramSpec, isContainer: Bool, _ session: Session) throws(Failure) {
         try removeReferences(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
         // A reference with the same target is replaced, so that one update can switch a service to another secret.
-        let secrets = try FileReference.parseAll(parsed.list("secret-add"), kind: "secret").map(\.secret)
-        program.secrets = program.secrets.superseded(by: secrets) { $0.target?.name ?? "" }
+        let secrets = try FileReference.parseAll(
+            session.parsed.list("secret-add"), kind: "secret", isOfGrant: session.isAboutGrant
+        ).map(\.secret)
+        program.secrets = program.secrets.superseded(by: secrets) { $0.target?.label ?? "" }
         try removeReferences(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
-        let configs = try FileReference.parseAll(parsed.list("config-add"), kind: "config")
-            .map { isContainer ? $0.config.inContainer : $0.config }
-        program.configs = program.configs.superseded(by: configs) { $0.target?.name ?? "" }
+        let configs = try FileReference.parseAll(
+            session.parsed.list("config-add"), kind: "config", isOfGrant: session.isAboutGrant
+        )
+        .map { isContainer ? $0.config.inContainer : $0.config }
+        program.configs = program.configs.superseded(by: configs) { $0.target?.label ?? "" }
     }
 
     /// Removes the references that `--KIND-rm` means: by whole ID, else by name in any case, else by a prefix of the ID.
@@ -90,17 +92,17 @@ enum SpecChange {
             var meant = all.filter { id($0) == text }
             if meant.isEmpty { meant = all.filter { name($0).lowercased() == text.lowercased() } }
             if meant.isEmpty, text.count >= leastIDPrefix { meant = all.filter { id($0).hasPrefix(text) } }
-            guard let first = meant.first else { throw absent(kind, text) }
+            guard let first = meant.first else { throw absent(kind, text, from: session.receiverKind) }
             let ids = Set(meant.map(id)).sorted()
             guard ids.count == 1 else { throw Failure(ambiguous: kind, text, ids: ids) }
             references.removeAll { id($0) == id(first) && name($0) == name(first) }
         }
     }
 
-    private static func absent(_ kind: String, _ name: String) -> Failure {
+    private static func absent(_ kind: String, _ name: String, from user: String) -> Failure {
         Failure(
-            .notFound, "the service does not use a \(kind) '\(name.printable)'",
-            try: "conclave service inspect --pretty SERVICE lists the ones that it uses")
+            .notFound, "the \(user) does not use a \(kind) '\(name.printable)'",
+            try: "conclave \(user) inspect --pretty \(user.uppercased()) lists the ones that it uses")
     }
 
     // MARK: - Image, networks and placement
@@ -140,7 +142,7 @@ enum SpecChange {
         if placement != Placement() || task.placement != nil { task.placement = placement }
     }
 
-    private static func changeLabels(_ labels: inout StringMap, _ flag: String, _ session: Session) {
+    static func changeLabels(_ labels: inout StringMap, _ flag: String, _ session: Session) {
         for key in session.parsed.list("\(flag)-rm") { labels[key] = nil }
         for pair in session.labels(session.parsed.list("\(flag)-add")).pairs { labels[pair.key] = pair.value }
     }

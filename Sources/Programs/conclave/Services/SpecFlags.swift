@@ -35,10 +35,12 @@ enum SpecFlags {
             .choice(
                 "on-partition", nil, ["keep", "stop"],
                 "Whether tasks keep running when their node loses contact with the managers"),
-            .choice(
-                "secret-memory", nil, ["required", "preferred"],
-                "Whether secrets must be kept in memory that can't be swapped"),
+            secretMemory,
         ] + ModeFlags.job + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
+
+    static let secretMemory = Flag.choice(
+        "secret-memory", nil, ["required", "preferred"],
+        "Whether secrets must be kept in memory that can't be swapped")
 
     /// Applies the given options to a task's spec; the rest is unchanged.
     static func apply(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
@@ -59,7 +61,11 @@ enum SpecFlags {
         case "stop": task.onPartition = .stop
         default: break
         }
-        switch parsed.text("secret-memory") {
+        applySecretMemory(&task, session)
+    }
+
+    static func applySecretMemory(_ task: inout TaskSpec, _ session: Session) {
+        switch session.parsed.text("secret-memory") {
         case "required": task.memory = .required
         case "preferred": task.memory = .preferred
         default: break

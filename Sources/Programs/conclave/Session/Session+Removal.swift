@@ -30,9 +30,13 @@ extension Session {
         }
     }
 
-    /// Whether one of the services exists, rather than only its last tasks.
+    /// Whether one of the services or grants exists, rather than only its last tasks.
     func hasService(of names: [String]) -> Bool {
-        names.contains { (try? ServiceCommands.findService($0, self)) != nil }
+        names.contains { name in
+            name.grantName == nil
+                ? (try? ServiceCommands.findService(name, self)) != nil
+                : (try? GrantCommands.findGrant(name, self)) != nil
+        }
     }
 
     /// Waits briefly until no manager's disk opens the secrets that were removed, and names the managers whose disks do.
@@ -55,8 +59,8 @@ extension Session {
     /// The names of the services that use the object that `operation` removes.
     private func servicesUsing(_ operation: Operation) throws(Failure) -> [String] {
         switch operation {
-        case .deleteSecret(let delete): return try SecretCommands.findSecret(delete.reference, self).services
-        case .replaceSecret(let retire): return try SecretCommands.findSecret(retire.reference, self).services
+        case .deleteSecret(let delete): return try SecretRemoval.users(of: delete.reference, self)
+        case .replaceSecret(let retire): return try SecretRemoval.users(of: retire.reference, self)
         case .deleteConfig(let delete): return try ConfigCommands.findConfig(delete.reference, self).services
         case .deleteNetwork(let delete):
             let shown = try NetworkCommands.findNetwork(delete.reference, self)

@@ -40,7 +40,8 @@ enum StackCommands {
             Example("conclave stack deploy -c compose.yml -c production.yml --wait shop", "Wait until all tasks run"),
         ],
         flags: [
-            files, ignore, .truth("prune", nil, "Remove services that are no longer in the compose files"),
+            files, ignore, CommandValues.allowFlag,
+            .truth("prune", nil, "Remove services that are no longer in the compose files"),
             .truth("wait", nil, "Wait until the tasks run"),
             .truth("detach", "d", "Do not wait (the default); --detach=false is --wait"),
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, ImageResolution.flag, Flags.dryRun,
@@ -55,14 +56,15 @@ enum StackCommands {
         let definition = try files.definition("stack \(stack.printable) was not deployed", session)
         let deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
         guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
-        let rollout = try deployment.deployStack()
+        let rollouts = try deployment.deployStack()
         guard session.parsed.has("wait") || session.parsed.isGiven("detach") && !session.parsed.has("detach") else {
-            if rollout != .none {
+            for rollout in rollouts {
                 session.printNote("follow it with: conclave secret rollout inspect --wait \(rollout.short)")
             }
             return 0
         }
-        let code = rollout == .none ? 0 : try RolloutWatch.followRollout(rollout, session)
+        var code: Int32 = 0
+        for rollout in rollouts where code == 0 { code = try RolloutWatch.followRollout(rollout, session) }
         guard code == 0 else {
             session.printNote(
                 "services follow their own update policies; see: conclave stack services \(stack.printable)")
@@ -172,9 +174,9 @@ enum StackCommands {
             let operation = Operation.deleteService(.named(service.id.description))
             objects.append(Removable(kind: "service", name: service.spec?.name ?? "", operation: operation))
         }
-        for secret in secrets.secrets.compactMap(\.secret) {
+        for secret in SecretRemoval.removalOrder(secrets.secrets.compactMap(\.secret)) {
             let operation = Operation.deleteSecret(.named(secret.id.description))
-            objects.append(Removable(kind: "secret", name: secret.spec?.name ?? "", operation: operation))
+            objects.append(Removable(kind: "secret", name: secret.name, operation: operation, secret: secret))
         }
         for config in configs.configs.compactMap(\.config) {
             let operation = Operation.deleteConfig(.named(config.id.description))
@@ -197,6 +199,7 @@ enum StackCommands {
         let kind: String
         let name: String
         let operation: Operation
+        var secret: Secret?
 
         /// Removes the object, waiting until its last task has ended, or until `limit`.
         ///
@@ -204,6 +207,9 @@ enum StackCommands {
         func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) -> Index {
             session.printNote("Removing \(kind) \(name)")
             do throws(Failure) {
+                if let secret, secret.spec?.driver != nil {
+                    try SecretRemoval.retireCredentials(of: secret, until: limit, session)
+                }
                 return try session.removeWhenUnused(operation, until: limit)
             } catch {
                 guard error.code == .conflict, session.parsed.has("detach") else { throw error }

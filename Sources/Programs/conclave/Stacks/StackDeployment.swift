@@ -15,6 +15,9 @@ struct StackDeployment {
     private let networks: StackNetworks
     private var upload: PieceUpload
     private var keepsImage = false
+    private var outputs = CommandValues()
+    /// A dry run takes the objects that exist and have a command to be unchanged.
+    private var uncompared = Names()
 
     init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
         throws(Failure)
@@ -28,10 +31,11 @@ struct StackDeployment {
         networks = try StackNetworks(session)
     }
 
-    /// Returns the rollout of the secrets and configs that have changed, if one is needed.
-    consuming func deployStack() throws(Failure) -> RolloutID {
+    /// Returns the rollouts of the secrets and configs that have changed.
+    consuming func deployStack() throws(Failure) -> [RolloutID] {
         try checkSources()
         let before = try listStackObjects()
+        let earlier = try deployDrivers()
         try uploadStack()
         let rollout: RolloutID
         do throws(Failure) {
@@ -45,12 +49,13 @@ struct StackDeployment {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
         if keepsImage { session.printNote("Unchanged tags keep their images; --resolve-image always looks them up") }
-        return rollout
+        return (earlier + [rollout]).filter { $0 != .none }
     }
 
     /// Shows what deploying would do; returns the exit code.
     consuming func previewStack() throws(Failure) -> Int32 {
         try checkSources()
+        if !commands.isEmpty { uncompared = try listStackObjects() }
         try uploadStack()
         return try upload.previewPieces()
     }
@@ -64,28 +69,16 @@ struct StackDeployment {
 
     /// Sends all pieces, which stay invisible until they are published.
     private mutating func stagePieces() throws(Failure) {
-        let change = session.parsed.has("force") ? VersionChange { $0.force = true } : nil
         for spec in networks.deployable(definition.networks) {
             let put = PutNetwork { $0.spec = spec }
             try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stageNetwork(put) }
         }
-        for item in definition.secrets where item.source != .external {
-            var put = PutSecret()
-            var spec = SecretSpec()
-            spec.name = item.name
-            for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
-            put.spec = spec
-            put.change = change
-            try naming(piece: "secret \(item.name)") { () throws(Failure) in
-                let value = try value(item)
-                session.noteStrayBytes(in: value, of: item.name)
-                put.value = value
-                try upload.stagePiece(.secret(put))
-            }
-        }
+        try stageSecrets(definition.secrets)
         for item in definition.configs where item.source != .external {
+            if case .command = item.source, uncompared.configs[item.name] != nil { continue }
             var put = PutConfig()
             var spec = ConfigSpec()
+            spec.templating = item.templating
             spec.name = item.name
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
             put.spec = spec
@@ -100,6 +93,44 @@ struct StackDeployment {
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try upload.stagePiece(.service(put))
             }
+        }
+    }
+
+    private var change: VersionChange? { session.parsed.has("force") ? VersionChange { $0.force = true } : nil }
+
+    private mutating func stageSecrets(_ items: [StackDefinition.Item]) throws(Failure) {
+        for item in items where item.isSent {
+            if case .command = item.source, uncompared.secrets[item.name] != nil { continue }
+            var put = PutSecret()
+            var spec = SecretSpec()
+            spec.templating = item.templating
+            (spec.driver, spec.rotation) = (item.driver, item.rotation)
+            spec.name = item.name
+            for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
+            put.spec = spec
+            put.change = change
+            try naming(piece: "secret \(item.name)") { () throws(Failure) in
+                if item.source != .driver { put.value = try value(item) }
+                if let value = put.value { session.noteStrayBytes(in: value, of: item.name) }
+                try upload.stagePiece(.secret(put))
+            }
+        }
+    }
+
+    /// Deploys the secrets of new and changed drivers with their seeds, and waits for their values.
+    private func deployDrivers() throws(Failure) -> [RolloutID] {
+        let drivers = try StackDrivers(stack, definition, session)
+        guard !drivers.items.isEmpty else { return [] }
+        var step = self
+        step.upload = try PieceUpload(stack: stack, isWhole: false, session)
+        do throws(Failure) { try step.stageSecrets(drivers.items) } catch {
+            step.upload.discardPieces(after: error)
+            throw error
+        }
+        do throws(Failure) {
+            return try [step.upload.publishPieces().rolloutID] + drivers.awaitValues()
+        } catch {
+            throw failure(error)
         }
     }
 
@@ -160,13 +191,20 @@ struct StackDeployment {
     // MARK: Values
 
     /// Fails before anything is sent: staged pieces that are never published take up shared space for a while.
-    private func checkSources() throws(Failure) {
+    private mutating func checkSources() throws(Failure) {
         for item in definition.secrets + definition.configs {
             switch item.source {
             case .file(let path): try ValueInput.checkReadable(path)
             case .environment(let name): _ = try variable(name, item)
-            case .external, .content: break
+            case .external, .content, .command, .driver, .member: break
             }
+        }
+        try outputs.runCommands(of: commands, session)
+    }
+
+    private var commands: [CommandValues.Member] {
+        [("secret", definition.secrets), ("config", definition.configs)].flatMap { kind, items in
+            items.compactMap { if case .command(let command) = $0.source { (kind, $0.name, command) } else { nil } }
         }
     }
 
@@ -175,9 +213,10 @@ struct StackDeployment {
         let text: String
         switch item.source {
         case .file(let path): return try ValueInput.secret(path)
+        case .command: return outputs.secret(item.name)
         case .content(let content): text = content
         case .environment(let name): text = try variable(name, item)
-        case .external: preconditionFailure("an external secret has no value here")
+        case .external, .driver, .member: preconditionFailure("the file gives this secret no value")
         }
         guard (1..<StoreLimits.secretBytes).contains(text.utf8.count) else {
             throw Failure(
@@ -192,9 +231,10 @@ struct StackDeployment {
     private func data(_ item: StackDefinition.Item) throws(Failure) -> Bytes {
         switch item.source {
         case .file(let path): return try ValueInput.config(path)
+        case .command: return outputs.config(item.name)
         case .content(let content): return Bytes(utf8: content)
         case .environment(let name): return Bytes(utf8: try variable(name, item))
-        case .external: preconditionFailure("an external config has no data here")
+        case .external, .driver, .member: preconditionFailure("the file gives this config no data")
         }
     }
 

@@ -1,0 +1,102 @@
+import Model
+import Text
+import Wire
+
+/// Reads the keys of secrets whose values come from drivers: `driver`, `driver_opts`, `x-seeds`, `x-rotate` and `x-from`.
+enum DriverReader {
+    typealias Item = StackDefinition.Item
+
+    /// Seeds and heads have the file's keys until `link` has given them their names in the cluster.
+    ///
+    /// - Returns: the sources of the value that these keys name.
+    static func readKeys(_ section: inout Section, into item: inout Item) -> [StackDefinition.Source] {
+        var sources: [StackDefinition.Source] = []
+        if var from = section.section("x-from") {
+            sources.append(.member(of: from.text("secret") ?? "", field: from.text("field") ?? ""))
+            from.reportUnknownKeys()
+            let reason = "a member of a set is like the secret that has the driver"
+            section.noteIgnoredKeys(["labels": reason, "template_driver": reason])
+        }
+        guard let name = section.text("driver"), !name.isEmpty else {
+            let reason = "the secret has no driver"
+            section.noteIgnoredKeys(["driver_opts": reason, "x-seeds": reason, "x-rotate": reason])
+            return sources
+        }
+        var (driver, rotation) = (Driver { $0.name = name }, RotationSpec())
+        for (option, value) in section.pairs("driver_opts") { driver.options[option] = value ?? "" }
+        for (file, secret) in section.pairs("x-seeds") { rotation.seeds[file] = secret ?? file }
+        if let schedule = section.node("x-rotate")?.text {
+            rotation.schedule = schedule
+        } else if var inner = section.section("x-rotate") {
+            rotation.schedule = inner.text("every") ?? ""
+            rotation.rollout = readRollout(&inner)
+            inner.reportUnknownKeys()
+        }
+        (item.driver, item.rotation) = (driver, rotation)
+        return sources + [.driver]
+    }
+
+    /// Resolves seeds and members, and puts each secret after its seeds.
+    ///
+    /// - Parameter names: the secrets' names in the cluster, by their keys in the file.
+    static func link(_ given: [Item], names: [String: String], _ report: Report) -> [Item] {
+        var items = given
+        for (place, item) in given.enumerated() {
+            for (file, key) in item.rotation?.seeds.pairs ?? [] {
+                items[place].rotation?.seeds[file] = names[key]
+                if names[key] == nil {
+                    report.error(item.mark, "the seed \(file.printable) must name a secret of this file")
+                }
+            }
+            guard case .member(let key, let field) = item.source else { continue }
+            guard !field.isEmpty, let head = given.firstIndex(where: { $0.source == .driver && $0.name == names[key] })
+            else {
+                report.error(item.mark, "x-from needs a field, and a secret of this file that has a driver")
+                continue
+            }
+            if let other = items[head].rotation?.members[field] {
+                report.error(item.mark, "the field \(field.printable) is in secret \(other.printable) already")
+            }
+            items[head].rotation?.members[field] = item.name
+        }
+        return items.filter { $0.source != .driver } + ordered(items.filter { $0.source == .driver }, report)
+    }
+
+    private static func ordered(_ items: [Item], _ report: Report) -> [Item] {
+        var (done, left) = ([Item](), items)
+        while let first = left.first {
+            let missing = Set(left.flatMap { [$0.name] + ($0.rotation?.memberNames ?? []) })
+            func isReady(_ item: Item) -> Bool { missing.isDisjoint(with: item.rotation?.seedNames ?? []) }
+            guard left.contains(where: isReady) else {
+                report.error(first.mark, "the seeds of \(first.name.printable) lead in a circle")
+                break
+            }
+            done += left.filter(isReady)
+            left.removeAll(where: isReady)
+        }
+        return done + left
+    }
+
+    private static func readRollout(_ section: inout Section) -> RolloutSpec {
+        var (spec, pace) = (RolloutSpec(), UpdateConfig())
+        let actions: KeyValuePairs<String, FailureAction> = [
+            "rollback": .rollback, "pause": .pause, "continue": .continue,
+        ]
+        pace.parallelism = section.number("parallelism")
+        pace.delayMilliseconds = section.milliseconds("delay") ?? 0
+        pace.monitorMilliseconds = section.milliseconds("monitor")
+        pace.maxFailureRatio = section.ratio("max_failure_ratio") ?? 0
+        pace.failureAction = section.choice("failure_action", actions) ?? .unspecified
+        let overlap = section.milliseconds("overlap")
+        (spec.pace, spec.canary) = (pace, UInt32(clamping: section.number("canary") ?? 0))
+        (spec.overlapMilliseconds, spec.retiresUntold) = (overlap ?? 0, overlap == 0)
+        return spec
+    }
+}
+
+extension StackDefinition.Item {
+    /// Whether a deployment has a piece for the item: the cluster makes a set's members itself.
+    package var isSent: Bool {
+        if case .member = source { false } else { source != .external }
+    }
+}

@@ -1,0 +1,200 @@
+import Bytes
+import CommandLine
+import Glibc
+import Linux
+import Model
+import Text
+import Wire
+
+/// One run of `conclave import swarm`.
+final class SwarmImport {
+    private let session: Session
+    private let task: ExportTask
+    /// The labels of what the cluster has already, by kind and by name in lowercase.
+    private var present: [SwarmObject.Kind: [String: StringMap]] = [:]
+    private var counts = (copied: 0, kept: 0, failed: 0)
+    private var isInterrupted = false
+
+    /// Each secret is a mount of the task, and a word of the command that starts it.
+    private static let secretsPerTask = 200
+    /// So many configs of the largest size fit into the output that is collected from a program.
+    private static let objectsPerInspection = 10
+
+    init(_ session: Session) {
+        self.session = session
+        let (loop, from) = (Loop(), session.parsed.text("from"))
+        task = ExportTask(
+            manager: DockerClient(loop: loop, host: from),
+            node: DockerClient(loop: loop, host: session.parsed.text("via") ?? from))
+    }
+
+    /// Returns the exit code.
+    func copyAll() throws(Failure) -> Int32 {
+        try readCluster()
+        let (configs, secrets) = (try readSwarm(.config), try readSwarm(.secret))
+        guard !session.parsed.has("dry-run") else { return showPlan((configs + secrets).filter(needsCopy)) }
+        for signal in heededSignals(SIGINT, SIGTERM, SIGHUP) {
+            _ = try? task.manager.loop.onSignal(signal) { self.isInterrupted = true }
+        }
+        try task.removeAll()
+        for config in configs.filter(needsCopy) { try copy(config, readingFrom: nil) }
+        for batch in secrets.filter(needsCopy).batches(of: Self.secretsPerTask) where !isInterrupted {
+            do throws(Failure) { try copySecrets(batch) } catch {
+                try removeTask()
+                throw error
+            }
+            try removeTask()
+        }
+        session.printNote("\(counts.copied) copied, \(counts.kept) already there, \(counts.failed) not copied")
+        if isInterrupted { session.printNote("Interrupted; the same command copies the rest") }
+        return isInterrupted ? 130 : counts.failed > 0 ? 1 : 0
+    }
+
+    // MARK: - What there is
+
+    private func readCluster() throws(Failure) {
+        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(ListObjects())).result,
+            case .configs(let configs)? = try session.askDaemon(.listConfigs(ListObjects())).result
+        else { throw .unexpected }
+        for spec in secrets.secrets.compactMap({ $0.secret?.spec }) {
+            present[.secret, default: [:]][spec.name.lowercased()] = spec.labels
+        }
+        for spec in configs.configs.compactMap({ $0.config?.spec }) {
+            present[.config, default: [:]][spec.name.lowercased()] = spec.labels
+        }
+    }
+
+    private func readSwarm(_ kind: SwarmObject.Kind) throws(Failure) -> [SwarmObject] {
+        let filters = session.parsed.list("filter").map { "--filter=\($0)" }
+        var objects: [SwarmObject] = []
+        do throws(Failure) {
+            let ids = try task.manager.lines([kind.rawValue, "ls", "--quiet"] + filters)
+            for batch in ids.batches(of: Self.objectsPerInspection) {
+                objects += try task.manager.objects([kind.rawValue, "inspect"] + batch).map { SwarmObject(kind, $0) }
+            }
+        } catch {
+            throw error.why.contains("filter")
+                ? error : error.advising("on a manager of the Swarm, or with --from ssh://MANAGER", on: .unspecified)
+        }
+        return objects.sorted { $0.name < $1.name }
+    }
+
+    private func presentLabels(of object: SwarmObject) -> StringMap? { present[object.kind]?[object.name.lowercased()] }
+
+    /// Reports an object that need not or can't be copied.
+    private func needsCopy(_ object: SwarmObject) -> Bool {
+        let labels = presentLabels(of: object)
+        if labels?[SwarmObject.originLabel] == object.id {
+            // The copy may have been rotated since, and the old value must not come back.
+            reportKept(object, "copied earlier")
+        } else if let obstacle = object.obstacle {
+            if labels == nil {
+                reportFailed(object, obstacle)
+            } else {
+                reportKept(object, "exists, and can't be compared")
+            }
+        } else {
+            return true
+        }
+        return false
+    }
+
+    private func showPlan(_ objects: [SwarmObject]) -> Int32 {
+        for object in objects {
+            report(object, presentLabels(of: object) == nil ? "would be copied" : "exists, and would be compared")
+        }
+        session.printNote("Nothing was changed (--dry-run)")
+        return !objects.isEmpty ? Session.changesPending : counts.failed > 0 ? 1 : 0
+    }
+
+    // MARK: - Copying
+
+    private func copySecrets(_ secrets: [SwarmObject]) throws(Failure) {
+        let container: String
+        do throws(Failure) { container = try task.start(holding: secrets) { isInterrupted } } catch {
+            for secret in secrets { report(secret, "not copied") }
+            counts.failed += secrets.count
+            if !isInterrupted { session.reportFailure(error) }
+            return
+        }
+        for secret in secrets { try copy(secret, readingFrom: container) }
+    }
+
+    private func removeTask() throws(Failure) {
+        do throws(Failure) { try task.removeAll() } catch {
+            throw Failure(
+                error.code, "the import's service or image is still in the Swarm",
+                why: "\(error.message): \(error.why)",
+                try: "the same command again, which removes them")
+        }
+    }
+
+    /// - Throws: only if the cluster does not answer, since every further object would wait for it too.
+    private func copy(_ object: SwarmObject, readingFrom container: String?) throws(Failure) {
+        guard !isInterrupted else { return }
+        do throws(Failure) {
+            var value: SecretBox?
+            if let container { value = try task.value(of: object, in: container) }
+            guard presentLabels(of: object) == nil else { return try compare(object, value) }
+            _ = try session.askDaemon(object.creation(with: value))
+            counts.copied += 1
+            report(object, "copied")
+        } catch {
+            reportFailed(object, error)
+            guard ![.unavailable, .timedOut, .notLeader, .unknownOutcome, .locked].contains(error.code) else {
+                throw Failure(
+                    error.code, "the import has stopped", try: "the same command again, which copies the rest")
+            }
+        }
+    }
+
+    /// For an object whose name is taken. One with the same content becomes its copy.
+    private func compare(_ object: SwarmObject, _ value: SecretBox?) throws(Failure) {
+        var change = object.replacement(with: value)
+        guard case .preview(let preview)? = try session.askDaemon(.previewChange(change)).result else {
+            throw .unexpected
+        }
+        let isSame = preview.objects.isEmpty
+        guard isSame || session.parsed.has("update") else {
+            throw Failure(
+                .conflict, "the cluster has a \(object.kind) of that name with other content",
+                try: "--update --filter id=\(object.id), to roll out Swarm's content as a new version")
+        }
+        change.secret?.labelsAdded[SwarmObject.originLabel] = object.id
+        change.config?.labelsAdded[SwarmObject.originLabel] = object.id
+        if isSame {
+            change.secret?.value = nil
+            change.config?.data = Bytes()
+        }
+        let reply = try session.askDaemon(
+            change.secret.map { .replaceSecret($0) } ?? .replaceConfig(change.config ?? ReplaceConfig()))
+        guard !isSame else { return reportKept(object, "exists with the same content") }
+        counts.copied += 1
+        report(object, "copied as version \(reply.version)")
+    }
+
+    // MARK: - Reporting
+
+    private func report(_ object: SwarmObject, _ result: String) {
+        session.print("\(object.kind) \(object.name): \(result)")
+    }
+
+    private func reportKept(_ object: SwarmObject, _ reason: String) {
+        counts.kept += 1
+        report(object, reason)
+    }
+
+    private func reportFailed(_ object: SwarmObject, _ failure: Failure) {
+        counts.failed += 1
+        let why = failure.why.isEmpty ? failure.message : "\(failure.message): \(failure.why)"
+        session.reportFailure(
+            Failure(
+                failure.code, "\(object.kind) \(object.name.printable) was not copied", why: why, try: failure.advice))
+    }
+}
+
+extension Array {
+    fileprivate func batches(of size: Int) -> [[Element]] {
+        stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
+    }
+}

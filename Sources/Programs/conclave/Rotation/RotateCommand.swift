@@ -1,0 +1,61 @@
+import CommandLine
+import Model
+import Wire
+
+/// `conclave secret rotate`.
+enum RotateCommand {
+    static let command: Verb = Verb(
+        "rotate", "Generate or fetch a secret's next value now",
+        discussion: """
+            Generate or fetch a secret's next value now, as its schedule would; the schedule's times stay. The value is \
+            rolled out with the secret's stored settings, of which the options change single ones for this time.
+
+            The command waits until the value is there. If the driver or the prepare hook fails, it shows their message, \
+            and the managers go on trying.
+            """,
+        examples: [Example("conclave secret rotate --wait db-password", "Replace a password, and follow the rollout")],
+        flags: RolloutFlags.pace + [
+            RolloutFlags.wait, RolloutFlags.stage, detach, .text("note", nil, "string", "Note for the history"),
+            .truth("force", nil, "Take content that was rolled back; let a failing retire use the present options"),
+        ],
+        arguments: [Argument("SECRET", .several, offering: [.secrets])]
+    ) { session throws(Failure) in
+        try checkDetach(session)
+        var (code, rotated): (Int32, Set<SecretID>) = (0, [])
+        let failed = session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
+            if !secret.head.isEmpty { secret = try SecretCommands.findSecret(secret.head, session).secret ?? Secret() }
+            if rotated.insert(secret.id).inserted { code = max(code, try rotateSecret(secret, session)) }
+        }
+        return failed != 0 ? failed : code
+    }
+
+    static let detach = Flag.truth("detach", nil, "Do not wait for the managers to fetch or make the value")
+
+    static func checkDetach(_ session: Session) throws(Failure) {
+        guard session.parsed.has("detach"), session.parsed.has("wait") else { return }
+        throw Failure(.invalid, "--detach and --wait can't be used together")
+    }
+
+    /// Makes a run due.
+    static func askForRun(of secret: Secret, change: VersionChange = VersionChange(), _ session: Session)
+        throws(Failure)
+    {
+        var replace = ReplaceSecret { ($0.reference, $0.change) = (secret.id.description, change) }
+        replace.change?.rotate = true
+        _ = try session.askDaemon(.replaceSecret(replace))
+    }
+
+    private static func rotateSecret(_ secret: Secret, _ session: Session) throws(Failure) -> Int32 {
+        var change = try RolloutFlags.versionChange(session)
+        change.rollout = try RolloutFlags.rolloutSpec(session, over: secret.rotationSpec.rollout)
+        try askForRun(of: secret, change: change, session)
+        let watch = RotationWatch(session: session)
+        let new =
+            session.parsed.has("detach")
+            ? nil : try watch.awaitRun(of: secret.name, failed: "secret \(secret.name) was not rotated yet")
+        if !session.parsed.has("wait") { session.print(secret.name) }
+        guard let new else { return 0 }
+        return try watch.reportRun(from: secret, to: new)
+    }
+}

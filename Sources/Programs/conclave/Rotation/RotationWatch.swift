@@ -1,0 +1,99 @@
+import CommandLine
+import Model
+import Wire
+
+/// Waits for the runs that a command has made due, and takes back a set-up that does not work.
+struct RotationWatch {
+    let session: Session
+
+    /// Enough for an `obtain` and a `prepare` that take the default `--hook-timeout`, behind another run.
+    private static let patience = Duration.seconds(100)
+
+    /// Waits until the leader has made or found a secret's value, and prepared it.
+    ///
+    /// - Throws: `failed` with the program's message, or `timedOut`.
+    func awaitRun(of reference: String, failed: String) throws(Failure) -> Secret {
+        var secret = Secret()
+        let limit = session.parsed.isGiven("timeout") ? nil : Self.patience
+        let missing = try session.poll(for: limit, firstPause: .milliseconds(5)) { (ask) throws(Failure) in
+            guard case .secrets(let list)? = try ask(.listSecrets(session.objectRequest(reference))).result else {
+                throw .unexpected
+            }
+            secret = list.secrets.first?.secret ?? Secret()
+            if secret.rotation?.asked ?? .zero != .zero { return "the leader has no value yet" }
+            return list.secrets.first?.rollout == .preparing ? "prepare has not ended" : nil
+        }
+        if let missing {
+            throw Failure(
+                .timedOut, "the rotation of \(reference) is not over yet, and goes on", why: missing,
+                try: "conclave status")
+        }
+        let status = secret.rotation ?? RotationStatus()
+        guard status.error.isEmpty else { throw Self.failure(failed, saying: status.error) }
+        if !status.warning.isEmpty { session.printWarning("\(secret.name): \(status.warning)") }
+        return secret
+    }
+
+    /// Waits for the first run with a driver's new settings. If it fails, the secret is as it was before.
+    ///
+    /// - Parameter old: `nil`: the secret is new.
+    func awaitSetUp(of name: String, replacing old: Secret?) throws(Failure) -> Secret {
+        do throws(Failure) {
+            return try awaitRun(of: name, failed: "secret \(name) was not \(old == nil ? "created" : "changed")")
+        } catch {
+            if error.code != .timedOut { takeBack(name, to: old) }
+            throw error
+        }
+    }
+
+    /// Removes a new secret, or gives an old one its settings again.
+    func takeBack(_ name: String, to old: Secret?) {
+        do throws(Failure) {
+            guard let old else { return try SecretRemoval.discardSecret(name, session) }
+            try clearFailedRun(since: old)
+            var replace = ReplaceSecret { ($0.reference, $0.hook) = (name, old.hook) }
+            (replace.driver, replace.rotation) = (old.spec?.driver ?? Driver(), old.rotationSpec)
+            _ = try session.askDaemon(.replaceSecret(replace))
+        } catch {
+            session.printWarning("secret \(name) stays, with the new settings: \(error.message)")
+        }
+    }
+
+    /// Waits until what a failed `prepare` may have made is retired, and removes the members that came with it.
+    private func clearFailedRun(since old: Secret) throws(Failure) {
+        var secret = old
+        var left: [StoredVersion] = []
+        _ = try session.poll(firstPause: .milliseconds(5)) { (_) throws(Failure) in
+            secret = try SecretCommands.findSecret(old.name, session).secret ?? old
+            left = secret.versions.filter { $0.rolledBack && $0.isUnretired && old[version: $0.number] == nil }
+            return left.contains { $0.credential != .retiring || $0.hook?.error.isEmpty == true } ? "" : nil
+        }
+        SecretRemoval.warnOfCredentials(of: left, session)
+        for name in secret.rotationSpec.memberNames where !old.rotationSpec.memberNames.contains(name) {
+            let versions = try SecretCommands.findSecret(name, session).secret?.versions ?? []
+            // A member with other versions was a secret of its own before.
+            if versions.allSatisfy({ $0.obtained != nil }) { _ = try session.askDaemon(.deleteSecret(.named(name))) }
+        }
+    }
+
+    /// Says what a run has brought; with `--wait`, follows its rollout.
+    ///
+    /// - Returns: the exit code.
+    func reportRun(from old: Secret, to new: Secret) throws(Failure) -> Int32 {
+        var reply = Reply()
+        if new.standing?.rolloutID != old.standing?.rolloutID { reply.rolloutID = new.standing?.rolloutID ?? .none }
+        reply.unchanged = reply.rolloutID == .none && new.completed == old.completed
+        let number = reply.unchanged ? new.completed : new.newest?.number ?? 0
+        return try session.reportRollout(reply, of: "version \(number)", kind: "secret", name: new.name)
+    }
+
+    /// A program's message as a failure; what follows `try: ` in it is the advice.
+    private static func failure(_ message: String, saying error: String) -> Failure {
+        let words = error.split(separator: " ")
+        let end = words.lastIndex(of: "try:") ?? words.endIndex
+        let why = words[..<end].split(separator: "why:" as Substring).map { $0.joined(separator: " ") }
+        return Failure(
+            .unspecified, message, why: why.joined(separator: ": "),
+            try: words[end...].dropFirst().joined(separator: " "))
+    }
+}

@@ -1,0 +1,22 @@
+import CommandLine
+import Model
+import Wire
+
+/// `--template-driver` of `secret create` and `config create`.
+enum TemplateFlag {
+    static let flag = Flag.text(
+        "template-driver", nil, "string", "With golang, the content is a template that is filled in for each task")
+
+    static func driver(_ session: Session) -> Driver? {
+        session.parsed.text("template-driver").flatMap { name in name.isEmpty ? nil : Driver { $0.name = name } }
+    }
+
+    /// `create --or-update` must not store a template as a plain value.
+    static func checkUnchanged(_ held: SecretSpec?, _ session: Session) throws(Failure) {
+        guard session.parsed.isGiven("template-driver"), driver(session) != held?.templating else { return }
+        throw Failure(
+            .conflict,
+            "secret \(held?.name ?? "") exists with \(held?.templating == nil ? "no" : "another") template driver",
+            try: "another name, or remove that secret first")
+    }
+}

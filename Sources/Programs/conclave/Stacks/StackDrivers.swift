@@ -1,0 +1,63 @@
+import CommandLine
+import Compose
+import Model
+import Wire
+
+/// The first step of deploying a stack whose drivers are new or changed: their secrets get values before any service is
+/// touched. If a driver fails, the new secrets are removed, and the changed drivers get their settings again.
+struct StackDrivers {
+    /// The secrets of this step, each after its seeds.
+    private(set) var items: [StackDefinition.Item] = []
+    private var held: [String: Secret] = [:]
+    private var awaited: Set<String> = []
+    private let session: Session
+
+    init(_ stack: String, _ definition: StackDefinition, _ session: Session) throws(Failure) {
+        self.session = session
+        guard definition.secrets.contains(where: { $0.source == .driver }) else { return }
+        let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
+        guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
+        for secret in answer.secrets.compactMap(\.secret) { held[secret.name.lowercased()] = secret }
+        var seeds: Set<String> = []
+        for item in definition.secrets.reversed() where item.isSent {
+            if needsRun(item) { awaited.insert(item.name) } else if !seeds.contains(item.name) { continue }
+            seeds.formUnion(item.rotation?.seedNames ?? [])
+            items.insert(item, at: 0)
+        }
+    }
+
+    /// Waits for the drivers' runs, once the step's secrets are published.
+    ///
+    /// - Returns: the rollouts that the runs have begun.
+    func awaitValues() throws(Failure) -> [RolloutID] {
+        let watch = RotationWatch(session: session)
+        var rollouts: [RolloutID] = []
+        do throws(Failure) {
+            for item in items where awaited.contains(item.name) {
+                let old = held[item.name.lowercased()]
+                if let old, !Self.differs(item, from: old) { try RotateCommand.askForRun(of: old, session) }
+                let new = try watch.awaitRun(of: item.name, failed: "secret \(item.name) got no value")
+                if let id = new.standing?.rolloutID, old != nil, id != old?.standing?.rolloutID { rollouts.append(id) }
+            }
+        } catch {
+            for item in items.reversed() {
+                let old = held[item.name.lowercased()]
+                if old == nil || awaited.contains(item.name) { watch.takeBack(item.name, to: old) }
+            }
+            throw Failure(.unspecified, error.message, why: error.why, try: error.advice)
+        }
+        return rollouts
+    }
+
+    private func needsRun(_ item: StackDefinition.Item) -> Bool {
+        guard item.source == .driver else { return false }
+        guard let old = held[item.name.lowercased()], let version = old[version: old.completed] else { return true }
+        return Self.differs(item, from: old) || old.hasCredential(version.number) && version.credential != .prepared
+    }
+
+    private static func differs(_ item: StackDefinition.Item, from old: Secret) -> Bool {
+        var spec = SecretSpec { ($0.driver, $0.rotation) = (item.driver, item.rotation) }
+        spec.keepRotation(of: old)
+        return Secret { $0.spec = spec }.hasOtherInputs(than: old)
+    }
+}
