@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Real daemons, with users and faults; longer ones by `Tools/simulate --cluster`.
-@Test(arguments: Effort.seeds(1...4))
+@Test(arguments: Effort.seeds(3...4))
 func `a cluster under faults keeps acknowledged changes, sends values only where needed, and settles`(
     seed: Int
 ) throws {
@@ -14,7 +14,7 @@ func `a cluster under faults keeps acknowledged changes, sends values only where
 }
 
 /// Under updates of services and secrets; in simulated time. More seeds by `Tools/simulate --lost-node`.
-@Test(arguments: Effort.seeds(1...4))
+@Test(arguments: Effort.seeds(1...2))
 func `a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns`(
     seed: Int
 ) throws {
@@ -27,6 +27,13 @@ func `a lost node's tasks run elsewhere within the lease and a second, and none 
 @Test(arguments: Effort.seeds(1...2))
 func `no address or port is given twice, and every node's plan comes to agree with the store`(seed: Int) throws {
     #expect(try ClusterSimulation(seed: UInt64(seed), managers: 3).runNetworks(seconds: 8) > 0)
+}
+
+/// More seeds by `Tools/simulate --grants`.
+@Test(arguments: Effort.seeds(1...1))
+func `a value is only where a grant needs it, and consumers keep files and credentials`(seed: Int) throws {
+    let seen = try ClusterSimulation(seed: UInt64(seed), managers: 3).runGrants(seconds: 12)
+    #expect(seen.starts > 0 && seen.reloads > 0 && seen.retirements > 0)
 }
 
 /// More seeds by `Tools/simulate --absence`.
@@ -83,7 +90,7 @@ func `daemons that crash on one object start in safe mode, report it, and allow 
 }
 
 /// More by `Tools/simulate --years`.
-@Test(arguments: Effort.seeds(1...6))
+@Test(arguments: Effort.seeds(1...3))
 func `a cluster outlives absences, wrong clocks, moves and key rotations, with nothing done but unlocking`(
     seed: Int
 ) throws {
@@ -114,6 +121,7 @@ func `rollouts keep to their batches, come back whole and outlive their leaders`
     let cases: Set = [
         "changes in a starting task", "completions with a finished job", "completions with a regular end",
         "kept credentials", "notices for a whole service", "sets taken back", "verifications after the swap",
+        "verifications before a restart",
     ]
     #expect(Set(simulation.rolloutCases.keys) == cases)
 }

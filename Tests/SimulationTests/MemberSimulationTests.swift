@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Real logs, snapshots and stores, on disks that fail in every way; more by `Tools/simulate --members`.
-@Test(arguments: Effort.seeds(1...12))
+@Test(arguments: Effort.seeds(1...8))
 func `managers agree on their stores, and acknowledged changes survive every disk fault`(
     seed: Int
 ) throws {

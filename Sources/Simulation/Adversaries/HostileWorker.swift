@@ -32,7 +32,9 @@ package struct HostileWorker {
                     })
             }
         }
+        let demands: GrantDemands = make { $0.positions = [GrantPosition(grant: "db", volume: "v")] }
         var register = Register()
+        register.demands = demands
         register.description = make {
             $0.runners = ["process"]
             $0.attributes = ["a": "b"]
@@ -42,6 +44,7 @@ package struct HostileWorker {
         register.held = held
         let report: ReportTasks = make {
             $0.session = session
+            $0.demands = demands
             $0.tasks = reports
             $0.held = held
         }

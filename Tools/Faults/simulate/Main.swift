@@ -12,20 +12,23 @@ import Simulator
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --networks [--seed N] [--seeds N] [--seconds N] networks and ports come and go, for N seconds of faults
+///     simulate --grants [--seed N] [--seeds N] [--seconds N]   grants and consumers come and go, for N seconds of faults
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
+///     simulate --schedules [--seed N] [--seeds N] [--days N]   a year of rotations, with failing sources and leaders
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of work item, 1 to 6
 ///     simulate --key-crash STEP [--seed N] [--seeds N]         a manager crashes at one step of a key rotation
 @main
 struct Main {
     static let usage = """
-        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
+        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks | --grants] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
+               simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
@@ -34,6 +37,7 @@ struct Main {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
             "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6, "--key-crash": 0,
+            "--days": 365,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
@@ -45,7 +49,7 @@ struct Main {
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
-                "--refusals", "--years", "--rollouts", "--containers", "--networks",
+                "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
             ]
             .contains(name) {
                 kind = name
@@ -62,6 +66,7 @@ struct Main {
         switch kind {
         case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--containers": runContainers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
+        case "--schedules": runSchedules(seeds, days: options["--days"]!)
         case "explore":
             if options["--path"]! > 0 {
                 Explore.showPath(to: Int(options["--path"]!), search: Int(options["--search"]!))
@@ -89,6 +94,12 @@ struct Main {
             runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runNetworks(seconds: seconds)
+            }
+        case "--grants":
+            let seconds = options["--seconds"]!
+            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.runGrants(seconds: seconds)
             }
         case "--absence":
             runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {
@@ -175,6 +186,20 @@ struct Main {
             totals.turns += simulation.keyRotations
         }
         print(totals)
+        pace.finish()
+    }
+
+    private static func runSchedules(_ seeds: Range<UInt64>, days: UInt64) {
+        var pace = Pace()
+        var situations: [ScheduleSimulation.Situation: Int] = [:]
+        for seed in seeds {
+            LastWords.set("repeat: Tools/simulate --schedules --seed \(seed) --days \(days)")
+            let simulation = ScheduleSimulation(seed: seed)
+            do throws(ScheduleSimulation.Violation) { try simulation.run(days: days) } catch { pace.failed(error) }
+            pace.add(events: simulation.events, milliseconds: days * 86_400_000)
+            situations.merge(simulation.situations, uniquingKeysWith: +)
+        }
+        for situation in ScheduleSimulation.Situation.allCases { print(situations[situation] ?? 0, situation) }
         pace.finish()
     }
 

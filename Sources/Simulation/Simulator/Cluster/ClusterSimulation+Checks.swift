@@ -113,6 +113,11 @@ extension ClusterSimulation {
                 recordViolation(
                     "D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
             }
+            if let task, task.isOfGrant,
+                store.service(task.serviceID)?.spec?.task?.grant?.nodes.contains("\(delivery.node)") != true
+            {
+                recordViolation("G1: node \(delivery.node) was sent a value of \(task.serviceName), which lacks it")
+            }
             let ranges = store.exposures(of: delivery.secret).first { $0.nodeID == delivery.node }?.versions ?? []
             if !ranges.contains(where: { $0.first <= delivery.version && delivery.version <= $0.last }) {
                 recordViolation(

@@ -42,6 +42,7 @@ extension ClusterSimulation {
             for: 240, until: { rotator.isIdle && operators.allSatisfy(\.isIdle) }, else: { "a request is not answered" }
         )
         try rotateCalmly(checks, rotator)
+        guard world.filledTemplates > 0 else { throw failure("no template was filled in") }
     }
 
     private func rotateCalmly(_ checks: RotationChecks, _ rotator: SimulatedRotator) throws(Failure) {
@@ -74,7 +75,28 @@ extension ClusterSimulation {
         try expectEnd(.rolledBack, of: isSet ? "cert" : "db", "a \(deadly) value", keepsTasks: false, checks, rotator) {
             update(deadly, spec())
         }
+        try rotateByRestart(spec(.continue, parallelism: 0), checks, rotator)
         try rotateUnderNewTasks(reaction, checks, rotator)
+    }
+
+    /// Rotates the password under tasks that verify it before they are restarted: a bad one must cost none of them.
+    private func rotateByRestart(_ spec: RolloutSpec, _ checks: RotationChecks, _ rotator: SimulatedRotator)
+        throws(Failure)
+    {
+        let reaction = Reaction {
+            $0.restart = true
+            $0.verify = ["verify", "all", "$CONCLAVE_SECRETS"]
+        }
+        rotator.replaceServices(["web-a"], reaction: reaction)
+        try awaitRest(checks, rotator)
+        try advanceSeconds(1)
+        try expectEnd(.rolledBack, of: "db", "a bad value before a restart", checks, rotator) {
+            rotator.updatePassword("bad", spec)
+        }
+        rotator.updatePassword("good", spec)
+        try awaitRest(checks, rotator)
+        let rollout = try? checks.store.findRollout("db")
+        guard rollout?.state == .completed else { throw failure("a verified restart fails: \(rollout?.message ?? "")") }
     }
 
     /// Upgrades the managers, and replaces the values: the faults may have let one complete that ends every task.

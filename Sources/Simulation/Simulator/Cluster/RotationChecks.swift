@@ -68,7 +68,7 @@ final class RotationChecks: ProgramBehaviour {
     func content(of source: Source, _ version: UInt64) -> [UInt8]? {
         guard let object = store.versioned(source) else { return nil }
         if let data = object[version: version]?.data, !data.isEmpty {
-            contents[object.name, default: [:]][version] = data.array
+            contents[object.name, default: [:]][version] = SimulatedTemplate.removed(from: data.array)
         }
         return contents[object.name]?[version]
     }
@@ -167,6 +167,9 @@ final class RotationChecks: ProgramBehaviour {
         checkReady(task, for: "verified", on: host)
         guard let files = words.last?.hasSuffix("..staged") == true ? staged : host.shown[task] else { return 2 }
         if words.last == SimulatedRotator.usualFolder { count("verifications after the swap") }
+        if staged != nil, host.programs[task]?.launch.spec.program?.reaction?.restart == true {
+            count("verifications before a restart")
+        }
         let judged = files.filter { words[1] == "all" ? !$0.key.hasSuffix(".previous") : $0.key == words[1] }.values
         let bad = judged.filter(Self.isBad)
         guard bad.isEmpty else {
@@ -183,8 +186,9 @@ final class RotationChecks: ProgramBehaviour {
         let kind = ProgramKind(spec)
         seen[id, default: Seen()].readyAt = world.now + kind.startTime(in: world)
         seen[id]?.isReady = kind != .slow
-        let reaction = spec.files.first { $0.name == "db" }?.reaction
-        if reaction?.notifies != true, reaction?.restart != true { seen[id]?.login = host.shown[id]?["db"] }
+        // `conf` may be or become a template that names the password.
+        let reactions = spec.files.filter { ["db", "conf"].contains($0.name) }.compactMap(\.reaction)
+        if !reactions.contains(where: { $0.notifies || $0.restart }) { seen[id]?.login = host.shown[id]?["db"] }
         if let life = kind.life(in: world) { program.exit(0, life) }
         readFiles(id, on: host)
     }

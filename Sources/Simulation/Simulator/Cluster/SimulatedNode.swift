@@ -43,6 +43,9 @@ final class SimulatedNode: SimulatedLife {
     var hasNetworks = false
     private(set) var networks: SimulatedNetworks?
 
+    /// How often the host has begun to shut down.
+    private(set) var shutdowns = 0
+
     static let socket = "/run/conclave/control.sock"
 
     /// - Parameter snapshotEntries: the entries between snapshots, for a cluster that is created here.
@@ -75,7 +78,9 @@ final class SimulatedNode: SimulatedLife {
             settings: settings, environment: process, logger: logger, version: "simulated",
             parts: { [unowned self, host, logSizes] in
                 var parts = NodeParts(
-                    environment: process, runners: [SimulatedRunner(process)], taskFiles: SimulatedTaskFiles(host),
+                    environment: process,
+                    runners: [SimulatedRunner(process), SimulatedRunner(process, name: GrantSpec.runner)],
+                    taskFiles: SimulatedTaskFiles(host),
                     logger: logger, agentOptions: options, version: "simulated")
                 parts.logSizes = logSizes
                 parts.hooks = SimulatedHooks(process)
@@ -106,6 +111,7 @@ final class SimulatedNode: SimulatedLife {
 
     /// Shuts the host down in good order.
     func shutDownHost(_ done: @escaping () -> Void) {
+        shutdowns += 1
         stop(by: { [daemon] stopped in daemon?.stopTasksWithHost { daemon?.stopDaemon(stopped) } }) { [self] in
             losePower()
             done()

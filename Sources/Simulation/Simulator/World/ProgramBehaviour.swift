@@ -22,16 +22,18 @@ final class SimulatedHooks: Hooks {
 
     init(_ process: SimulatedProcess) { self.process = process }
 
-    func runHook(_ launch: HookLaunch, done: @escaping (String?) -> Void) -> () -> Void {
+    func absence(ofDriver name: String) -> String? { "a simulated host has no drivers" }
+
+    func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void {
         let world = process.world
         var failure: String? = "it was killed"
         var isKilled = false
         // A hook is a process of its own, and goes on while its daemon stands still.
         world.plan(after: world.below(20_000), in: process, isTurn: false) {
-            guard !isKilled, let behaviour = world.behaviour else { return }
-            failure = behaviour.runHook(launch.program, value: unsafe launch.value.borrow { unsafe [UInt8]($0) })
+            guard !isKilled, let behaviour = world.behaviour, let value = launch.value else { return }
+            failure = behaviour.runHook(launch.program, value: unsafe value.borrow { unsafe [UInt8]($0) })
         }
-        world.plan(after: 20_000 + world.below(200_000), in: process) { done(failure) }
+        world.plan(after: 20_000 + world.below(200_000), in: process) { done(HookEnd(failure: failure)) }
         return { isKilled = true }
     }
 }

@@ -9,6 +9,8 @@ package final class SimulatedProgram {
     package internal(set) var ended: (code: Int32, reason: String)?
     /// Whether it has begun to run.
     package internal(set) var isStarted = false
+    /// Whether it was asked to stop.
+    var isStopping = false
     /// The start in world time, in microseconds.
     package internal(set) var startedAt: UInt64 = 0
     /// The event handler of the current agent's runner.
@@ -24,14 +26,17 @@ package final class SimulatedProgram {
 
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
 package final class SimulatedRunner: Runner {
-    package let name = "process"
+    package let name: String
     package let unavailable: String? = nil
     package let attributes: [(name: String, value: String)] = []
     private let process: SimulatedProcess
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
 
-    package init(_ process: SimulatedProcess) { self.process = process }
+    package init(_ process: SimulatedProcess, name: String = "process") {
+        self.process = process
+        self.name = name
+    }
 
     /// Does nothing: the host keeps track of its programs.
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
@@ -65,7 +70,7 @@ package final class SimulatedRunner: Runner {
         }
         world.behaviour?.programStarted(program, on: host)
         notifyAgent(program, .started(pid: 100))
-        guard world.below(1000) < host.failuresInThousand * 20 else { return }
+        guard name != GrantSpec.runner, world.below(1000) < host.failuresInThousand * 20 else { return }
         endProgram(program, after: world.below(20_000_000), code: 1, reason: "it failed")
     }
 
@@ -82,6 +87,7 @@ package final class SimulatedRunner: Runner {
 
     package func stopTask(_ task: TaskID, grace: Duration) {
         guard let program = host.programs[task], program.isAlive else { return }
+        program.isStopping = true
         if world.below(5) == 0 {
             endProgram(program, after: grace.milliseconds * 1000, code: 137, reason: "")
         } else {

@@ -29,7 +29,7 @@ package final class SimulatedTaskFiles: TaskFiles {
         if host.world.below(1000) < host.failuresInThousand {
             throw SystemError("publish", "\(task)", code: ENOSPC, detail: "no room beside the older ones")
         }
-        let contents = Self.contents(of: files)
+        let contents = SimulatedTemplate.judged(Self.contents(of: files), of: files, task, in: host.world)
         host.shown[task] = contents
         host.staged[task] = nil
         host.world.behaviour?.filesShown(contents, to: task, on: host)
@@ -37,7 +37,7 @@ package final class SimulatedTaskFiles: TaskFiles {
 
     package func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String] {
         guard host.shown[task] != nil else { throw SystemError("stage", "\(task)", detail: "it has no file system") }
-        host.staged[task] = Self.contents(of: files)
+        host.staged[task] = SimulatedTemplate.judged(Self.contents(of: files), of: files, task, in: host.world)
         return [.secrets: "..staged", .configs: "..staged"]
     }
 
@@ -45,9 +45,11 @@ package final class SimulatedTaskFiles: TaskFiles {
 
     private static func contents(of files: [TaskFile]) -> [String: [UInt8]] {
         files.reduce(into: [:]) { contents, file in
+            // A simulated program reads a variable like a file of that name.
+            let name = String(file.path.trimmingPrefix(FileTarget.variablesFolder + "/"))
             switch file.content {
-            case .secret(let value): contents[file.path] = unsafe value.borrow { unsafe [UInt8]($0) }
-            case .config(let data): contents[file.path] = data.array
+            case .secret(let value): contents[name] = unsafe value.borrow { unsafe [UInt8]($0) }
+            case .config(let data): contents[name] = data.array
             }
         }
     }

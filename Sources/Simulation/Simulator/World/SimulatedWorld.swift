@@ -30,6 +30,8 @@ package final class SimulatedWorld {
     weak var behaviour: (any ProgramBehaviour)?
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
+    /// How many results of templates were judged.
+    var filledTemplates = 0
     /// Stands for an undiscovered bug: a daemon crashes in any work item for which this is true.
     var isFatal: (WorkItem) -> Bool = { _ in false }
 
