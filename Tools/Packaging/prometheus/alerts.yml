@@ -70,6 +70,10 @@ groups:
         expr: max by (job) (conclave_expiring) > 0
         labels: { severity: warning }
         annotations: { summary: "{{ $value }} secrets or configs have expired, or will soon." }
+      - alert: ConclaveRotationOverdue
+        expr: max by (job, name) (conclave_rotation_overdue) == 1
+        labels: { severity: warning }
+        annotations: { summary: "The rotation of {{ $labels.name }} is overdue." }
       - alert: ConclaveCertificateExpiring
         expr: conclave_certificate_expiry_timestamp_seconds - time() < 12 * 3600
         for: 1h
