@@ -96,7 +96,7 @@ def time_first_answer(address: str, port: str) -> float:
     sys.exit(f"{address}:{port} does not answer")
 
 
-def compare(title: str, rounds: int, ways: dict[str, Callable[[], float]]) -> None:
+def compare(title: str, rounds: int, ways: dict[str, Callable[[], float]], subject: str = "Conclave") -> None:
     """Measures the ways in turn, and prints each one's median and range, and the first one's ratio to it."""
     results: dict[str, list[float]] = {name: [] for name in ways}
     for _ in range(rounds):
@@ -108,7 +108,7 @@ def compare(title: str, rounds: int, ways: dict[str, Callable[[], float]]) -> No
         ratio = statistics.median(own / other for own, other in zip(ours, values))
         print(
             f"  {name:<24}{statistics.median(values):8.3f}  ({min(values):.3f} to {max(values):.3f})"
-            + ("" if values is ours else f"  Conclave: {ratio:.2f} times that"),
+            + ("" if values is ours else f"  {subject}: {ratio:.2f} times that"),
             flush=True,
         )
 

@@ -1,144 +1,39 @@
 # Rotation with real programs: PostgreSQL's password, then nginx's certificate. Sourced by Tools/quickstart, once the
 # cluster stands.
 
-tasks=4 rotations=20
-slots=$(seq $tasks)
-
-all_run() { [ "$(on m1 service ps "$1" --format '{{.CurrentState}}' | grep -c '^Running')" -eq $tasks ]; }
-# Every task that a service has had, with its process ID.
-pids() { on m1 service ps "$1" --format '{{.Name}}={{.Pid}}' | sort | xargs; }
-same_pids() {
-    [ "$(pids "$1")" = "$2" ] && all_run "$1" || die "the processes of $1 are not the same: $2, then $(pids "$1")"
-    for task in $2; do [ -d "/proc/${task#*=}" ] || die "the process of $task has ended"; done
-    echo "the same processes: $2"
-}
-# Like `show`, but quotes the arguments that a shell would need quoted.
-show_quoted() {
-    printf '$ conclave'
-    for word in "$@"; do
-        case $word in *[\ \$\{]*) printf " '%s'" "$word" ;; *) printf ' %s' "$word" ;; esac
-    done
-    echo
-    on m1 "$@"
-}
-create_service() {
-    show_quoted service create --detach --name "$1" --replicas $tasks "${@:2}" || die "service create failed"
-    wait_for 300 all_run "$1" || { on m1 service ps --no-trunc "$1"; on m1 logs "$1"; die "$1 did not start"; }
-}
+. Tools/Demos/shop.sh
+rotations=20
 
 # ---- PostgreSQL ---------------------------------------------------------------------------------------------------
 
-pg_bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-pg_port=17432
-# The user and group that run hooks, unless conclaved is given --hook-user.
-hook_user=1900065536
-as_postgres="setpriv --reuid postgres --regid postgres --clear-groups env -C /"
-
-sql() { "$pg_bin/psql" -XqAt -v ON_ERROR_STOP=1 -h "$base/postgres/socket" -p $pg_port -U postgres "$@"; }
-# Logs in with a value of the secret. The database is not the tasks', so the server's log tells the two apart.
-log_in() { PGPASSWORD=${1:8} "$pg_bin/psql" -XqAtw -h 127.0.0.1 -p $pg_port -U "app_${1:0:8}" -d postgres -c '' 2>&1; }
-# The number of lines that the server has logged about the database $1 and that begin with $2.
-logged() { grep -c "^\[$1\] $2" "$base/postgres.log"; }
-
-start_postgres() {
-    install -d -o postgres -g postgres "$base/postgres" || return 1
-    # Logins through the socket need no password: only the server and the hooks can enter its folder.
-    install -d -o postgres -g $hook_user -m 0750 "$base/postgres/socket" || return 1
-    $as_postgres "$pg_bin/initdb" --no-sync --no-locale --auth-local trust --auth-host scram-sha-256 \
-        "$base/postgres/data" >"$base/postgres.log" 2>&1 || return 1
-    # Every statement is logged, so that a password in a statement would be found.
-    $as_postgres "$pg_bin/postgres" -D "$base/postgres/data" -h 127.0.0.1 -p $pg_port -k "$base/postgres/socket" -F \
-        -c log_connections=on -c log_statement=all -c log_line_prefix='[%d] ' >>"$base/postgres.log" 2>&1 </dev/null &
-    echo $! >"$base/postgres.pid"
-    disown
-    wait_for 200 sql -c '' || return 1
-    sql -c 'CREATE ROLE rotator LOGIN CREATEROLE' -c 'CREATE ROLE app ADMIN rotator' -c 'CREATE DATABASE shop' &&
-        sql -d shop -c 'CREATE TABLE logins (slot int, role text); CREATE TABLE load AS SELECT true AS going;
-            GRANT INSERT ON logins TO app; GRANT SELECT ON load TO app'
-}
-
-install_hooks() {
-    install -d -m 0755 "$base/hooks" "$base/hooks/postgres" &&
-        install -m 0755 Tools/Demos/Rotation/prepare Tools/Demos/Rotation/retire "$base/hooks/postgres" &&
-        printf '[rotator]\nhost=%s\nport=%d\nuser=rotator\ndbname=postgres\n' "$base/postgres/socket" $pg_port |
-        install -m 0644 /dev/stdin "$base/hooks/postgres/pg_service.conf"
-}
-
-all_use() { [ "$(sql -d shop -c "SELECT count(DISTINCT slot) FROM logins WHERE role = 'app_${1:0:8}'")" -eq $tasks ]; }
 # Whether version $1 is the only one in the history whose credential is not retired.
 only_prepared() {
     [ "$(on m1 secret history db --format '{{.Number}} {{.Credential}}' | grep -v ' retired$')" = "$1 prepared" ]
 }
-all_finished() { [ "$(on m1 logs --raw shop | grep -c '^finished$')" -eq $tasks ]; }
 
-title "PostgreSQL, and two hooks that make and remove a role for each version of a secret"
-start_postgres || { tail -n 15 "$base/postgres.log" >&2; die "PostgreSQL did not start"; }
-shown "postgres -D $base/postgres/data -h 127.0.0.1 -p $pg_port &   # $("$pg_bin/postgres" --version)"
-install_hooks || die "the hooks could not be installed"
-shown "install Tools/Demos/Rotation/prepare Tools/Demos/Rotation/retire $base/hooks/postgres   # conclaved --hook-dir $base/hooks"
-show secret create --generate password:40:lower --hook postgres db || die "secret create failed"
+title "PostgreSQL, and one command that gives each version of a secret its own login"
+start_postgres
+shown "echo … | conclave secret create pg-admin -"
+echo "$admin_password" | on m1 secret create pg-admin - || die "secret create failed"
+show secret create --driver postgres --driver-opt host=127.0.0.1 --driver-opt port=$pg_port --driver-opt database=shop \
+    --driver-opt role=app --driver-opt admin=rotator --seed password=pg-admin --with username=db-user \
+    --rotate-every 30d --overlap 2s --monitor 200ms db || die "secret create failed"
+show secret ls
+start_shop 0.05
 
-title "$tasks tasks that log in again and again"
-show config create client.sh Tools/Demos/Rotation/client.sh || die "config create failed"
-create_service shop --secret db --config client.sh --env 'SLOT={{.Task.Slot}}' --env "PATH=$pg_bin:/usr/bin:/bin" \
-    --env PGHOST=127.0.0.1 --env PGPORT=$pg_port --env PGDATABASE=shop --process -- /bin/sh /run/configs/client.sh
-before=$(pids shop)
-
-# The values stay in this shell's memory, to try each of them once it is retired.
-values=()
-take_value() {
-    values[$1]=$(on m1 exec shop.1 cat /run/secrets/db) || die "exec failed"
-    wait_for 100 all_use "${values[$1]}" || { on m1 logs --tail 5 shop; die "not every task logs in with version $1"; }
-    answer=$(log_in "${values[$1]}") || die "version $1 is refused: $answer"
-}
-take_value 1
-
-title "$rotations new passwords"
-rotate="secret update --generate password:40:lower --overlap 1s --monitor 200ms --wait db"
-shown "conclave $rotate   # $rotations times"
+title "$rotations new logins, without waiting 30 days"
+shown "conclave secret rotate --wait db   # $rotations times"
 for version in $(seq 2 $((rotations + 1))); do
     begin=$(date +%s%N) old=$((version - 1))
-    # shellcheck disable=SC2086
-    progress=$(on m1 --timeout 60s $rotate) || die "the rollout of version $version failed: $progress"
+    progress=$(on m1 --timeout 60s secret rotate --wait db 2>&1) || die "the rollout of version $version failed: $progress"
     took=$((($(date +%s%N) - begin) / 1000000))
-    take_value "$version"
+    take_login "$version"
     wait_for 200 only_prepared "$version" || { on m1 secret history db; die "version $old was not retired"; }
-    answer=$(log_in "${values[old]}") && die "version $old is retired, but PostgreSQL accepts it"
-    [[ $answer == *"password authentication failed"* ]] || die "version $old fails for another reason: $answer"
-    printf 'v%-2d rolled out in %4d ms%s; every task logs in as app_%s; v%d is retired, and refused\n' \
-        "$version" $took "$unoptimised" "${values[version]:0:8}" $old
+    expect_retired $old
+    printf 'v%-2d rolled out in %4d ms%s; every task logs in as %s; v%d is retired, and refused\n' \
+        "$version" $took "$unoptimised" "${users[version]}" $old
 done
-show secret history db
-show secret usage db
-
-title "The logins, as the tasks and the server have counted them"
-sql -d shop -c 'UPDATE load SET going = false'
-wait_for 200 all_finished || die "the load did not end"
-output=$(on m1 logs --raw shop) || die "logs failed"
-accepted=$(echo "$output" | grep -c '^accepted ') refused=$(echo "$output" | grep -c '^refused ')
-authorized=$(logged shop 'LOG:  connection authorized: user=app_') failed=$(logged shop '\(FATAL\|ERROR\):')
-rows=$(sql -d shop -c 'SELECT count(*) FROM logins') used=$(sql -d shop -c 'SELECT count(DISTINCT role) FROM logins')
-tried=$(logged postgres 'FATAL:  password authentication failed')
-echo "the tasks:  $accepted accepted, $refused refused"
-echo "the server: $authorized accepted, $failed refused; $rows rows written by $used roles"
-[ "$refused" -eq 0 ] || die "a task's login was refused: $(echo "$output" | grep -m 3 '^refused ')"
-[ "$failed" -eq 0 ] || die "the server refused a task: $(grep -m 3 '^\[shop\] \(FATAL\|ERROR\)' "$base/postgres.log")"
-[ "$accepted" -eq "$authorized" ] && [ "$accepted" -eq "$rows" ] || die "the counts of logins differ"
-[ "$used" -eq $((rotations + 1)) ] || die "the tasks used $used roles for $((rotations + 1)) versions"
-[ "$tried" -eq $rotations ] || die "the server logged $tried refusals of $rotations retired passwords"
-echo "retired passwords, tried on purpose: $rotations, of which the server refused $tried"
-roles=$(sql -c "SELECT rolname FROM pg_roles WHERE rolname LIKE 'app\_%'" | xargs)
-[ "$roles" = "app_${values[-1]:0:8}" ] || die "other roles than the current one are left: $roles"
-echo "the only role left: $roles"
-same_pids shop "$before"
-
-passwords() { for value in "${values[@]}"; do echo "${value:8}"; done; }
-found=$(grep -rlFf <(passwords) "$base"/*/state "$base"/*.log "$base/postgres/data")
-[ -z "$found" ] || die "a password was found on disk: $found"
-echo "$output" | grep -qFf <(passwords) && die "a password was found in the tasks' output"
-echo "none of the ${#values[@]} passwords is in a state directory, a log or PostgreSQL's files"
-
-show service rm shop || die "service rm failed"
+end_shop
 
 # ---- nginx --------------------------------------------------------------------------------------------------------
 
@@ -295,7 +190,7 @@ show secret history site.crt
 
 title "Removing it all"
 show service rm web || die "service rm failed"
-for secret in db site.crt site.key; do
+for secret in pg-admin site.crt site.key; do
     shown "conclave secret rm $secret"
     wait_for 200 on m1 secret rm $secret || die "$secret could not be removed: $(on m1 secret rm $secret 2>&1)"
 done

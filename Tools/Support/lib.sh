@@ -57,15 +57,21 @@ need_swift() {
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev libmicrohttpd-dev pkg-config g++ libc6-dev"
 PACKAGE_PACKAGES="dpkg-dev"
 RUN_PACKAGES="bubblewrap nftables iproute2 conntrack wireguard-tools wireguard-go tzdata"
-ROTATION_PACKAGES="postgresql nginx openssl inotify-tools"
+ROTATION_PACKAGES="curl postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl"
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
+# A user of the volume plugin.
+TEST_PACKAGES="$TEST_PACKAGES docker-compose"
 # dig, the client of the DNS responder.
 TEST_PACKAGES="$TEST_PACKAGES bind9-dnsutils"
 # The servers whose certificates are rotated.
 TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
+# The programs that values are taken from, and an ACME server for certbot.
+TEST_PACKAGES="$TEST_PACKAGES age certbot pebble"
+# The databases whose passwords are rotated, beside Redis.
+TEST_PACKAGES="$TEST_PACKAGES postgresql mariadb-server-core mariadb-client-core"
 # A UDP server for the tasks, and a resolver for their hosts.
 TEST_PACKAGES="$TEST_PACKAGES socat dnsmasq-base"
 # What tests the package, its hosts under systemd, its metrics and its page.
@@ -84,3 +90,7 @@ need_engines() {
     # shellcheck disable=SC2086
     need_packages $missing
 }
+
+# For debug builds: fewer compiler processes, which do not verify their own intermediate code. It saves a tenth.
+QUICK_COMPILER="-Xswiftc -driver-batch-size-limit -Xswiftc 100 -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
+    -Xswiftc -Xfrontend -Xswiftc -sil-verify-none"

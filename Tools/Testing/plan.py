@@ -17,8 +17,10 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
 HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
-HEAVY += ["Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
-HEAVY += ["Article", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
+HEAVY += ["ConsumerFaults", "ConsumerPages"]
+HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
+HEAVY += ["Article", "Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
+HEAVY += ["ShippedDrivers"]
 # These suites and modules begin first, so that no long one runs alone at the end.
 LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Race", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.

@@ -15,7 +15,9 @@ struct Bench {
           rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
                       Swarm and its rotators, on thousands of light workers, and on simulated sessions
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
+          starter     what a secret as a variable adds to a task's start, beside a file
           burst       a write beside 200 starting tasks, on a disk that takes 100 ms for a sync
+          schedules   an idle leader with 1000 scheduled secrets; writes and quick sources beside slow ones
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
           size        what a large state costs clients, and how long a start takes
@@ -25,6 +27,7 @@ struct Bench {
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           codec       the codec alone against libprotobuf; has options of its own
           limits      CPU and memory of each input that has a limit, at three sizes; has options of its own
+          consumers   the volume plugin, and a rollout to its containers beside tasks; has options of its own
           network     ports, names and networks beside Docker and Swarm; has options of its own
 
           --seconds N     of each row of secrets (default 3)
@@ -33,7 +36,7 @@ struct Bench {
           --tasks N       process tasks of rotate (default 100; 0 skips them)
           --daemons N     workers that run those tasks (default 10)
           --containers N  of each way in rotate (default 10; 0 skips them)
-          --starts N      of a single task in services (default 20)
+          --starts N      of a single task in services and starter (default 20)
           --swaps N       changes of each way with containers, in rotate and services (default 10)
           --entries N     of raft (default 500000)
           --losses N      of each kind in failover (default 20)
@@ -41,14 +44,15 @@ struct Bench {
           --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them);
                           rotate takes no more than 1500 for each processor
           --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
-          --divide N      age does an Nth of its million or ten thousand of each operation (default 1)
+          --divide N      age and schedules do an Nth of each of their operations (default 1)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
         """
 
     private static let all = [
-        "secrets", "rotate", "services", "burst", "raft", "log", "size", "planner", "failover", "reconnect",
+        "secrets", "rotate", "services", "starter", "burst", "schedules", "raft", "log", "size", "planner", "failover",
+        "reconnect",
     ]
     private(set) var seconds = 3
     private(set) var clients = [1, 16, 64]
@@ -153,7 +157,9 @@ struct Bench {
             case "secrets": try Secrets(bench: self).run()
             case "rotate": try Rotate(bench: self).run()
             case "services": try Services(bench: self).run()
+            case "starter": try StarterCost(bench: self).run()
             case "burst": try Burst(bench: self).run()
+            case "schedules": try ScheduledSecrets(bench: self).run()
             case "age": try Age.run(self)
             case "planner": PlannerRate.run()
             case "size": try Size(bench: self).run()

@@ -2,16 +2,18 @@
 # A refused login is not tried again. The loop ends when the database says so, and then the counts can be compared.
 going=t
 while [ "$going" != f ]; do
-    value=$(cat /run/secrets/db)
-    password=${value#????????}
-    role=app_${value%"$password"}
-    if going=$(PGPASSWORD=$password psql -XqAtw -U "$role" \
+    # Both files come from one generation, even if a rollout comes between the two reads.
+    cd -P /run/secrets/..data || exit
+    read -r role <db-user
+    read -r password <db
+    cd /
+    if going=$(PGPASSWORD=$password PGUSER=$role psql -XqAtw \
         -c "INSERT INTO logins VALUES ($SLOT, session_user); SELECT going FROM load" 2>&1); then
         echo "accepted $role"
     else
         echo "refused $role: $going"
     fi
-    sleep 0.05
+    sleep "$PAUSE"
 done
 echo finished
 exec sleep 1000000
