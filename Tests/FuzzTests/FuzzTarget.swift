@@ -45,10 +45,12 @@ struct FuzzTarget: Sendable {
             .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .roots,
             .token, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
-            .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .registries,
+            .payload,
+            .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .sightings,
+            .registries,
             .reactions,
-            .schedule, .zone, .ports,
-            .dns, .networkFiles,
+            .schedule, .rotationSchedule, .driverOutput, .zone, .ports,
+            .dns, .networkFiles, .volumeCalls,
         ]
 }
 

@@ -23,9 +23,13 @@ struct PackageTests {
         defer { hosts.tearDown() }
         try hosts.must(1, "\(install) && conclave swarm init && \(service)")
         try hosts.waitFor(1, reads)
+        try hosts.must(
+            1, "cd /usr/share/doc/conclave && test -s Sources/Manual.docc/README.md -a -s examples/Vault/srv/shop.yml")
+        let refusal = try hosts.run(1, "conclave secret create --driver redis --driver-opt host=/run/absent cache")
+        #expect(refusal.all.contains("apt install redis-tools"), "\(refusal.all)")
         #expect(
             try hosts.must(
-                1, "systemd-analyze verify --man=no conclaved.service conclave-tasks.service conclave-web.service")
+                1, "systemd-analyze verify --man=no conclave{d,-tasks,-web,-volumes{,-setting},-grant@a}.service")
                 == "")
         try hosts.must(
             1,
@@ -128,7 +132,7 @@ struct PackageTests {
         #expect(told.hasPrefix("secret db was created") && told.count { $0 == "\n" } == 1)
     }
 
-    @Test func `the page on installation works, and the static tarball needs no library`() throws {
+    @Test func `the pages on installation and units work, and the static tarball needs no library`() throws {
         let hosts = try BootedHosts(2)
         defer { hosts.tearDown() }
         try hosts.must(0, "scp -F ssh_config \(try Packages.folder())/*.tar.gz 10.0.0.12:")
@@ -144,5 +148,7 @@ struct PackageTests {
         )
         try hosts.must(2, "systemctl start conclave-web && ldd /usr/local/bin/conclaved | grep libsodium")
         try hosts.waitFor(1, reads)
+        try checkCredentialsAndErrors(on: hosts)
+        try checkPluginSetting(on: hosts)
     }
 }

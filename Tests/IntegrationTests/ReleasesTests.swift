@@ -14,7 +14,9 @@ struct ReleasesTests {
     private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? ["none"])
         .filter { $0 != "level-1" }
     /// The feature level of each release's state; `FirstLevelTests` has level 1.
-    private static let levels: [String: UInt32] = ["0.1.0": 3, "0.2.0": 4, "0.3.0": 5, "0.4.0": 6, "0.5.0": 7]
+    private static let levels: [String: UInt32] = [
+        "0.1.0": 3, "0.2.0": 4, "0.3.0": 5, "0.4.0": 6, "0.5.0": 7, "0.6.0": 8,
+    ]
     private let managers = ["m1", "m2", "m3"]
 
     private func bytes(_ release: String, _ name: String) throws -> Bytes {

@@ -66,6 +66,7 @@ final class WebTests {
         throws
     {
         try formCluster()
+        try cluster.must("m1", "secret", "create", "--generate", "password", "--rotate-every", "30d", "monthly")
         try startWeb()
         #expect(try get("/metrics", withToken: false).hasSuffix("401"))
         let metrics = String(try get("/metrics").dropLast(3))
@@ -103,6 +104,7 @@ final class WebTests {
             }
         }
         try waitTrue(#"conclave_service_running_tasks{service="web"} == 4"#)
+        try waitTrue("conclave_rotation_next_timestamp_seconds > time() and conclave_rotation_overdue == 0")
         try cluster.must("m1", "secret", "update", "--expires", "1s", "db")
         cluster.kill("w1")
         try waitTrue(#"ALERTS{alertname="ConclaveSecretExpiring"}"#)

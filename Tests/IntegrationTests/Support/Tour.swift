@@ -2,31 +2,40 @@ import Testing
 
 /// Pages that one test follows in order on the same hosts, so that they share a cluster and an engine.
 enum Tour: CaseIterable {
+    case importing
+    case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
-    case networks
+    case commands
+    case volumes, networks
 
     /// The pages, from the repository's root.
     var paths: [String] {
         switch self {
         case .mainJob: ["README.md"]
+        case .importing: Self.users("Start/ImportSwarm")
         case .scripts: Self.users("Scripts")
+        case .databases: Self.users("Secrets/PostgreSQL", "Secrets/MariaDB", "Secrets/Redis")
+        case .vault: Self.users("Secrets/Vault")
         case .applications: Self.users("Secrets/Applications")
-        case .hostPrograms: Self.users("Services/HostPrograms")
+        case .hostPrograms: Self.users("Services/HostPrograms", "Secrets/Templates")
+        case .commands: Self.users("Secrets/FromCommand")
         case .jobs: Self.users("Services/Jobs")
-        case .rotation: Self.users("Secrets/Rotation")
-        case .installation: Self.users("Start/Installation")
+        case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
+        case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .networks: Self.users("Services/PublishPort", "Services/Networks")
+        case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
         case .containers:
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
                 "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders", "Services/ScaleService")
+                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService")
         case .operations:
             Self.users(
                 "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",
                 "Secrets/ChangeSecret",
                 "Secrets/RemoveSecret", "Monitoring/Journal", "Monitoring/Audit", "Monitoring/Metrics",
-                "Cluster/JoinTokens", "Cluster/NodeClaims", "Cluster/ChangeRole", "Cluster/ChangeAddress",
+                "Secrets/Grants", "Cluster/JoinTokens", "Cluster/NodeClaims", "Cluster/ChangeRole",
+                "Cluster/ChangeAddress",
                 "Failures/NodeCompromised", "Cluster/RemoveNode", "Cluster/Certificates", "Failures/DiskFull")
         case .recovery:
             Self.users(

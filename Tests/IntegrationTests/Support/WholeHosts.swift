@@ -28,6 +28,12 @@ final class WholeHosts: Hosts {
     /// The path at which a host finds the repository's `Tools`.
     func tools(_ host: Int) -> String { "\(base)/\(host)/Tools" }
 
+    /// Copies a program into a host's `PATH`, from a folder that the host may not see.
+    func installProgram(_ path: String, on host: Int) throws {
+        let copy = try IntegrationTests.run("/bin/cp", [path, "/proc/\(holders[host - 1].pid)/root/usr/local/bin/"])
+        guard copy.code == 0 else { throw TestFailure(copy.all) }
+    }
+
     private func boot(_ host: Int) throws {
         try FileManager.default.createDirectory(atPath: "\(base)/\(host)", withIntermediateDirectories: true)
         // The repository may be in a folder that the following mounts cover.
@@ -35,7 +41,7 @@ final class WholeHosts: Hosts {
             echo host\(host) >/proc/sys/kernel/hostname
             mount -t tmpfs -o mode=755 host \(base)/\(host); cd \(base)/\(host); mkdir home Tools
             mount --bind "$0/Tools" Tools
-            for p in conclave conclaved; do touch home/$p; mount --bind "$1/$p" home/$p; done
+            for p in conclave conclaved conclave-driver; do touch home/$p; mount --bind "$1/$p" home/$p; done
             # A whiteout hides this machine's own state directory.
             mkdir -p var/lib/upper; mknod var/lib/upper/conclave c 0 0
             for f in etc var/lib usr/local; do

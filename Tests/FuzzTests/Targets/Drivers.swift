@@ -1,0 +1,43 @@
+import Bytes
+import Model
+import Planning
+import Store
+import Wire
+
+extension FuzzTarget {
+    /// The files that a driver's `obtain` leaves, with `|` between them.
+    static let driverOutput = FuzzTarget(
+        name: "driver-output",
+        variants: 3,
+        seeds: {
+            ["secret|app|id/1\n|lease|+60|1900000000|short", "p|u|u|prepare", "p|u||sole|2031-01-01T00:00:00Z"].map {
+                Bytes(utf8: $0)
+            }
+        },
+        run: { (input) throws(Broken) in
+            let parts = unsafe [UInt8](input).split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
+            let boxes = parts.map { SecretBox(SecretBytes(copying: Bytes(Array($0)))) }
+            let files = Dictionary(uniqueKeysWithValues: zip(DriverOutput.paths(fields: ["user"]), boxes))
+            let lease = DriverOutput.lease(in: files)
+            guard let output = try? DriverOutput(files, fields: ["user"], start: Timestamp(seconds: 1), hiding: [])
+            else { return }
+            let handle = output.obtained.handle
+            try Broken.unless(output.values == Array(boxes.prefix(2)), "a value was changed")
+            try Broken.unless(lease == (output.obtained.isLease ? handle : nil), "a lease is overlooked")
+            try Broken.unless(
+                handle.utf8.count <= StoreLimits.handleBytes && !handle.utf8.contains(0), "a handle can't be passed on")
+        })
+
+    /// The text of `--rotate-every`.
+    static let rotationSchedule = FuzzTarget(
+        name: "rotation-schedule",
+        variants: 3,
+        seeds: { ["30d", "1d12h", "65535w", "@every 2d", "0 3 * * sun", "expiry"].map { Bytes(utf8: $0) } },
+        run: { (input) throws(Broken) in
+            guard let text = unsafe Bytes(input).text else { return }
+            let now = Timestamp(seconds: 1_800_000_000)
+            let secret = Secret { $0.spec = SecretSpec { $0.rotation = RotationSpec { $0.schedule = text } } }
+            let next = try? RotationAdmission(ReplicatedStore(), zones: nil, at: now).timeAfterRun(of: secret)
+            try Broken.unless(next?.unlessZero.map { $0 > now } != false, "a rotation is due again at once")
+        })
+}

@@ -1,0 +1,36 @@
+import Bytes
+import Consumers
+import Model
+import Text
+
+extension FuzzTarget {
+    /// What engines and systemd say about containers and units that others have named and configured.
+    static let sightings = FuzzTarget(
+        name: "sightings", variants: 5,
+        seeds: {
+            [
+                #"{"Type":"container","Action":"die","Actor":{"ID":"c","Attributes":{"exitCode":"1"}},"timeNano":5}"#
+                    + "\n",
+                #"{"Id":"c","State":"running","Mounts":[{"Source":"/r/grants/db@v","Destination":"/s"}],"#
+                    + #""Config":{"Healthcheck":{"Test":["CMD","a"],"Interval":1000000000,"Retries":3}}}"#,
+                #"{"State":{"Error":"conclave grant db: x"},"HostConfig":{"RestartPolicy":{"Name":"always"}},"#
+                    + #""Mounts":[{"Driver":"conclave","Name":"v"}]}"#,
+                "Id=conclave-grant@db.service\nRequiredBy=a.service\n\nId=a.service\nMainPID=7\nResult=signal\n",
+            ].map { Bytes(utf8: $0) }
+        },
+        run: { (input) throws(Broken) in
+            let bytes = unsafe Array(input)
+            var parser = ContainerEventParser(isPodman: false)
+            _ = parser.parseEvents(bytes)
+            let reader = ContainerReader(runDirectory: "/r", known: [])
+            let json = (try? JSON.read(bytes)) ?? .null
+            _ = reader.candidates(in: [json])
+            let units = UnitListing(parsing: String(decoding: bytes, as: UTF8.self))
+            let dependents = units.dependents(of: [GrantPosition(grant: "db", volume: "")])
+            for seen in units.sightings(of: dependents) + [reader.sighting(of: "c", inspected: json)] {
+                let isValid = seen.folders.keys.allSatisfy(\.isValid) && seen.awaited?.isValid != false
+                try Broken.unless(isValid && seen.pid >= 0, "a folder or a process is not valid")
+                try Broken.unless(seen.healthAllowance(at: .seconds(1)) >= .zero, "an allowance is negative")
+            }
+        })
+}

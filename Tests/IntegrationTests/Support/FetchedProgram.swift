@@ -1,0 +1,14 @@
+import Foundation
+import TestSupport
+
+/// The paths of programs that Debian lacks; `nil`: the program can't be fetched.
+enum FetchedProgram {
+    static let sops = fetchProgram("sops", package: "go-sops")
+    static let vault = fetchProgram("vault", package: "vault")
+
+    private static func fetchProgram(_ name: String, package: String) -> String? {
+        let script = Repository.root.appending(path: "Tools/Support/fetch-program").path
+        guard let finished = try? run(script, [package, name]), finished.code == 0 else { return nil }
+        return finished.lines.last
+    }
+}
