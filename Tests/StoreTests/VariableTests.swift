@@ -113,4 +113,18 @@ extension Hand {
             #expect(failure.map { $0.message + $0.why }?.contains(words) == true, "\(words)")
         }
     }
+
+    @Test func `level 8 refuses what it lacks with the codes of its release`() {
+        var hand = Hand()
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.returns }))
+        _ = hand.secret("db")
+        var verified = hand.spec("web", [hand.reference("db")])
+        var grant = verified
+        grant.task?.grant = GrantSpec()
+        verified.task?.program?.reaction = Reaction { ($0.restart, $0.verify) = (true, ["check"]) }
+        var twice = verified
+        twice.task?.program?.tty = true
+        let codes = [grant, verified, twice].map { hand.service($0).failure?.code }
+        #expect(codes == [.invalid, .invalid, .unimplemented])
+    }
 }

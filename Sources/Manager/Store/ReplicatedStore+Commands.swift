@@ -75,8 +75,8 @@ extension ReplicatedStore {
                 update.change?.rollback == true ? "config.rollback" : "config.update", .config(update.id), at, version)
         case .removeConfig(let remove): return auditRecord("config.remove", .config(remove.id), at)
         case .createService(let create):
-            return auditRecord(
-                "service.create", .service(create.id), at, usedSecrets(create.id), else: create.spec?.qualifiedName)
+            let name = at.level >= FeatureLevel.consumers ? create.spec?.qualifiedName : create.spec?.name
+            return auditRecord("service.create", .service(create.id), at, usedSecrets(create.id), else: name)
         case .updateService(let update):
             return auditRecord(
                 update.rollback ? "service.rollback" : "service.update", .service(update.id), at, usedSecrets(update.id)

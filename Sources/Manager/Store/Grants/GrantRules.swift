@@ -6,7 +6,10 @@ enum GrantRules {
     /// Does nothing for a service.
     static func checkGrant(_ spec: ServiceSpec, level: UInt32) throws(Failure) {
         guard let task = spec.task, let grant = task.grant else { return }
-        try Operation.putService(PutService { $0.spec = spec }).checkLevel(level)
+        // The code is the one that earlier versions give to a service without a runtime.
+        guard level >= FeatureLevel.consumers else {
+            throw Failure(.invalid, "grants need level \(FeatureLevel.consumers)")
+        }
         guard spec == bareGrant(of: spec), spec.labels[StackLabel.namespace] == nil else {
             throw Failure(
                 .invalid, "grant \(spec.name) has settings of a service or a stack",

@@ -16,6 +16,7 @@ enum RotationRules {
             }
             try checkOptions(driver.options)
         }
+        guard level >= FeatureLevel.drivers else { return }
         guard spec.driver != nil || rotation.members.isEmpty else {
             throw Failure(.invalid, "only a driver can give a set of values", try: "--driver")
         }

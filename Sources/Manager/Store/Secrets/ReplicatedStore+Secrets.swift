@@ -80,7 +80,7 @@ extension ReplicatedStore {
         let set = members(of: secret) + [secret]
         for each in set {
             try checkUnused(each, at)
-            try checkIsNoSeed(each)
+            if at.level >= FeatureLevel.drivers { try checkIsNoSeed(each) }
         }
         return set
     }

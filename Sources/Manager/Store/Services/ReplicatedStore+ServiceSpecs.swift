@@ -13,11 +13,11 @@ extension ReplicatedStore {
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
-        // A log may hold such a spec, which an earlier version refused.
+        try TaskRules.checkTaskSpec(task)
+        // A log may hold such a spec. Earlier versions refused it after the checks above, and the code is hashed.
         guard spec.task.nodeLevel <= at.level else {
             throw Failure(.invalid, "variables, and verify beside a restart, need level \(FeatureLevel.consumers)")
         }
-        try TaskRules.checkTaskSpec(task)
         _ = try Placeholders(tryOut: spec, level: at.level).filled(program)
         let isContainer = task.container != nil
         var targets: [Targets.Use] = []
