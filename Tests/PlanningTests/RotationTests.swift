@@ -51,18 +51,40 @@ private struct Leader {
         wait(0)
     }
 
+    mutating func changeSpec(_ edit: (inout SecretSpec) -> Void) throws {
+        var spec = first.spec ?? SecretSpec()
+        edit(&spec)
+        try commit(.updateSecret(UpdateSecret { ($0.id, $0.spec, $0.change) = (first.id, spec, VersionChange()) }))
+        wait(0)
+    }
+
+    /// Ends the run with a lease of a minute.
+    mutating func lease(_ value: UInt8) throws {
+        var lease = Obtained { ($0.handle, $0.expires) = ("h\(value)", world.now.adding(milliseconds: 60_000)) }
+        (lease.driver, lease.seedNames) = (first.spec?.driver, first.rotationSpec.seeds)
+        try end(value: value, lease)
+    }
+
     mutating func wait(_ seconds: UInt64) {
         world.now = world.now.adding(milliseconds: seconds * 1000)
         step(.tick)
     }
 
-    /// Ends all runs of `obtain`, also those that start meanwhile, and returns their number.
+    /// Ends all runs, also those that start meanwhile, and returns the number of those of `obtain`.
     @discardableResult
     mutating func end(_ ending: HookPacer.Ending = .succeeded, value: UInt8 = 1, _ obtained: Obtained = Obtained())
         throws -> Int
     {
         var count = 0
         while let run = running.popLast() {
+            guard run.call.program == .obtain else {
+                let call = run.call
+                try commit(
+                    .hookResult(
+                        HookResult { ($0.secretID, $0.version, $0.since) = (call.secret, call.version, call.since) }))
+                step(.ended(call, .succeeded))
+                continue
+            }
             var result = run.rotationResult()
             (result.obtained, result.sizes) = (obtained, [UInt64(Self.envelope(value).count)])
             (result.error, result.refused) = (ending == .succeeded ? "" : "no", ending == .refused)
@@ -168,6 +190,8 @@ private struct Leader {
         leader.wait(59)
         #expect(leader.running.isEmpty)
         leader.wait(1)
+        let warned = [1061, 1090].map { leader.world.store.expiringSources(at: Timestamp(seconds: $0)).count }
+        #expect(warned == [0, 1])
         try leader.end(value: 2)
         leader.wait(30)
         let failure = #expect(throws: Failure.self) { try leader.change { ($0.rollback, $0.force) = (true, true) } }
@@ -190,5 +214,46 @@ private struct Leader {
         #expect(throws: Failure.self) {
             try leader.commit(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout.id, .abort) }))
         }
+    }
+
+    @Test func `leases go on being replaced while a task refuses every one`() throws {
+        var leader = try Leader()
+        try leader.lease(1)
+        try leader.commit(leader.serviceCreation)
+        leader.world.settle()
+        for value: UInt8 in 2...140 {
+            leader.wait(60)
+            try leader.lease(value)
+            leader.world.report(failing: [1])
+        }
+        #expect(leader.first.newest?.number == 140 && leader.first.rotation?.error == "")
+    }
+
+    @Test func `a source is asked once its schedule is taken away`() throws {
+        var leader = try Leader(schedule: "1h")
+        try leader.end()
+        try leader.changeSpec { $0.rotation?.schedule = "" }
+        #expect(leader.running.count == 1)
+    }
+
+    @Test func `an earlier server never gets the seed of the next`() throws {
+        var leader = try Leader(isSeeded: true)
+        try leader.lease(1)
+        let next = CreateSecret { ($0.id, $0.spec) = (SecretID(high: 1, low: 2), SecretSpec { $0.name = "next" }) }
+        try leader.commit(.createSecret(next), 2)
+        try leader.changeSpec { $0.rotation?.seeds = ["token": "next"] }
+        #expect(leader.world.store.seedNames(of: leader.first, version: 1) == ["token": "next"])
+        try leader.changeSpec { $0.driver?.options = ["address": "other"] }
+        let names = [1, 2].map { leader.world.store.seedNames(of: leader.first, version: $0)["token"] }
+        #expect(names == ["seed", "next"])
+    }
+
+    @Test func `a recipe that was rolled back is not used again`() {
+        var secret = Secret {
+            $0.versions = ["hex:8", "hex:99"].map { recipe in StoredVersion { $0.recipe = recipe } }
+        }
+        #expect(secret.rotationRecipe == "hex:99")
+        secret.versions[1].rolledBack = true
+        #expect(secret.rotationRecipe == "hex:8")
     }
 }

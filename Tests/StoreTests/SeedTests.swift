@@ -43,4 +43,13 @@ import Wire
                     == message)
         }
     }
+
+    @Test func `a restored credential has a warning`() throws {
+        var (store, secret) = (hand.store, try #require(hand.store.secret(named: "db")))
+        secret.versions = [StoredVersion { ($0.number, $0.obtained) = (1, Obtained { $0.handle = "user" }) }]
+        secret.standing = Standing { $0.completed = 1 }
+        store.putSilently(secret)
+        store.warnOfRestoredCredentials()
+        #expect(store.rotationWarnings(at: .zero).map { $0.hasSuffix("conclave secret rotate db") } == [true])
+    }
 }

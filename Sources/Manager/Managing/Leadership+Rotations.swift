@@ -47,7 +47,7 @@ extension Leadership {
         }
         let set = ([head] + store.members(of: head)).map { (id: $0.id, versions: store.repeatableVersions(of: $0)) }
         let (generator, epoch) = (environment.makeGenerator(), store.cluster?.payloadEpoch)
-        let recipe = rotation.output == nil ? try? Recipe(head.rotation?.recipe ?? "") : nil
+        let recipe = rotation.output == nil ? try? Recipe(head.rotationRecipe) : nil
         environment.work.job { () -> [Bytes] in
             var generator = generator
             let generated = recipe?.generateValue(from: &generator)

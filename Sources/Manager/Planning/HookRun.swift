@@ -17,12 +17,14 @@ package struct HookRun: Sendable {
     /// The hook or driver, and its options.
     package let program: Driver
     package let seeds: [SourceVersion]
+    private let seedNames: StringMap
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
     package init?(_ call: HookCall, in store: ReplicatedStore) {
         guard let secret = store.secret(call.secret) else { return nil }
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
-        guard let seeds = isGenerating ? [] : store.seedVersions(of: secret) else { return nil }
+        seedNames = store.seedNames(of: secret, version: call.version)
+        guard let seeds = isGenerating ? [] : store.seedVersions(of: secret, named: seedNames) else { return nil }
         self.call = call
         self.secret = secret
         self.seeds = seeds
@@ -53,7 +55,7 @@ package struct HookRun: Sendable {
 
     /// The seeds and, for `prepare` and `retire`, the other values of the set.
     package func files(in store: ReplicatedStore) -> [File] {
-        let seeds = zip(secret.rotationSpec.seeds.pairs, seeds).map { ("secrets/\($0.key)", $1) }
+        let seeds = zip(seedNames.pairs, seeds).map { ("secrets/\($0.key)", $1) }
         let values = zip(fields, store.members(of: secret)).map {
             ("values/\($0)", SourceVersion($1.source, call.version))
         }
@@ -88,6 +90,7 @@ package struct HookRun: Sendable {
         guard let output else { return result }
         (result.obtained, result.warning) = (output.obtained, output.warning)
         result.obtained?.driver = program
+        result.obtained?.seedNames = seedNames
         if output.obtained.isLease { result.obtained?.seeds = seeds.filter { $0.secretID != secret.id } }
         return result
     }

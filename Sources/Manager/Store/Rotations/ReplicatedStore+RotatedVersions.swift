@@ -28,7 +28,7 @@ extension ReplicatedStore {
             if let obtained = result.obtained {
                 version.record(obtained, isHead: secret.id == head.id)
             } else {
-                version.recipe = head.rotation?.recipe ?? ""
+                version.recipe = head.rotationRecipe
                 version.inheritLife(of: secret[version: secret.completed])
             }
             if let end = version.expires.unlessZero, end <= at.time,
@@ -107,7 +107,7 @@ extension ReplicatedStore {
 extension StoredVersion {
     fileprivate mutating func record(_ given: Obtained, isHead: Bool) {
         var given = given
-        if !isHead { (given.driver, given.seeds) = (nil, []) }
+        if !isHead { (given.driver, given.seeds, given.seedNames) = (nil, [], [:]) }
         expires = given.expires.unlessZero ?? expires
         if given.isLease { hook = HookStatus { $0.state = .prepared } }
         obtained = given

@@ -26,6 +26,12 @@ extension ReplicatedStore {
         }
         if hasOtherSchedule { status.next = spec.hasTimetable ? change?.nextRotation ?? .zero : .zero }
         if hasOtherSchedule && !spec.isScheduled && !secret.versions.isEmpty { status.settleDebt() }
+        // Under a schedule a source need not say when to ask again, so it is asked once that schedule is gone.
+        if hasOtherSchedule, secret.spec?.driver != nil, !spec.hasTimetable, spec.schedule != RotationSpec.never,
+            secret.renewalTime == nil, !secret.hasCredential(secret.completed)
+        {
+            status.owed = status.owed.unlessZero ?? at.time
+        }
         if hasOtherInputs || hasOtherSchedule { (status.turn, status.retry) = (at.index, .zero) }
         if isAsked || hasOtherInputs && secret.spec?.driver != nil {
             status.asked = at.index

@@ -11,6 +11,16 @@ extension ReplicatedStore {
         return Array((failing + others).lazy.compactMap { rotationWarning(of: $0, at: time) }.prefix(10))
     }
 
+    /// No rotation is begun: after a trial restore, it would retire what the real cluster uses.
+    mutating func warnOfRestoredCredentials() {
+        for var secret in secrets.map(\.value) where secret.rotation != nil && secret.hasCredential(secret.completed) {
+            let advice = "conclave secret rotate \(secret.name)"
+            secret.rotation?.warning =
+                "its credential is from a backup, and may have been retired since; run: \(advice)"
+            putSilently(secret)
+        }
+    }
+
     private func rotationWarning(of secret: Secret, at time: Timestamp) -> String? {
         guard let status = secret.rotation else { return nil }
         let subject = "the rotation of \(secret.name)"

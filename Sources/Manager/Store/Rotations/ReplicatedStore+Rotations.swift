@@ -36,6 +36,7 @@ extension ReplicatedStore {
     }
 
     mutating func recordRotation(_ result: RotationResult, _ at: ApplyContext) throws(Failure) -> Outcome {
+        if let head = secrets[result.secretID], head.rotation?.turn == result.turn { releaseEndedLeases(of: head, at) }
         guard var secret = secrets[result.secretID], var status = secret.rotation, status.turn == result.turn else {
             throw Failure(.conflict, "the secret was changed while it was being rotated")
         }

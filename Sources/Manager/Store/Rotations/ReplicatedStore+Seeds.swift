@@ -11,13 +11,23 @@ extension ReplicatedStore {
     }
 
     /// The versions that a secret's programs get now, in the order of their files; `nil`: a seed has no valid value.
-    package func seedVersions(of user: Secret) -> [SourceVersion]? {
+    package func seedVersions(of user: Secret, named names: StringMap? = nil) -> [SourceVersion]? {
         var versions: [SourceVersion] = []
-        for name in user.rotationSpec.seedNames {
+        for (_, name) in (names ?? user.rotationSpec.seeds).pairs {
             guard let seed = secret(named: name), seed.id == user.id || hasValidValue(seed) else { return nil }
             versions.append(SourceVersion(seed.source, seed.completed))
         }
         return versions
+    }
+
+    /// The seeds for a version's programs. Other options may mean another server, which must not get the present login.
+    package func seedNames(of user: Secret, version: UInt64) -> StringMap {
+        guard let obtained = user[version: version]?.obtained, obtained.driver != user.spec?.driver else {
+            return user.rotationSpec.seeds
+        }
+        var names = StringMap()
+        for (file, name) in obtained.seedNames.pairs where secret(named: name) != nil { names[file] = name }
+        return names
     }
 
     func checkSeeds(of user: Secret) throws(Failure) {

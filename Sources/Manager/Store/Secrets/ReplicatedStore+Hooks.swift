@@ -94,6 +94,17 @@ extension ReplicatedStore {
         putVersioned(object, at)
     }
 
+    /// While a task stays behind nothing is released, and ended leases would use up the room for the other tasks' next.
+    mutating func releaseEndedLeases(of head: Secret, _ at: ApplyContext) {
+        guard head.versions.count >= StoreLimits.rotatedVersions / 2 else { return }
+        for var secret in members(of: head) + [head] {
+            for version in secret.oldCredentials where version.isEndedLease(at: at.time) {
+                secret.releaseCredential(of: version.number, at)
+            }
+            putSilently(secret)
+        }
+    }
+
     /// Makes `prepare` due for the new versions that lack a credential; returns whether none does.
     mutating func prepareCredentials(of rollout: Rollout, _ at: ApplyContext) -> Bool {
         var isReady = true
@@ -119,8 +130,7 @@ extension ReplicatedStore {
             var status = version.hook, status.since == result.since
         else { return outcome }
         // A lease that has run out is gone, whether or not its source can be told.
-        let end = version.obtained.flatMap { $0.isLease ? $0.expires.unlessZero : nil }
-        let isDone = result.error.isEmpty || end.map { $0 <= at.time } == true
+        let isDone = result.error.isEmpty || version.isEndedLease(at: at.time)
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
         secret[version: result.version]?.hook = status
@@ -162,6 +172,10 @@ extension StoredVersion {
     fileprivate var hasDueHook: Bool { credential == .preparing || credential == .retiring }
     var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
     fileprivate var mayHaveCredential: Bool { credential == .prepared || credential == .doubtful }
+
+    fileprivate func isEndedLease(at time: Timestamp) -> Bool {
+        obtained.map { $0.isLease && $0.expires != .zero && $0.expires <= time } == true
+    }
 }
 
 extension Versioned {

@@ -242,7 +242,10 @@ extension ReplicatedStore {
 
     /// The secrets and configs whose completed versions have expired or will soon, earliest warning first.
     package func expiringSources(at time: Timestamp) -> [Source] {
-        indexes.sources.expiring.prefix { $0.key.first <= time }.map(\.key.second)
+        indexes.sources.expiring.prefix { $0.key.first <= time }.map(\.key.second).filter { source in
+            guard case .secret(let id) = source, let secret = secrets[id] else { return true }
+            return !head(of: secret).isRenewedInTime(at: time)
+        }
     }
 }
 

@@ -90,6 +90,7 @@ extension ReplicatedStore {
             record.stored = backup.taken
             record.storedIndex = backup.index
             cluster.backups = record
+            warnOfRestoredCredentials()
         }
         // The old cluster may have gone on to stage keys, which this manager may hold.
         cluster.keyState?.lastEpoch += 1 << 16

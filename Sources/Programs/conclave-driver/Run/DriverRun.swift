@@ -8,7 +8,7 @@ struct DriverRun {
 
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
-    let hasSchedule = !variable("CONCLAVE_SCHEDULE").isEmpty
+    let hasSchedule = !["", "expiry"].contains(variable("CONCLAVE_SCHEDULE"))
     /// The fields that are wanted beside the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     private var values: [String: String] = [:]

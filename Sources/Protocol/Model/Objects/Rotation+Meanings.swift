@@ -34,6 +34,11 @@ extension Secret {
     /// Whether a driver gives the values, its own or that of its set.
     package var isObtained: Bool { spec?.driver != nil || !head.isEmpty }
 
+    /// How a rotation generates a value; not in a way that tasks have refused, if another is known.
+    package var rotationRecipe: String {
+        versions.last { !$0.recipe.isEmpty && !$0.rolledBack }?.recipe ?? rotation?.recipe ?? ""
+    }
+
     /// Whether the secret's programs would be run differently.
     package func hasOtherInputs(than old: Secret?) -> Bool {
         guard let old else { return true }
@@ -64,6 +69,14 @@ extension Secret {
         guard let due = nextRotation, due <= time else { return false }
         let late = due.adding(milliseconds: RotationStatus.graceMilliseconds)
         return min(late, self[version: completed]?.expires.unlessZero ?? late) <= time
+    }
+
+    /// Whether the cluster is about to replace the completed version, so that its coming end needs no warning.
+    package func isRenewedInTime(at time: Timestamp) -> Bool {
+        guard renewalTime != nil, let version = self[version: completed] else { return false }
+        // Not by `renewalTime`, which moves on while a source gives nothing newer.
+        let due = version.created.twoThirds(to: version.expires)
+        return time < min(due.adding(milliseconds: RotationStatus.graceMilliseconds), version.expires)
     }
 
     private func nextRotation(renewingFrom earliest: Timestamp) -> Timestamp? {

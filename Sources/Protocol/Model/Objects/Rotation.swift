@@ -99,6 +99,8 @@ public struct Obtained: Message {
     public var renews = Timestamp.zero
     /// The seeds that a lease was taken with, and may end with.
     public var seeds: [SourceVersion] = []
+    /// `RotationSpec.seeds` at that time; absent in a set's members.
+    public var seedNames = StringMap()
     public var unknown = UnknownFields()
 
     @inlinable
@@ -114,6 +116,7 @@ public struct Obtained: Message {
         try coder.uint64(6, "expires", &expires)
         try coder.uint64(7, "renews", &renews)
         try coder.messages(8, "seeds", &seeds)
+        try coder.map(9, "seed_names", &seedNames)
         try coder.unknown(&unknown)
     }
 }
