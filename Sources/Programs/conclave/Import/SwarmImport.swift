@@ -10,8 +10,8 @@ import Wire
 final class SwarmImport {
     private let session: Session
     private let task: ExportTask
-    /// The labels of what the cluster has already, by kind and by name in lowercase.
-    private var present: [SwarmObject.Kind: [String: StringMap]] = [:]
+    /// What the cluster has already, by kind and by name in lowercase.
+    private var present: [SwarmObject.Kind: [String: (labels: StringMap, templating: Driver?)]] = [:]
     private var counts = (copied: 0, kept: 0, failed: 0)
     private var isInterrupted = false
 
@@ -57,10 +57,10 @@ final class SwarmImport {
             case .configs(let configs)? = try session.askDaemon(.listConfigs(ListObjects())).result
         else { throw .unexpected }
         for spec in secrets.secrets.compactMap({ $0.secret?.spec }) {
-            present[.secret, default: [:]][spec.name.lowercased()] = spec.labels
+            present[.secret, default: [:]][spec.name.lowercased()] = (spec.labels, spec.templating)
         }
         for spec in configs.configs.compactMap({ $0.config?.spec }) {
-            present[.config, default: [:]][spec.name.lowercased()] = spec.labels
+            present[.config, default: [:]][spec.name.lowercased()] = (spec.labels, spec.templating)
         }
     }
 
@@ -79,7 +79,9 @@ final class SwarmImport {
         return objects.sorted { $0.name < $1.name }
     }
 
-    private func presentLabels(of object: SwarmObject) -> StringMap? { present[object.kind]?[object.name.lowercased()] }
+    private func presentLabels(of object: SwarmObject) -> StringMap? {
+        present[object.kind]?[object.name.lowercased()]?.labels
+    }
 
     /// Reports an object that need not or can't be copied.
     private func needsCopy(_ object: SwarmObject) -> Bool {
@@ -150,6 +152,11 @@ final class SwarmImport {
 
     /// For an object whose name is taken. One with the same content becomes its copy.
     private func compare(_ object: SwarmObject, _ value: SecretBox?) throws(Failure) {
+        guard present[object.kind]?[object.name.lowercased()]?.templating == object.templating else {
+            throw Failure(
+                .conflict, "the cluster has a \(object.kind) of that name, and only one of the two is a template",
+                try: "remove the cluster's, and import again")
+        }
         var change = object.replacement(with: value)
         guard case .preview(let preview)? = try session.askDaemon(.previewChange(change)).result else {
             throw .unexpected

@@ -41,9 +41,9 @@ enum CompromisedCommand {
             let secret = shown.secret ?? Secret()
             guard !secret.isObtained else {
                 left += 1
-                return table.append([
-                    secret.name, "get a new one from its driver: conclave secret rotate \(secret.name)",
-                ])
+                let isMade = secret.hasCredential(shown.current)
+                let step = isMade ? "get a new one from its driver" : "make sure that its source has a new one, then"
+                return table.append([secret.name, "\(step): conclave secret rotate \(secret.name)"])
             }
             var change = change
             change.recipe =

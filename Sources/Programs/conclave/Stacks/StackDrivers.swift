@@ -4,7 +4,7 @@ import Model
 import Wire
 
 /// The first step of deploying a stack whose drivers are new or changed: their secrets get values before any service is
-/// touched. If a driver fails, the new secrets are removed, and the changed drivers get their settings again.
+/// touched. If a driver fails, the new secrets are removed, and drivers without a new value get their settings again.
 struct StackDrivers {
     /// The secrets of this step, each after its seeds.
     private(set) var items: [StackDefinition.Item] = []
@@ -42,11 +42,22 @@ struct StackDrivers {
         } catch {
             for item in items.reversed() {
                 let old = held[item.name.lowercased()]
-                if old == nil || awaited.contains(item.name) { watch.takeBack(item.name, to: old) }
+                guard old == nil || awaited.contains(item.name) else { continue }
+                if let old, hasNewValue(since: old) {
+                    session.printNote("secret \(item.name) keeps its new settings, since they have given a value")
+                } else {
+                    watch.takeBack(item.name, to: old)
+                }
             }
             throw Failure(.unspecified, error.message, why: error.why, try: error.advice)
         }
         return rollouts
+    }
+
+    /// Tasks may have that value already, and only its driver can renew and retire it.
+    private func hasNewValue(since old: Secret) -> Bool {
+        guard let new = try? SecretCommands.findSecret(old.name, session).secret else { return false }
+        return new.rotation?.error.isEmpty == true && new.newest?.number != old.newest?.number
     }
 
     private func needsRun(_ item: StackDefinition.Item) -> Bool {
