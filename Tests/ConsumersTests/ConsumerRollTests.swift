@@ -99,4 +99,17 @@ import Testing
         let next = notices.beginRestart(of: [], at: Timestamp(seconds: 4))
         #expect(next == [all[0]])
     }
+
+    @Test func `a second bad value fails like the first, and so does a crash long after a signal`() {
+        for start: UInt64 in [10, 20] {
+            step(.seen(sighting(pid: Int32(start))), at: start)
+            step(.stopping(id, Timestamp(seconds: start)), at: start)
+            #expect(crash(at: start + 1) == ["left"])
+            step(.seen(sighting(pid: Int32(start) + 2)), at: start + 2)
+            #expect(crash(at: start + 3) == ["web crashed", "left"])
+        }
+        step(.seen(sighting(pid: 30)), at: 30)
+        step(.stopping(id, Timestamp(seconds: 31)), at: 31)
+        #expect(crash(at: 1000) == ["web crashed", "left"])
+    }
 }

@@ -135,8 +135,9 @@ final class ConsumerFaultsTests {
         try hosts.must(1, "conclave grant rm --force db")
         try hosts.waitFor(2, "docker exec app sh -c '[ -z \"$(ls -A /run/secrets)\" ]'")
         #expect(try hosts.run(2, "\(Self.run) --rm -v db:/run/secrets myapp").output.contains("grant db not found"))
+        try hosts.must(1, "sleep 1; printf key-missed | conclave secret update --monitor 0s --wait password -")
         try hosts.must(1, "conclave grant create db --node w1 --secret password --on-change restart")
-        try hosts.waitFor(2, "docker exec app grep key-4 /run/secrets/password")
+        try hosts.awaitLoaded("key-missed", in: "app")
     }
 
     private func aRollbackRestartsWhatARestartHasEnded() throws {

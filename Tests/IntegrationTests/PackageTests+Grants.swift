@@ -43,6 +43,18 @@ extension PackageTests {
         try hosts.waitFor(2, runsWithTwo)
     }
 
+    func checkUnitsWithoutMainProcess(on hosts: BootedHosts) throws {
+        let start =
+            "systemd-run --no-block -p Requires=conclave-grant@shop.service -p After=conclave-grant@shop.service"
+        try hosts.must(
+            1,
+            "\(start) --unit job -p Type=oneshot sleep 9999 && \(start) --unit script -p Type=forking "
+                + "-p GuessMainPID=no -p ExecReload='/bin/touch /run/reloaded' sh -c 'sleep 9999 &'")
+        try hosts.waitFor(1, "conclave grant ps --no-trunc shop | grep job.service | grep script.service")
+        try hosts.must(1, "echo s3cret3 | conclave secret update --monitor 1s --wait shop-password -")
+        try hosts.must(1, "test -e /run/reloaded && systemctl stop job script && systemctl reset-failed")
+    }
+
     /// curl stands in for the engines, which these hosts do not have.
     func checkPluginSetting(on hosts: BootedHosts) throws {
         func call(_ verb: String) throws -> String {

@@ -148,6 +148,7 @@ struct PackageTests {
         )
         try hosts.must(2, "systemctl start conclave-web && ldd /usr/local/bin/conclaved | grep libsodium")
         try hosts.waitFor(1, reads)
+        try checkUnitsWithoutMainProcess(on: hosts)
         try checkCredentialsAndErrors(on: hosts)
         try checkPluginSetting(on: hosts)
     }

@@ -25,7 +25,8 @@ package struct ConsumerRoll {
     private struct Entry {
         var seen: Sighting
         let since: Moment
-        var isStopping = false
+        /// Until then an end has been asked for. A program may outlive the signal, as a JVM does SIGQUIT.
+        var stopEnd = Moment.zero
         /// Set once the process has ended.
         var verdictDue: Moment?
         var crash: String?
@@ -41,7 +42,7 @@ package struct ConsumerRoll {
     private static let eventTime = Duration.seconds(5)
     /// As for tasks: a consumer that was failing before must run this long to count as sound again.
     private static let recoveryTime = Duration.seconds(5)
-    /// Longer than the delay of a restart.
+    /// Longer than the delay of a restart, and than a stop's grace period.
     private static let failureMemory = Duration.seconds(300)
 
     package init() {}
@@ -59,7 +60,7 @@ package struct ConsumerRoll {
         switch event {
         case .seen(let seen): return seen.pid == 0 ? noteAbsence(seen, at: now) : notePresence(seen, at: now)
         case .stopping(let id, let time):
-            if isAboutPresentProcess(id, time) { entries[id]?.isStopping = true }
+            if isAboutPresentProcess(id, time) { entries[id]?.stopEnd = now + Self.failureMemory }
             return []
         // Nothing tells why it ended, and a needless rollback is the lesser harm.
         case .processEnded(.process(let pid), _): return strike(.process(pid), crash: "has ended", at: now)
@@ -116,12 +117,12 @@ package struct ConsumerRoll {
             byFolder[folder]?.remove(id)
             if byFolder[folder]?.isEmpty == true { byFolder[folder] = nil }
         }
-        if crash == nil, entry.seen.health == .sound { failures[entry.seen.lineage] = nil }
+        if crash == nil || now < entry.stopEnd, entry.seen.health == .sound { failures[entry.seen.lineage] = nil }
         return (crash.map { judgeFailure(of: entry, $0, at: now) } ?? []) + [.left(entry.seen)]
     }
 
     private mutating func judgeFailure(of entry: Entry, _ what: String, at now: Moment) -> [Effect] {
-        guard !entry.isStopping else { return [] }
+        guard now >= entry.stopEnd else { return [] }
         failures = failures.filter { now < $0.value + Self.failureMemory }
         let wasFailing = failures.updateValue(now, forKey: entry.seen.lineage) != nil
         let hasRecovered = entry.seen.health == .sound && now >= entry.since + Self.recoveryTime

@@ -35,6 +35,10 @@ package struct Sighting: Equatable {
     package var isPassing = false
     /// Whether a reload renews a unit's copies of the files.
     package var refreshesCopies = false
+    /// Whether the unit is a job of `Type=oneshot` that has not ended.
+    package var isJob = false
+    /// The control group of an active unit whose main process systemd does not know.
+    package var group: String?
 
     package var container: ContainerState?
     package var check: HealthCheck?

@@ -13,7 +13,7 @@ package struct UnitListing {
 
     /// The command whose output `sightings` reads.
     package static func command(units: [String]) -> [String] {
-        command("MainPID,ActiveState,Result,NRestarts,Job,RefreshOnReload", of: units)
+        command("MainPID,ActiveState,Result,NRestarts,Job,RefreshOnReload,Type,ControlGroup", of: units)
     }
 
     private static func command(_ properties: String, of units: [String]) -> [String] {
@@ -44,7 +44,11 @@ package struct UnitListing {
             var seen = Sighting(.unit(name), name: "unit \(name.prefix(100))")
             let state = unit["ActiveState"] ?? ""
             for folder in folders { seen.folders[folder] = [] }
-            seen.pid = state == "activating" ? 0 : max(0, Int32(unit["MainPID"] ?? "") ?? 0)
+            seen.isJob = state == "activating" && unit["Type"] == "oneshot"
+            seen.pid = state == "activating" && !seen.isJob ? 0 : max(0, Int32(unit["MainPID"] ?? "") ?? 0)
+            if seen.pid == 0, state == "active" || state == "reloading" {
+                seen.group = unit["ControlGroup"].map(String.init)
+            }
             seen.isPassing = state.hasSuffix("activating") || unit["Job"] != nil
             seen.restarts = Int64(unit["NRestarts"] ?? "") ?? 0
             seen.refreshesCopies = unit["RefreshOnReload"]?.contains("credentials") == true

@@ -138,6 +138,13 @@ extension Agent {
             held.files.setAttended(!consumers.isEmpty)
             held.isStale = true
         }
+        // A folder may have been filled again under its consumers. The kernel's start times are a little early.
+        let start = oldest.first?.started.unlessZero?.adding(milliseconds: 1000)
+        let missed = held.files.shown.filter { $0.atStart && $0.swapped > start ?? $0.swapped }.map(\.source)
+        if !missed.isEmpty {
+            held.files.oweNotice(of: missed)
+            held.isStale = true
+        }
         storeTask(held)
         advanceTask(id, at: now, &effects)
     }

@@ -41,6 +41,8 @@ final class ConsumerVisit {
 
     func begin(_ action: ConsumerAction, done: @escaping (Failure?) -> Void) {
         self.done = done
+        // A job runs to its end with what it has read.
+        if seen.isJob, action.isNotice || action == .check { return finish(nil) }
         switch (action, seen.id) {
         case (.signal(let number), _): sendSignal(number)
         case (.reload, .container), (.reload, .process): sendSignal(SIGHUP)

@@ -70,6 +70,7 @@ final class UnitWatch {
     private func finishSurvey(of folders: [GrantPosition], _ units: UnitListing) {
         var isPassing = false
         for var seen in units.sightings(of: dependents) {
+            if let group = seen.group { seen.pid = oldestProcess(in: group) }
             if seen.pid != 0, !Self.runsProgram(seen.pid) {
                 // systemd has yet to note the process's end, or to execute the program.
                 isPassing = true
@@ -83,6 +84,16 @@ final class UnitWatch {
         isAsking = false
         survey(after: isDue ? .zero : isPassing ? pause : Self.longestPause)
         pause = min(pause * 2, Self.passingPause)
+    }
+
+    /// Stands for the main process of an init script's daemon; 0: the group is empty.
+    private func oldestProcess(in group: String) -> Int32 {
+        let lists = ["", "/systemd"].compactMap { SmallFile.text("/sys/fs/cgroup\($0)\(group)/cgroup.procs") }
+        let pids = lists.first?.split(separator: "\n").compactMap { Int32($0) } ?? []
+        let starts = pids.compactMap { pid in
+            (try? runner.host.processes.adoptProcess(pid: pid, startTime: nil)).map { ($0.startTime, pid) }
+        }
+        return starts.min { $0 < $1 }?.1 ?? 0
     }
 
     /// A simple service is active from its fork on, when it has neither its user nor its mounts.
