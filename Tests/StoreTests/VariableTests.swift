@@ -123,7 +123,7 @@ extension Hand {
         grant.task?.grant = GrantSpec()
         verified.task?.program?.reaction = Reaction { ($0.restart, $0.verify) = (true, ["check"]) }
         var twice = verified
-        twice.task?.program?.tty = true
+        twice.task?.program?.terminal = true
         let codes = [grant, verified, twice].map { hand.service($0).failure?.code }
         #expect(codes == [.invalid, .invalid, .unimplemented])
     }

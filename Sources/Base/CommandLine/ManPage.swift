@@ -1,3 +1,5 @@
+import Text
+
 extension Command {
     /// The names that `supportFile` takes.
     package static var supportFiles: [String] { Shell.allCases.map(\.rawValue) + ["man"] }
@@ -6,6 +8,21 @@ extension Command {
     package func supportFile(_ name: String, section: Int = 1) -> String? {
         name == "man"
             ? manualPage(version: programVersion, section: section) : Shell(rawValue: name)?.script(for: self.name)
+    }
+
+    /// The command `completion` of a program for administrators.
+    package static func completion(_ action: Action) -> Command {
+        Command(
+            "completion", "Print a completion script, or the manual page",
+            arguments: [Argument("bash|zsh|fish|man", offering: [.words(supportFiles)])], action: action)
+    }
+
+    /// What that command prints.
+    package func supportFile(askedBy parsed: Parsed<Action>) throws(UsageError) -> String {
+        guard let text = supportFile(parsed.arguments[0], section: 8) else {
+            throw parsed.failure("unknown shell \(parsed.arguments[0].printable)")
+        }
+        return text
     }
 
     /// The manual page of the whole program in roff; one part for each command.

@@ -18,10 +18,7 @@ struct Main {
             """,
         flags: [.truth("version", nil, "Show the version")], action: .showVersion
     ).with(commands: [
-        Command(
-            "completion", "Print a completion script, or the manual page",
-            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
-            action: .showSupportFile),
+        .completion(.showSupportFile),
         command("mariadb", "Make a user of MariaDB for each version", MariaDBRotator.self),
         command("mysql", "Make a user of MySQL for each version", MariaDBRotator.self),
         command("openbao", "Fetch values, logins or certificates from OpenBao", VaultDriver.self),
@@ -65,11 +62,7 @@ struct Main {
         case .showVersion, nil:
             guard parsed.has("version") else { throw parsed.failure("the name of a driver is needed") }
             return "\(declaration.name) \(programVersion)\n"
-        case .showSupportFile:
-            guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
-                throw parsed.failure("unknown shell \(parsed.arguments[0].printable)")
-            }
-            return text
+        case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
         case .drive(let kind):
             restrictProcess()
             let run = try DriverRun(driver: parsed.command.name, settings: kind.settings)

@@ -17,10 +17,7 @@ struct Main {
             """,
         flags: [.truth("version", nil, "Show the version")], action: .showVersion
     ).with(commands: [
-        Command(
-            "completion", "Print a completion script, or the manual page",
-            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
-            action: .showSupportFile),
+        .completion(.showSupportFile),
         Command(
             "names", "Answer DNS queries from the file FOLDER/names",
             discussion: """
@@ -64,11 +61,7 @@ struct Main {
         case .showVersion, nil:
             guard parsed.has("version") else { throw parsed.failure("a command is needed: names or ports") }
             return "\(declaration.name) \(programVersion)\n"
-        case .showSupportFile:
-            guard let text = declaration.supportFile(arguments[0], section: 8) else {
-                throw parsed.failure("unknown shell \(arguments[0])")
-            }
-            return text
+        case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
         case .serveNames:
             let parts = arguments[1].split(separator: ":", omittingEmptySubsequences: false)
             guard parts.count == 2, let port = UInt16(parts[1]), port != 0,

@@ -31,10 +31,7 @@ struct Main {
             .truth("version", nil, "Show the version"),
         ], action: .serve
     ).with(commands: [
-        Command(
-            "completion", "Print a completion script, or the manual page",
-            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
-            action: .showSupportFile)
+        .completion(.showSupportFile)
     ])
 
     static func main() {
@@ -55,10 +52,7 @@ struct Main {
         case .help(let text): return text
         case .run(let parsed) where parsed.has("version"): return "\(declaration.name) \(programVersion)\n"
         case .run(let parsed) where parsed.command.action == .showSupportFile:
-            guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
-                throw parsed.failure("unknown shell \(parsed.arguments[0])")
-            }
-            return text
+            return try declaration.supportFile(askedBy: parsed)
         case .run(let parsed): try serve(parsed)
         }
     }

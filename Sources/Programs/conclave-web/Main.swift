@@ -37,10 +37,7 @@ struct Main {
         examples: [Example("conclave-web --token-file token", "Serve on 127.0.0.1:9377")],
         flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .serve
     ).with(commands: [
-        Command(
-            "completion", "Print a completion script, or the manual page",
-            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
-            action: .showSupportFile),
+        .completion(.showSupportFile),
         Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),
     ])
 
@@ -64,11 +61,7 @@ struct Main {
         case .run(let parsed):
             switch parsed.command.action {
             case .showDefaults: return settings.commentedFile
-            case .showSupportFile:
-                guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
-                    throw parsed.failure("unknown shell \(parsed.arguments[0])")
-                }
-                return text
+            case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
             case .serve, nil:
                 try settings.checkVariables(programEnvironment())
                 try serve(try settings.complete(parsed, environment: environmentVariable))
