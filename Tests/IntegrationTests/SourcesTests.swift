@@ -93,5 +93,24 @@ struct SourcesTests {
         #expect(try cluster.ask("exec shop_app.1 cat /run/secrets/user").output == "two")
         #expect(try eventually { try leases(cluster) == ["2"] })
         #expect(try cluster.ask("stack rm shop").code == 0 && leases(cluster) == [])
+
+        // Of two secrets that get drivers, the second fails.
+        for isDriven in [false, true] {
+            let source = isDriven ? "{driver: script, x-seeds: [code]}" : "{content: plain}"
+            let file = """
+                services:
+                  app: {x-conclave-process: true, command: [sleep, "1"], deploy: {replicas: 0}, secrets: [a, b]}
+                secrets:
+                  a: \(source)
+                  b: \(source)
+                  code: {content: '[ $$CONCLAVE_SECRET = two_a ] && lease a && echo new'}
+                """
+            #expect(try cluster.ask("stack deploy -c - two", input: file).code == (isDriven ? 1 : 0))
+        }
+        #expect(
+            try cluster.ask("secret ls --format {{.Name}}:{{.Driver}}").lines == [
+                "two_a:script", "two_b:", "two_code:",
+            ])
+        #expect(try cluster.ask("stack rm two").code == 0 && leases(cluster) == [])
     }
 }
