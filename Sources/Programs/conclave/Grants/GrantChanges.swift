@@ -42,14 +42,15 @@ enum GrantChanges {
         flags: GrantFlags.update, arguments: [Argument("GRANT", offering: [.grants])]
     ) { session throws(Failure) in
         let grant = try GrantCommands.findGrant(session.parsed.arguments[0], session).service ?? Service()
+        let (id, isUpdating) = (grant.id, grant.updateStatus?.state == .updating)
         var replace = ReplaceService()
-        replace.reference = grant.id.description
+        replace.reference = id.description
         replace.expected = session.parsed.number("revision").map { Index($0) } ?? grant.meta?.specRevision ?? .zero
         replace.spec = try GrantFlags.changeSpec(grant.spec ?? ServiceSpec(), session)
         if session.parsed.has("dry-run") { return try session.showPreview(PreviewChange { $0.service = replace }) }
         let reply = try session.askDaemon(.replaceService(replace))
         session.print(session.parsed.arguments[0])
-        return reply.unchanged && grant.updateStatus?.state != .updating ? 0 : try awaitFolders(of: grant.id, session)
+        return reply.unchanged && !isUpdating ? 0 : try awaitFolders(of: id, session)
     }
 
     /// Waits until the planner has seen every reachable folder with the grant's files, and returns the exit code.
