@@ -164,6 +164,7 @@ extension GoldenVectors {
         program.sysctls["net.core.somaxconn"] = "1024"
         program.dns = DNSConfig { $0.servers = ["192.0.2.53"] }
         program.devices = [Device { $0.source = "/dev/fuse" }]
+        program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
         return [append, heartbeat, program]
     }
 
