@@ -33,7 +33,7 @@ struct ConsumerPagesTests {
         try hosts.must(1, "echo own | docker secret create own - && docker volume create taken")
         let cases = [
             ("lost", "src=no,dst=/s", "grant no not found"),
-            ("clash", "src=taken,dst=/s,volume-opt=grant=db", "already exists"),
+            ("clash", "src=taken,dst=/s,volume-opt=grant=db", "already has volume"),
             ("below", "src=db,dst=/run/secrets --secret own", "read-only file system"),
             ("beside", "src=db,dst=/s --env AT=/s --secret own", "Running  *Running"),
         ]
