@@ -66,7 +66,20 @@ struct SourcesTests {
         let adoption = try cluster.ask("secret update --driver script --seed code=code --with other=other plain")
         #expect(adoption.errors.contains("prepare failed"), "\(adoption.all)")
         #expect(try cluster.ask("secret ls --format {{.Name}}").lines == ["code", "db", "plain", "user"])
-        #expect(try cluster.ask("secret rm -d db user code").code == 0)
+        try give("echo app | tee $CONCLAVE_VALUES/username")
+        #expect(try cluster.ask("secret create --driver script --seed code=code --with username=who login").code == 0)
+        let service = "service create -d --replicas 0 --name half --secret"
+        let hints = [
+            ("\(service) login,env=P --process -- true", "source=login"),
+            ("\(service) source=login,type=env --process -- true", "env=NAME"),
+            ("\(service) login --process -- true", "has login without who"),
+            ("secret rm -d who", "has left the set of login"),
+            ("secret update --template-driver golang plain", "another name"),
+            ("secret update --from-command yes|head plain", "--generate"),
+        ]
+        for (line, hint) in hints { #expect(try cluster.ask(line).errors.contains(hint), "\(line)") }
+        #expect(
+            try cluster.ask("service rm half").code == 0 && cluster.ask("secret rm -d login db user code").code == 0)
     }
 
     @Test func `a stack's drivers run before its services exist, never for a dry run, and retire with it`() throws {

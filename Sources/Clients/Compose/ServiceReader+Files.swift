@@ -70,7 +70,13 @@ extension ServiceReader {
     }
 
     private func readVariable(_ inner: inout Section, _ reaction: Reaction?) -> String {
-        guard let name = inner.text("x-env") else { return "" }
+        guard let name = inner.text("x-env") else {
+            let meant = { (key: String) in key == "env" || key.hasPrefix("x-env") || key.sorted() == "x-env".sorted() }
+            for key in inner.mapping.pairs.map(\.key) where meant(key) {
+                report.warning(inner.mark(of: key), "\(inner.name(key.printable)) gives no variable; write x-env")
+            }
+            return ""
+        }
         if !FileTarget.isVariableName(name) {
             report.error(
                 inner.mark(of: "x-env"), "\(inner.name("x-env")) must be a variable's name, such as DB_PASSWORD")

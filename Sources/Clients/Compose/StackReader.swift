@@ -203,7 +203,10 @@ package struct StackReader {
             sources.removeFirst()
         }
         if sources.count != 1 {
-            report.error(item.mark, "\(section.path) needs exactly one of file, environment, content or external")
+            report.error(
+                item.mark,
+                "\(section.path) needs exactly one of file, environment, content, x-from-command, external or a secret's driver"
+            )
         }
         item.source = sources.first ?? .external
     }

@@ -212,7 +212,7 @@ private struct YAMLReader {
             let (event, mark) = try nextEvent()
             if case .close = event { break }
             guard case .scalar(let key) = try node(event, mark, depth: depth + 1).content else {
-                throw ComposeError(mark, "a key must be a string")
+                throw ComposeError(mark, "a key must be a string; put quotes around a value that begins with {{")
             }
             let (second, location) = try nextEvent()
             let value = try node(second, location, depth: depth + 1)

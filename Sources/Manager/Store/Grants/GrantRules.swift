@@ -37,7 +37,9 @@ enum GrantRules {
         guard !target.isVariable, !target.name.hasPrefix("/") else {
             throw Failure(
                 .invalid, "invalid target '\(target.label)': a grant gives only files in its folder",
-                why: "each consumer chooses where that folder appears", try: "a relative path, as target=\(file.name)")
+                why: "each consumer chooses where that folder appears",
+                try: target.isVariable
+                    ? "leave env= out; only a service gets variables" : "a relative path, as target=\(file.name)")
         }
         guard file.reaction?.restart != true else {
             throw Failure(

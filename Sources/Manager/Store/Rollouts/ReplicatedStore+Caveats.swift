@@ -11,7 +11,9 @@ extension ReplicatedStore {
             switch change.object {
             case .service(let id) where change.name.grantName != nil: services[id].map(grantCaveats) ?? []
             case .service(let id):
-                services[id].map { portCaveats($0) + (blindVerificationCaveat($0).map { [$0] } ?? []) } ?? []
+                services[id].map {
+                    portCaveats($0) + loginCaveats($0) + (blindVerificationCaveat($0).map { [$0] } ?? [])
+                } ?? []
             case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .cluster, .node, .secret, .config, .task: []
@@ -36,6 +38,16 @@ extension ReplicatedStore {
         return "on \(Self.list(blind.map(shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
+    }
+
+    private func loginCaveats(_ service: Service) -> [String] {
+        let ids = (service.spec?.task).secretIDs
+        return ids.compactMap { id -> String? in
+            guard let head = secrets[id], let name = head.rotationSpec.members["username"],
+                let user = secret(named: name), !ids.contains(user.id)
+            else { return nil }
+            return "service \(service.name) has \(head.name) without \(name), the user's name that may change with it"
+        }
     }
 
     /// The tasks that replace those of an updated service have no place to verify in before their programs run.

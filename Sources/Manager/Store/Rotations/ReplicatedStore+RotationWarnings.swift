@@ -25,8 +25,9 @@ extension ReplicatedStore {
         guard let status = secret.rotation else { return nil }
         let subject = "the rotation of \(secret.name)"
         guard status.error.isEmpty else {
+            let error = status.error.replacing(" why: ", with: ": ").replacing(" try: ", with: "; try: ")
             return
-                "\(subject) has failed \(status.failures == 1 ? "once" : "\(status.failures) times"): \(status.error)"
+                "\(subject) has failed \(status.failures == 1 ? "once" : "\(status.failures) times"): \(error)"
         }
         guard secret.isRotationOverdue(at: time), let due = secret.nextRotation else {
             return status.warning.isEmpty ? nil : "secret \(secret.name): \(status.warning)"

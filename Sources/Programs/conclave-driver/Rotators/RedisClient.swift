@@ -33,7 +33,9 @@ struct RedisClient {
         }
         // With its commands on standard input, redis-cli exits with 0 whatever happens.
         guard !answer.isEmpty, result.exitCode == 0 else {
-            throw Failure("Redis at \(host) can't be reached", why: result.errors, try: DatabaseAccess.reachAdvice)
+            throw Failure(
+                "Redis at \(host) can't be reached", why: result.errors.lines.first ?? "",
+                try: DatabaseAccess.reachAdvice)
         }
         if let error {
             let command = words.prefix(2)

@@ -65,7 +65,11 @@ extension VaultDriver {
         guard version != nil || run["version"].isEmpty else { throw Failure("version is not a number") }
         let data = try readData(query: version.map { "?version=\($0)" } ?? "")
         guard let content = data["data"], let names = content.object?.keys, data["metadata"] != nil else {
-            throw Failure("\(path.text) is not a value of KV version 2", try: "--driver-opt path=MOUNT/data/NAME")
+            throw Failure(
+                "\(path.text) is not a value of KV version 2",
+                try:
+                    "--driver-opt path=MOUNT/data/NAME; a mount of version 1 needs vault kv enable-versioning MOUNT first"
+            )
         }
         // Even a lone field is not guessed: one day it may be another, or have a neighbour.
         guard !run["field"].isEmpty else {

@@ -34,7 +34,7 @@ extension Session {
             printNote("\(versions): staged; begin its rollout with: conclave \(kind) rollout resume \(name)")
         } else if !reply.unchanged {
             printNote(
-                "\(versions): running tasks get it in place; where a service has no on-change, a program that read the file at its start keeps the old value"
+                "\(versions): running tasks get it in place, or by a restart if it is a variable; where a service has no on-change, a program that read the file at its start keeps the old value"
             )
             printNote("follow it with: conclave \(kind) rollout inspect --wait \(name)")
         }

@@ -72,6 +72,9 @@ struct CommandValues {
             switch try SecretInput.readOutput(of: member.command.words, in: member.command.folder, limit: limit) {
             case (let output?, .exited(0)): return output
             case (nil, .exited(0)): why = "it wrote nothing to its standard output"
+            case (_, .exited(141)):
+                why =
+                    "it ended with exit code 141: a part of its pipe was cut off, as by head; for a random value use --generate"
             case (_, .exited(let code)): why = "it ended with exit code \(code)"
             case (_, .signalled(let signal)): why = "it was ended by signal \(signal)"
             case (_, .unknown): why = "its exit code is not known"

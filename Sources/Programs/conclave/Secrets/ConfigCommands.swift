@@ -46,7 +46,7 @@ enum ConfigCommands {
             FILE or "-", only settings change.
             """,
         examples: [Example("conclave config update --wait site site.conf", "Store new data, and follow its rollout")],
-        flags: RolloutFlags.update,
+        flags: RolloutFlags.update, refused: TemplateFlag.refusedInUpdate,
         arguments: [Argument("CONFIG", offering: [.configs]), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let parsed = session.parsed

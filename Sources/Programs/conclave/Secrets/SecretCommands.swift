@@ -167,6 +167,7 @@ enum SecretCommands {
         ],
         flags: [SetUpdate.flag, CommandValues.flag, CommandValues.allowFlag, RolloutFlags.generate, RolloutFlags.hook]
             + RolloutFlags.update + RotationFlags.update + [RotateCommand.detach],
+        refused: TemplateFlag.refusedInUpdate,
         arguments: [
             Argument("SECRET", .optional, offering: [.secrets]), Argument("FILE|-", .optional, offering: [.files]),
         ]

@@ -52,6 +52,11 @@ enum SecretRemoval {
                 members.formUnion([member.name, member.id.description])
                 session.printNote("\(member.name) belonged to its set, and is removed too")
             }
+            if !secret.head.isEmpty, !session.parsed.arguments.contains(secret.head) {
+                session.printWarning(
+                    "\(secret.name) has left the set of \(secret.head). If its driver needs that field, rotations fail "
+                        + "until: conclave secret update --with FIELD=\(secret.name) \(secret.head)")
+            }
             if isValid {
                 let program = secret.hook.isEmpty ? "driver \(secret.driverName)" : "hook \(secret.hook)"
                 session.printWarning(

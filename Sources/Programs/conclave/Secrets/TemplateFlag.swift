@@ -7,6 +7,11 @@ enum TemplateFlag {
     static let flag = Flag.text(
         "template-driver", nil, "string", "With golang, the content is a template that is filled in for each task")
 
+    static let refusedInUpdate = [
+        "template-driver":
+            "a template stays one without it; to make one of a plain object, create it under another name"
+    ]
+
     static func driver(_ session: Session) -> Driver? {
         session.parsed.text("template-driver").flatMap { name in name.isEmpty ? nil : Driver { $0.name = name } }
     }

@@ -60,7 +60,9 @@ struct FileReference {
         let field = field.hasPrefix("verify:") ? "verify=" + field : field
         let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2 else {
-            throw Failure(.invalid, "invalid field '\(field.printable)' must be a key=value pair")
+            throw Failure(
+                .invalid, "invalid field '\(field.printable)' must be a key=value pair",
+                try: source.isEmpty ? "source=\(field.printable), if that is the \(kind)'s name" : "")
         }
         switch parts[0].lowercased() {
         case "source", "src": source = parts[1]
@@ -84,7 +86,10 @@ struct FileReference {
                 throw Failure(.invalid, "invalid timeout in \(kind) request: \(parts[1].printable)", try: "timeout=30s")
             }
             reaction.timeoutMilliseconds = UInt64(nanoseconds / 1_000_000)
-        default: throw Failure(.invalid, "invalid field in \(kind) request: \(parts[0].printable)")
+        default:
+            throw Failure(
+                .invalid, "invalid field in \(kind) request: \(parts[0].printable)",
+                try: field == "type=env" ? "env=NAME in place of type=env and target=NAME" : "")
         }
     }
 
