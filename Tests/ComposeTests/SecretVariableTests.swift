@@ -29,4 +29,10 @@ import Testing
         let read = ReadStack(service: "secrets: [db]", "secrets: {db: {external: true, x-env: PW}}")
         #expect(read.isTaken && read.says("x-env", "beside source"), "\(read.said)")
     }
+
+    @Test(arguments: ["env", "x-evn", "x-environment"])
+    func `a misspelt key gets a hint`(key: String) {
+        let read = ReadStack(service: "secrets: [{source: db, \(key): PW}]", Self.declared)
+        #expect(read.says("write x-env"), "\(read.said)")
+    }
 }

@@ -7,7 +7,7 @@ struct Section {
     /// The section's path in the file, such as `services.web.deploy`.
     let path: String
     let mark: Mark
-    private let mapping: YAMLMapping
+    let mapping: YAMLMapping
     private var taken: Set<String> = []
     let report: Report
 

@@ -72,6 +72,9 @@ package struct RotationAdmission {
             var failure = error
             if (try? Schedule(rotation.cronText)) == nil {
                 failure.message = "invalid schedule \(rotation.schedule.quoted)"
+                if rotation.cronText != rotation.schedule {
+                    failure.why = "an interval has whole numbers with w, d, h, m or s"
+                }
                 failure.advice = "30d, 12h, \"30 2 * * sun\" for 02:30 on Sundays, expiry or never"
             }
             throw failure
