@@ -512,7 +512,9 @@ struct EngineTests {
             ContainerRecord(parsing: text("\(task.stateDirectory)/container") ?? "").watchdog
         }
         let watchdog = try #require(noted())
-        #expect(text("/proc/\(watchdog.pid)/cmdline")?.contains("folder=\(node.tasks)/\(task.task)\0") == true)
+        // A process has no command line until the kernel has finished its exec.
+        let folder = "folder=\(node.tasks)/\(task.task)\0"
+        #expect(node.eventually { text("/proc/\(watchdog.pid)/cmdline")?.contains(folder) == true })
         node.replaceAgent(keeping: [task.task])
         node.adopt(task)
         node.wait { node.pid(task) != nil }
