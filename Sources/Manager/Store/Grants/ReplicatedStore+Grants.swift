@@ -120,6 +120,24 @@ extension ReplicatedStore {
         return "on " + (parts.isEmpty ? "all nodes" : parts.joined(separator: ","))
     }
 
+    /// The grants that a node can't hold; at most ten.
+    func grantWarnings() -> [String] {
+        let grants = grantIDs.compactMap { services[$0] }
+        let old = grants.isEmpty ? [] : allNodes.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
+        var warnings: [String] = []
+        for grant in grants where warnings.count < 10 {
+            let subject = grant.name.asServiceOrGrant
+            let failed = tasks(of: grant.id).last { $0.status?.state == .failed || $0.status?.state == .rejected }
+            if let failed, let node = nodes[failed.nodeID] {
+                warnings.append(
+                    "a folder of \(subject) has failed on \(shownName(node)): \(failed.status?.error ?? "")")
+            } else if let node = old.first(where: GrantNodes(grant).includes) {
+                warnings.append("\(shownName(node)) can't hold \(subject) before an upgrade")
+            }
+        }
+        return warnings
+    }
+
     func grantCaveats(_ grant: Service) -> [String] {
         let members = allNodes.filter(GrantNodes(grant).includes)
         guard !members.isEmpty else { return ["no node is in \(grant.name.asServiceOrGrant) at present"] }

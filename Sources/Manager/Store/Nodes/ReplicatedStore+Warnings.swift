@@ -30,7 +30,7 @@ extension ReplicatedStore {
             else {
                 return nil
             }
-            return "the retire hook of \(secret.name)@\(call.version) failed \(error)"
+            return "the retire hook of \(secret.name)@\(call.version) failed \(error.asOneSentence)"
         }
         let held = releasableSources.lazy.compactMap(versioned).compactMap { object -> String? in
             if let service = keptCredentials(of: object).first?.task.serviceName {
@@ -49,8 +49,9 @@ extension ReplicatedStore {
             return
                 "the old versions of \(object.name) are kept because task \(task.name) is behind, or has not reported"
         }
+        let others = rotationWarnings(at: time) + grantWarnings()
         return Array(expiring.prefix(10)) + Array(paused.prefix(10)) + behindWarnings(ledger)
-            + Array(unretired.prefix(10)) + Array(held.prefix(10)) + rotationWarnings(at: time)
+            + Array(unretired.prefix(10)) + Array(held.prefix(10)) + others
     }
 
     private func pauseWarning(_ rollout: Rollout) -> String {

@@ -25,7 +25,7 @@ extension ReplicatedStore {
         guard let status = secret.rotation else { return nil }
         let subject = "the rotation of \(secret.name)"
         guard status.error.isEmpty else {
-            let error = status.error.replacing(" why: ", with: ": ").replacing(" try: ", with: "; try: ")
+            let error = status.error.asOneSentence
             return
                 "\(subject) has failed \(status.failures == 1 ? "once" : "\(status.failures) times"): \(error)"
         }
@@ -37,4 +37,9 @@ extension ReplicatedStore {
             ?? (seedVersions(of: secret) == nil ? "one of its seeds has no valid value" : status.warning)
         return "\(subject) is overdue since \(due.wholeSecondsText)" + (why.isEmpty ? "" : ": \(why)")
     }
+}
+
+extension String {
+    /// A driver's message, whose lines were joined by spaces.
+    var asOneSentence: String { replacing(" why: ", with: ": ").replacing(" try: ", with: "; try: ") }
 }

@@ -27,7 +27,8 @@ extension ReplicatedStore {
     /// Why no value may be made now; `nil`: one may.
     package func rotationObstacle(of secret: Secret) -> String? {
         secret.versions.count < StoreLimits.rotatedVersions && nextNumber(of: secret) != 0
-            ? nil : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet"
+            ? nil
+            : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet try: conclave status"
     }
 
     /// A rollout under way holds rotations back, unless it is paused and has no way back.

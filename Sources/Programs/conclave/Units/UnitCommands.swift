@@ -46,7 +46,7 @@ enum UnitCommands {
             try disk.replace(dropIn.path, with: Bytes(utf8: text), mode: 0o644)
         }
         if parsed.has("credentials") {
-            session.printNote("credentials are copies: the grant needs --on-change restart for a new version to arrive")
+            session.printNote("credentials are copies: a new version arrives only if the grant has --on-change restart")
         }
         return try applyChange(of: dropIn, by: "restart", session)
     }
