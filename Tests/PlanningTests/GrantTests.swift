@@ -200,4 +200,17 @@ extension World {
             #expect(outcome.failure?.message.contains(words) == true, "\(words)")
         }
     }
+
+    @Test func `the status names a failed folder, and a node that is too old`() {
+        var world = World(grant: { _ in })
+        world.demand(["a"], on: 1)
+        var change = TaskChange { $0.id = world.folders[0].id }
+        change.status = TaskStatus { ($0.state, $0.error) = (.failed, "no space") }
+        world.run(.changeTasks(ChangeTasks { $0.changes = [change] }))
+        world.set(2, .ready, level: 0)
+        #expect(
+            world.store.versionWarnings(at: world.now, observed: [:], ledger: [:]) == [
+                "a folder of grant web has failed on n1: no space", "n2 can't hold grant web before an upgrade",
+            ])
+    }
 }

@@ -124,18 +124,20 @@ extension ReplicatedStore {
     func grantWarnings() -> [String] {
         let grants = grantIDs.compactMap { services[$0] }
         let old = grants.isEmpty ? [] : allNodes.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        var warnings: [String] = []
-        for grant in grants where warnings.count < 10 {
+        let failures = grants.compactMap { tasks(of: $0.id).compactMap(folderWarning).last }
+        let waiting = grants.compactMap { grant -> String? in
             let subject = grant.name.asServiceOrGrant
-            let failed = tasks(of: grant.id).last { $0.status?.state == .failed || $0.status?.state == .rejected }
-            if let failed, let node = nodes[failed.nodeID] {
-                warnings.append(
-                    "a folder of \(subject) has failed on \(shownName(node)): \(failed.status?.error ?? "")")
-            } else if let node = old.first(where: GrantNodes(grant).includes) {
-                warnings.append("\(shownName(node)) can't hold \(subject) before an upgrade")
-            }
+            let names = old.filter(GrantNodes(grant).includes).map(shownName)
+            return names.isEmpty ? nil : "\(Self.list(names)) can't hold \(subject) before an upgrade"
         }
-        return warnings
+        return Array((failures + waiting).prefix(10))
+    }
+
+    private func folderWarning(_ task: StoredTask) -> String? {
+        let status = task.status ?? TaskStatus()
+        guard status.state == .failed || status.state == .rejected else { return nil }
+        let trouble = taskFailure(of: task, status.error)
+        return "a folder of \(task.serviceName.asServiceOrGrant) has failed on \(trouble.node): \(trouble.reason)"
     }
 
     func grantCaveats(_ grant: Service) -> [String] {

@@ -103,8 +103,8 @@ package struct Placeholders {
                 continue
             }
             if !allowsSecrets, (try? TemplateRules.names(inVariable: String(parts[0]), String(parts[1]))) != nil {
-                throw Failure(
-                    .invalid, "the variable \(parts[0]) can't name a secret or config until all managers are upgraded")
+                throw Self.failure(
+                    "the variable \(parts[0])", "it can't name a secret or config until all managers are upgraded")
             }
             program.environment[place] = "\(parts[0])=\(try fill(String(parts[1]), "the variable \(parts[0])"))"
         }
