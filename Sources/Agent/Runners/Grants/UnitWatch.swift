@@ -12,6 +12,8 @@ final class UnitWatch {
     private let hasSystemd = unsafe access("/run/systemd/system", F_OK) == 0
     private var surveyed: Set<GrantPosition> = []
     private var dependents: [String: [GrantPosition]] = [:]
+    /// Those of them that no gate names any more.
+    private var detached: Set<ConsumerID> = []
     private var timer: (any Platform.Timer)?
     private var pause = Duration.zero
     private var isAsking = false
@@ -47,8 +49,9 @@ final class UnitWatch {
         ask(UnitListing.command(gatesOf: folders)) { [weak self] gates in
             guard let self else { return }
             // A unit keeps its folder until it stops, even if its drop-in is gone; and systemd may forget a stopped one.
-            dependents = dependents.filter { self.runner.roll[.unit($0.key)] != nil }
-                .merging(gates.dependents(of: folders)) { $1 }
+            let named = gates.dependents(of: folders)
+            dependents = dependents.filter { self.runner.roll[.unit($0.key)] != nil }.merging(named) { $1 }
+            detached = Set(dependents.keys.filter { named[$0] == nil }.map(ConsumerID.unit))
             guard !dependents.isEmpty else { return finishSurvey(of: folders, UnitListing(parsing: "")) }
             ask(UnitListing.command(units: dependents.keys.sorted())) { [weak self] in
                 self?.finishSurvey(of: folders, $0)
@@ -71,6 +74,7 @@ final class UnitWatch {
         var isPassing = false
         for var seen in units.sightings(of: dependents) {
             if let group = seen.group { seen.pid = oldestProcess(in: group) }
+            if detached.contains(seen.id), runner.roll[seen.id]?.pid != seen.pid { seen.pid = 0 }
             if seen.pid != 0, !Self.runsProgram(seen.pid) {
                 // systemd has yet to note the process's end, or to execute the program.
                 isPassing = true
