@@ -56,7 +56,8 @@ struct PackageTests {
         try hosts.must(1, "apt-get purge --yes conclave")
         let traces =
             "find /etc /lib/ /run /usr /var/lib -name '*conclave*' -not -path '/run/host/*'; grep conclave- /etc/passwd /etc/group; grep /run/conclave /proc/mounts"
-        #expect(try hosts.run(1, traces).output == "")
+        let left = try hosts.run(1, traces).output
+        #expect(left == "")
     }
 
     @Test func `systemd brings the daemon back after a hang, a read-only disk and a late address`() throws {
