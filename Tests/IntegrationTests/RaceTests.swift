@@ -7,7 +7,7 @@ struct RaceTests {
     /// Starts both commands at once in each of `rounds`; returns their exit codes, one line per round.
     ///
     /// The loop runs in a shell, which starts a command in a fraction of the time that this process would need. On a
-    /// slow machine the loop ends early, after 120 s.
+    /// slow machine the loop ends early, after 120 s and at least 100 rounds.
     private func race(_ cluster: TestCluster, rounds: Int, before: String, _ left: String, _ right: String) throws
         -> [String]
     {
@@ -15,7 +15,7 @@ struct RaceTests {
             a() { "$0" --host "unix://\(cluster.socket("m1"))" "$@"; }
             b() { "$0" --host "unix://\(cluster.socket("m2"))" "$@"; }
             for i in $(seq \(rounds)); do
-                [ "$SECONDS" -lt 120 ] || break
+                [ "$SECONDS" -lt 120 ] || [ "$i" -le 100 ] || break
                 \(before)
                 (\(left)) >/dev/null 2>&1 &
                 one=$!
