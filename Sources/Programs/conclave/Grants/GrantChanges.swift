@@ -18,8 +18,8 @@ enum GrantChanges {
         examples: [
             Example("conclave grant create --node web1 --secret db --on-change reload shop", "For a unit on one node"),
             Example(
-                "conclave grant create --constraint node.labels.tier==web --secret db --owner 999 --mode 0400 shop",
-                "For one user, on the nodes with a label"),
+                "conclave grant create --node w1 --secret db --owner 999 --mode 0400 shop",
+                "For one user"),
         ],
         flags: GrantFlags.create, arguments: [Argument("GRANT")]
     ) { session throws(Failure) in

@@ -24,7 +24,7 @@ enum UnitCommands {
             .text("target", nil, "path", "Where the service sees the folder", standard: "/run/secrets"),
             .truth("credentials", nil, "Use LoadCredential= instead of BindReadOnlyPaths="),
             .truth("now", nil, "Also start or restart the service"), FolderWait.runDirectoryFlag,
-        ], arguments: [Argument("GRANT"), Argument("UNIT")]
+        ], arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
         let (parsed, dropIn) = (session.parsed, try namedDropIn(session))
         let target = parsed.text("target") ?? ""
@@ -54,7 +54,7 @@ enum UnitCommands {
     static let detach: Verb = Verb(
         "detach", "Remove the drop-in that \"grant attach\" has written",
         flags: [.truth("now", nil, "Also restart the service, if it runs")],
-        arguments: [Argument("GRANT"), Argument("UNIT")]
+        arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
         let dropIn = try namedDropIn(session)
         guard try onDisk({ disk throws(SystemError) in try disk.remove(dropIn.path) }) else {
@@ -75,7 +75,7 @@ enum UnitCommands {
             An unknown grant, or a node outside the grant, is an error at once. For the daemon or a manager the command \
             waits without a limit, unless --timeout is given.
             """,
-        flags: [FolderWait.runDirectoryFlag], arguments: [Argument("GRANT")]
+        flags: [FolderWait.runDirectoryFlag], arguments: [Argument("GRANT", offering: [.grants])]
     ) { session throws(Failure) in
         let wait = FolderWait(grant: session.parsed.arguments[0], session: session)
         session.print(try wait.awaitFolder(limit: try session.openEndedTimeout()))
