@@ -38,7 +38,7 @@ import Wire
         let monitor = Origin.monitor(uid: 0, gid: 0)
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
-            "watch_events", "list_networks",
+            "watch_events", "list_networks", "list_grants",
         ]
         #expect(try operations { isAllowed($0, monitor) } == expected)
         #expect(!isAllowed(Request { $0.operation = .configs("c") }, monitor))
@@ -48,7 +48,7 @@ import Wire
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
             "watch_events", "get_join_token", "create_backup", "get_unlock_key", "unlock_node", "preview_change",
-            "read_audit", "list_networks", "claim_folder", "unknown",
+            "read_audit", "list_networks", "list_grants", "claim_folder", "unknown",
         ]
         #expect(try operations { !$0.isChange } == expected)
     }
@@ -62,7 +62,9 @@ import Wire
 
     @Test func `a request needs a higher level only for the fields of that level`() throws {
         let ofNetworks: Set = ["put_network", "delete_network", "convert_network", "list_networks"]
-        #expect(try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest } == ofNetworks)
+        #expect(
+            try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest }
+                == ofNetworks.union(["list_grants", "delete_grant"]))
         let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
         let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }
         let put = PutService { $0.spec = spec }

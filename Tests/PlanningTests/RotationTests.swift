@@ -224,9 +224,10 @@ private struct Leader {
         for value: UInt8 in 2...140 {
             leader.wait(60)
             try leader.lease(value)
-            leader.world.report(failing: [1])
+            leader.world.report(failing: [1], on: UInt64(value))
         }
-        #expect(leader.first.newest?.number == 140 && leader.first.rotation?.error == "")
+        #expect(leader.first.newest?.number == 140)
+        #expect(leader.first.completed == 1 && leader.first.rotation?.error == "")
     }
 
     @Test func `a source is asked once its schedule is taken away`() throws {

@@ -42,10 +42,10 @@ extension World {
     }
 
     /// Every running task reports that it has taken its version; those of the slots `failing` fail with version 2.
-    mutating func report(failing: Set<UInt64> = []) {
+    mutating func report(failing: Set<UInt64> = [], on version: UInt64 = 2) {
         for task in running {
             ledger[task.id] = store.versions(for: task).map { given in
-                let isFailed = given.version == 2 && failing.contains(task.slot)
+                let isFailed = given.version == version && failing.contains(task.slot)
                 var line = HeldVersion {
                     ($0.source, $0.version, $0.attempt) = (given.source, given.version, given.attempt)
                 }

@@ -75,7 +75,7 @@ import Wire
     @Test(arguments: [
         ("{{.Node.Name}}", "there is no field .Name; there are: .ID .Hostname .Platform"),
         ("{{.Nod.ID}}", "there is no field .Nod; there are: .Service .Node .Task"),
-        ("{{.Node.ID", "\"}}\" is missing"), ("{{secret \"db\"}}", "until all managers are upgraded"),
+        ("{{.Node.ID", "\"}}\" is missing"), ("{{vault \"db\"}}", "function \"vault\" not defined"),
         ("{{$x := 1}}", "variables are not supported"), ("{{1, 2}}", "\",\" is not understood"),
         (
             "{{printf `a`}}",

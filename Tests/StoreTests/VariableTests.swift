@@ -115,11 +115,15 @@ extension Hand {
     }
 
     @Test func `level 8 refuses what it lacks with the codes of its release`() {
-        var hand = Hand()
-        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.returns }))
+        var (hand, bootstrap) = (Hand(clustered: false), Bootstrap.founder)
+        bootstrap.cluster?.level = FeatureLevel.returns
+        hand.run(.bootstrap(bootstrap))
         _ = hand.secret("db")
         var verified = hand.spec("web", [hand.reference("db")])
-        var grant = verified
+        var (grant, filled) = (verified, verified)
+        filled.task?.program?.environment = [#"A={{secret "db"}}"#]
+        let refusal = hand.service(filled).failure
+        #expect(refusal?.code == .invalid && refusal?.why.contains("until all managers are upgraded") == true)
         grant.task?.grant = GrantSpec()
         verified.task?.program?.reaction = Reaction { ($0.restart, $0.verify) = (true, ["check"]) }
         var twice = verified

@@ -77,6 +77,7 @@ extension MessageKind {
         .of(LogDriver.self), .of(DNSConfig.self), .of(Device.self), .of(JobSpec.self), .of(JobStatus.self),
         .of(TemplateNames.self), .of(VariableTemplate.self),
         .of(NetworkRow.self), .of(NetworkPeer.self), .of(ServiceEndpoint.self), .of(ServiceNames.self),
-        .of(TaskEndpoint.self),
+        .of(TaskEndpoint.self), .of(FolderStatus.self), .of(Consumer.self), .of(GrantSpec.self),
+        .of(GrantRefusals.self), .of(GrantRefusal.self), .of(GrantDemands.self), .of(GrantPosition.self),
     ]
 }
