@@ -72,7 +72,7 @@ extension ServiceReader {
     private func readVariable(_ inner: inout Section, _ reaction: Reaction?) -> String {
         guard let name = inner.text("x-env") else {
             let meant = { (key: String) in key == "env" || key.hasPrefix("x-env") || key.sorted() == "x-env".sorted() }
-            for key in inner.mapping.pairs.map(\.key) where meant(key) {
+            for key in inner.mapping.pairs.map(\.key) where meant(key) && inner.node(key) != nil {
                 let (mark, text) = (inner.mark(of: key), "\(inner.name(key.printable)) gives no variable; write x-env")
                 if key.hasPrefix("x-") { report.warning(mark, text) } else { report.error(mark, text) }
             }
