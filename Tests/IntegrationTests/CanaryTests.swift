@@ -145,9 +145,14 @@ struct CanaryTests {
     private func files(_ cluster: TestCluster, _ canaries: [Canary]) throws -> [String] {
         let paths = try run("/usr/bin/find", [cluster.base.path, "-xdev", "-type", "f"]).lines
         #expect(paths.count > 20)
-        return try paths.flatMap { path in
-            let data = try Data(contentsOf: URL(filePath: path))
-            return canaries.flatMap { $0.forms(in: data) }.map { "\($0) in \(path)" }
+        return try paths.flatMap { path -> [String] in
+            do {
+                let data = try Data(contentsOf: URL(filePath: path))
+                return canaries.flatMap { $0.forms(in: data) }.map { "\($0) in \(path)" }
+            } catch CocoaError.fileReadNoSuchFile {
+                // The daemons are running, and rename their temporary files.
+                return []
+            }
         }
     }
 
