@@ -61,6 +61,17 @@ package struct TaskUsers: Hashable, Sendable {
         return (user.uid, user.gid)
     }
 
+    /// The user and group of the tasks' gateways: the second ID after `range`.
+    ///
+    /// - Throws: if the host has given the ID to an account, which could then reach the engine through a gateway.
+    package func gatewayUser(in files: any Files) throws(SystemError) -> UInt32 {
+        let id = Int(range.upperBound) + 2
+        let owner = try Self.owner(of: id..<id + 1, in: files)
+        if owner == nil, id < UInt32.max { return UInt32(id) }
+        let why = owner.map { "\($0.path) gives it to \($0.account)" } ?? "it is too large"
+        throw SystemError("run a gateway as user", "\(id)", detail: "\(why); end --task-uids two IDs earlier")
+    }
+
     /// The user of the service with this ordinal.
     ///
     /// - Parameter base: where the default range began when the service was created; 0: as today. A range that the

@@ -34,6 +34,8 @@ package struct TaskLaunch: Equatable, Sendable {
     package var stateDirectory = ""
     /// The directories of all daemons on this host, which the task must not see.
     package var maskedPaths: [String] = []
+    /// The socket of the task's gateway: the only path in those directories that a mount may show.
+    package var gatewaySocket: String?
     package init() {}
 }
 

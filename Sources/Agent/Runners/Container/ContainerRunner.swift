@@ -16,9 +16,10 @@ import Text
 /// daemon owns and the container bind-mounts. So tasks survive an engine restart, unless the engine stops them itself.
 package final class ContainerRunner: Runner, TaskKeeper {
     package struct Options {
+        static let usualSockets = ["/var/run/docker.sock", "/run/docker.sock", "/run/podman/podman.sock"]
+
         /// The sockets at which to look for the engine, in order; empty: this node runs no containers.
-        package var sockets: [SocketAddress] = ["/var/run/docker.sock", "/run/docker.sock", "/run/podman/podman.sock"]
-            .map { .unix(path: $0) }
+        package var sockets: [SocketAddress] = Options.usualSockets.map { .unix(path: $0) }
         /// The daemon's state directory, which identifies it among the daemons that share an engine.
         package var stateDirectory: String
         /// Where the engine is tried when it refuses to start tasks; `nil`: it is not.

@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import Gateways
 import Model
 import Platform
 
@@ -47,6 +48,15 @@ package final class EngineFinder {
 
     /// The socket of the node's engine, also while that is away.
     var socket: SocketAddress? { contact?.engine.socket ?? awaited?.socket }
+
+    var surroundings: SocketChoice.Surroundings {
+        func path(_ address: SocketAddress) -> String? { if case .unix(let path) = address { path } else { nil } }
+        var found = SocketChoice.Surroundings()
+        found.engine = socket.flatMap(path)
+        found.expectsEngine = !options.sockets.isEmpty
+        found.usualSockets = options.sockets.compactMap(path) + ContainerRunner.Options.usualSockets
+        return found
+    }
 
     /// A second call changes nothing.
     package func startPolling() {

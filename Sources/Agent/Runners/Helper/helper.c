@@ -8,6 +8,7 @@
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if the agent did not
 //   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
 //   hook  OPTION… -- PROGRAM        on a manager: runs PROGRAM without any privilege, and ends all that it leaves
+//   keep  OPTION… -- PROGRAM ARG…   holds a task's Docker socket, and runs its gateway PROGRAM without any privilege
 //   trial                           exits with 0: the program of a task that only shows that tasks can run
 //   linger | export PATH            in a Docker Swarm, for an import: keeps its task alive; prints a secret's file
 //
@@ -30,6 +31,9 @@
 #include "hookfiles.h"
 #include "hook.h"
 #include "export.h"
+#include "relay.h"
+#include "cell.h"
+#include "keep.h"
 
 __attribute__((noreturn, used)) void enter_program(word *stack) {
     int count = (int)stack[0];
@@ -43,6 +47,7 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "watch")) watch_main(words + 2);
     if (count >= 2 && same(words[1], "replace")) replace_main(words + 2);
     if (count >= 2 && same(words[1], "hook")) hook_main(words + 2, environment);
+    if (count >= 2 && same(words[1], "keep")) keep_main(words + 2);
     if (count == 2 && same(words[1], "trial")) leave(0);
     if (count == 2 && same(words[1], "linger")) linger_main();
     if (count == 3 && same(words[1], "export")) export_main(words[2]);

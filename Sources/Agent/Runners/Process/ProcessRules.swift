@@ -6,6 +6,8 @@ import Text
 struct ProcessRules {
     /// All paths that lead to directories of daemons, or to a procfs.
     let masks: [String]
+    /// The one path below the masks that the task may mount.
+    var gatewaySocket: String?
 
     /// - Throws: an error that names the unsupported feature and the reason.
     func checkSpec(_ spec: TaskSpec) throws(SystemError) {
@@ -71,7 +73,7 @@ struct ProcessRules {
                 MountTable.relativePath(of: $0, below: source) != nil
                     || MountTable.relativePath(of: source, below: $0) != nil
             }
-            guard !isShown else {
+            guard !isShown || source == gatewaySocket else {
                 throw Self.error(
                     "\(mount.source) would expose a daemon's own directory or the host's processes to the task")
             }

@@ -217,7 +217,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
                 "start a task", detail: "a host program can't have a network of the engine: \(other.network)")
         }
         let mounts = launch.spec.program?.mounts ?? []
-        try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch)).checkSpec(launch.spec)
+        try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch), gatewaySocket: launch.gatewaySocket).checkSpec(
+            launch.spec)
         for word in launch.arguments + launch.environment + [launch.hostname, launch.directory ?? ""]
         where word.utf8.contains(0) {
             throw SystemError("start a task", detail: "the command or environment contains a zero byte")

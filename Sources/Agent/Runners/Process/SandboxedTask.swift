@@ -176,7 +176,8 @@ final class SandboxedTask: KeptTask {
         sandbox.masks = runner.masks(launch)
         let program = launch.spec.program ?? ProgramSpec()
         // Checked again: a path may resolve differently now than when the task was prepared.
-        sandbox.mounts = try ProcessRules(masks: sandbox.masks).checkedMounts(program.mounts)
+        let rules = ProcessRules(masks: sandbox.masks, gatewaySocket: launch.gatewaySocket)
+        sandbox.mounts = try rules.checkedMounts(program.mounts)
         sandbox.shmBytes = program.shmBytes
         var files = account.tables
         if !program.hosts.isEmpty {

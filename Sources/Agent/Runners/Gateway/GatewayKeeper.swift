@@ -1,0 +1,125 @@
+import Glibc
+import Model
+import Platform
+
+/// The process that holds one task's Docker socket and runs its gateway, and its folder. `Helper/keep.h`.
+final class GatewayKeeper {
+    private let task: TaskID
+    private let options: GatewayRunner.Options
+    private let host: any Host
+    private var process: (any ProcessHandle)?
+    private var report: (stream: any Connection, content: EndOfStream)?
+
+    /// The gateway's own memory; many times what the view of the largest cluster needs.
+    private static let dataBytes = 2 << 30
+
+    /// The paths that a dynamically linked program needs. The daemon's libraries show where a toolchain's are.
+    private static let systemPaths: [String] = {
+        let usual = ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", "/dev/null", "/dev/urandom"]
+        let folders = (SmallFile.text("/proc/self/maps") ?? "").split(separator: "\n").compactMap { line -> String? in
+            guard line.hasSuffix("/libswiftCore.so"), let first = line.firstIndex(of: "/"),
+                let last = line.lastIndex(of: "/"), first < last
+            else { return nil }
+            return String(line[first..<last])
+        }
+        return usual + folders.prefix(1)
+    }()
+
+    init(of task: TaskID, options: GatewayRunner.Options, host: any Host) {
+        self.task = task
+        self.options = options
+        self.host = host
+    }
+
+    private var folder: String { "\(options.folder)/\(task)" }
+    private var recordPath: String { "\(folder)/keeper" }
+    private var hasEndedWithTask: Bool { HostPath.facts(of: "\(folder)/ended") != nil }
+    var socketPath: String { "\(folder)/docker.sock" }
+    var isLost: Bool { process == nil && !hasEndedWithTask }
+
+    /// - Parameter done: gets the reason of a failure; `nil`: the socket listens, and the gateway is known to run.
+    func startKeeper(engine: String?, done: @escaping (String?) -> Void) {
+        guard let program = HostPath.besideDaemon("conclave-gateway") else {
+            return done(
+                "conclave-gateway is not installed beside conclaved; the package has it, the static tarball not")
+        }
+        do throws(SystemError) {
+            let stream = try spawnKeeper(arguments(program, user: try options.user.get(), engine: engine))
+            let content = EndOfStream { [weak self] in
+                guard let bytes = self?.report.take()?.content.content else { return }
+                let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+                done(lines.last == "ready" ? nil : HelperReport.reason(lines.first ?? "its keeper was killed"))
+            }
+            report = (stream, content)
+            content.connection = stream
+            stream.startEvents(content)
+        } catch {
+            done("\(error)")
+        }
+    }
+
+    /// Looks for the keeper of an earlier daemon. `false`: the task has had none in this boot.
+    func adoptKeeper() -> Bool {
+        let words = (SmallFile.text(recordPath) ?? "").split(separator: " ", omittingEmptySubsequences: false)
+        guard words.count == 3, words[2] == Boot.id, let pid = Int32(words[0]), let start = UInt64(words[1]) else {
+            return false
+        }
+        process = try? host.processes.adoptProcess(pid: pid, startTime: start)
+        return true
+    }
+
+    /// Calls `body` if the keeper ends before its task.
+    func onLoss(_ body: @escaping () -> Void) {
+        process?.onExit { [weak self] _ in if self?.hasEndedWithTask == false { body() } }
+    }
+
+    /// After a failure, the keeper still ends with the task's cleanup.
+    func tieKeeper(to pid: Int32) {
+        try? SmallFile.replace("\(folder)/task", Array("\(pid)".utf8))
+        _ = try? process?.signal(SIGUSR1)
+    }
+
+    func removeKeeper() {
+        process.take()?.killWithGroup()
+        try? host.files.removeTree(folder)
+    }
+
+    private func arguments(_ program: String, user: UInt32, engine: String?) -> [String] {
+        var words = ["conclave-keeper", "keep", "uid=\(user)", "gid=\(user)", "program=\(program)"]
+        words.append("limit=\(RLIMIT_DATA.rawValue):\(Self.dataBytes):\(Self.dataBytes)")
+        words.append("discovery=\(options.discoverySocket)")
+        words += Self.systemPaths.map { "show=\($0)" }
+        if let engine { words.append("engine=\(engine)") }
+        words += ["--", "/conclave-gateway", "task", "\(task)", "--host", "unix:///relays/discovery.sock"]
+        return engine == nil ? words : words + ["--engine", "unix:///relays/engine.sock"]
+    }
+
+    /// - Returns: the keeper's standard error.
+    private func spawnKeeper(_ arguments: [String]) throws(SystemError) -> any Connection {
+        let processes = host.processes
+        for path in [options.folder, folder] where !NameResolution.isFolder(path) {
+            try host.files.makeDirectory(path, mode: 0o700)
+        }
+        var request = SpawnRequest(program: try Helper.path(on: host), arguments: arguments, environment: [])
+        let nothing = try processes.openFile("/dev/null", append: true)
+        defer { processes.closeDescriptor(nothing) }
+        let pipe = try processes.openPipe()
+        defer { processes.closeDescriptor(pipe.write) }
+        request.directory = folder
+        request.descriptors = [(0, nothing), (1, nothing), (2, pipe.write)]
+        do throws(SystemError) { try recordKeeper(try processes.spawn(request)) } catch {
+            processes.closeDescriptor(pipe.read)
+            throw error
+        }
+        return try processes.openPipeStream(pipe.read)
+    }
+
+    private func recordKeeper(_ started: any ProcessHandle) throws(SystemError) {
+        process = started
+        // Reaps the keeper, also after it was removed.
+        started.onExit { _ in }
+        do { try SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(Boot.id)".utf8)) } catch {
+            throw SystemError("write", recordPath, detail: "\(error)")
+        }
+    }
+}
