@@ -29,13 +29,16 @@ struct PackageTests {
         #expect(refusal.all.contains("apt install redis-tools"), "\(refusal.all)")
         #expect(
             try hosts.must(
-                1, "systemd-analyze verify --man=no conclave{d,-tasks,-web,-volumes{,-setting},-grant@a}.service")
+                1,
+                "systemd-analyze verify --man=no conclave{d,-tasks,-web,-{gateway,volumes}{,-setting},-grant@a}.service"
+            )
                 == "")
         try hosts.must(
             1,
             "systemd-analyze security --threshold 76 conclaved && systemd-analyze security --threshold 15 conclave-web")
         try hosts.must(
             1, "systemctl enable --now conclave-web && echo 'log-level = debug' >>/etc/conclave/conclaved.conf")
+        try startGateways(on: hosts)
 
         let before = (task: try hosts.must(1, task), daemon: try hosts.must(1, daemon))
         try hosts.must(
@@ -44,6 +47,7 @@ struct PackageTests {
         )
         try hosts.waitFor(1, reads + " && systemctl is-active conclave-web")
         #expect(try hosts.must(1, task) == before.task && hosts.must(1, daemon) != before.daemon)
+        try checkUpgradedGateways(on: hosts)
 
         try hosts.must(1, "apt-get remove --yes conclave")
         #expect(try hosts.run(1, "\(task) || pgrep conclave || grep /run/conclave/tasks/ /proc/mounts").output == "")
@@ -147,7 +151,7 @@ struct PackageTests {
             2,
             "tar -xf \(name).tar.gz && apt-get install --yes libsodium23 libuv1 libyaml-0-2 libmicrohttpd12 && \(name)/install"
         )
-        try hosts.must(2, "systemctl start conclave-web && ldd /usr/local/bin/conclaved | grep libsodium")
+        try hosts.must(2, "systemctl start conclave-{gateway,web} && ldd /usr/local/bin/conclaved | grep libsodium")
         try hosts.waitFor(1, reads)
         try checkUnitsWithoutMainProcess(on: hosts)
         try checkCredentialsAndErrors(on: hosts)
