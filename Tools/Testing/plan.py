@@ -17,7 +17,8 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
 HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
-HEAVY += ["ConsumerFaults", "ConsumerPages"]
+HEAVY += ["GatewayClients", "GatewayDiscovery"]
+HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Article", "Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 HEAVY += ["ShippedDrivers"]

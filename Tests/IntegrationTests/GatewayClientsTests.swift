@@ -1,0 +1,51 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Runs one file of `Tests/Gateway`.
+private func expectGatewayCases(_ cases: String) throws {
+    let script = Repository.root.appending(path: "Tests/Gateway/run.py").path
+    let finished = try run("/usr/bin/python3", [script, cases], environment: ["CONCLAVE_BIN": productsFolder.path])
+    #expect(finished.code == 0, "\(finished.all)")
+}
+
+private let dockerRecordings = VectorFolder(external: "docker-api")
+
+/// Installs Ansible. Only an unreachable PyPI gives `false`: any other failure is for the test to report.
+private func canInstallAnsible() throws -> Bool {
+    let root = Repository.root.path
+    return try run(root + "/Tools/Support/with-pypi", [root + "/Tests/Gateway", "-c", ""]).code != 75
+}
+
+/// A host's `conclave-gateway` with Docker's real clients.
+@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+struct GatewayClientsTests {
+    @Test(.enabled(if: dockerRecordings.exists, "\(dockerRecordings.skipReason)"))
+    func `the recordings of a real Swarm replay`() throws { try expectGatewayCases("replay") }
+
+    @Test func `the docker command works unmodified`() throws { try expectGatewayCases("commands") }
+
+    @Test(.enabled(if: try canInstallAnsible(), "PyPI can't be reached"))
+    func `Ansible and the library for Python get back what they put`() throws { try expectGatewayCases("libraries") }
+}
+
+/// The cases that need no container engine.
+@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+struct GatewayRequestsTests {
+    @Test func `the socket admits operators and names them`() throws { try expectGatewayCases("admission") }
+
+    @Test func `bad input costs other clients nothing`() throws { try expectGatewayCases("inputs") }
+
+    @Test func `updates keep what Docker's JSON can't say`() throws { try expectGatewayCases("specs") }
+}
+
+/// The socket in a task.
+@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+struct GatewayDiscoveryTests {
+    @Test func `a task reads the swarm and nothing private`() throws { try expectGatewayCases("discovery") }
+
+    @Test func `events and the last view outlive the leader`() throws { try expectGatewayCases("outages") }
+
+    @Test(.enabled(if: FetchedProgram.traefik != nil, "Traefik comes by micromamba"))
+    func `Traefik loses no request`() throws { try expectGatewayCases("routing") }
+}
