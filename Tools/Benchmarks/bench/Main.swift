@@ -28,6 +28,7 @@ struct Bench {
           codec       the codec alone against libprotobuf; has options of its own
           limits      CPU and memory of each input that has a limit, at three sizes; has options of its own
           consumers   the volume plugin, and a rollout to its containers beside tasks; has options of its own
+          gateway     Docker's API beside Swarm's; has options of its own
           network     ports, names and networks beside Docker and Swarm; has options of its own
 
           --seconds N     of each row of secrets (default 3)
