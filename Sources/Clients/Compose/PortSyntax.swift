@@ -120,7 +120,7 @@ package enum PortSyntax {
     }
 
     /// The address without brackets; empty for all addresses. The manager checks an IPv6 address's groups.
-    private static func address(_ text: String) throws(Failure) -> String {
+    package static func address(_ text: String) throws(Failure) -> String {
         let bare = text.hasPrefix("[") && text.hasSuffix("]") ? String(text.dropFirst().dropLast()) : text
         if ["", "0.0.0.0", "::"].contains(bare) { return "" }
         if let address = IPv4Address(bare) { return address.description }

@@ -34,10 +34,7 @@ extension ServiceReader {
             inner.reportUnknownKeys()
         } else {
             guard let text = Section.text(item, path, report) else { return nil }
-            var parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
-            device.source = parts.removeFirst()
-            if parts.count == 2 || parts.first?.hasPrefix("/") == true { device.target = parts.removeFirst() }
-            device.permissions = parts.first ?? ""
+            device = Device(text: text)
         }
         guard device.source.hasPrefix("/") else {
             report.warning(item.mark, "\(path) is ignored, as in Swarm: only a path such as /dev/fuse is passed on")

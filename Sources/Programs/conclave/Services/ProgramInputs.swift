@@ -62,16 +62,6 @@ enum ProgramInputs {
         return "\(parts[1]) \(parts[0])"
     }
 
-    /// `PATH[:TARGET][:PERMISSIONS]`; the manager checks the parts.
-    static func device(_ text: String) -> Device {
-        var parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
-        var device = Device()
-        device.source = parts.removeFirst()
-        if parts.count == 2 || parts.first?.hasPrefix("/") == true { device.target = parts.removeFirst() }
-        device.permissions = parts.first ?? ""
-        return device
-    }
-
     // MARK: - Variables
 
     /// Variables from `NAME=value` words. `NAME` alone copies this process's variable, and is skipped if that is unset.

@@ -51,21 +51,3 @@ enum ReactionFlags {
         program.dropEmptyReactions()
     }
 }
-
-extension Reaction {
-    mutating func setOnChange(_ text: String, in context: String, isOfGrant: Bool) throws(Failure) {
-        if isOfGrant, let builtIn = ["reload": Self.reloadConsumers, "restart": Self.restartConsumers][text] {
-            (command, signal, silent) = ([builtIn], "", false)
-            return
-        }
-        guard try !readOnChange(text, split: ReactionCommand.words) else { return }
-        throw Failure(
-            .invalid, "invalid on-change in \(context): \(text.printable)",
-            try: "none, \(isOfGrant ? "reload, " : "")restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
-    }
-
-    mutating func setVerify(_ text: String, in context: String) throws(Failure) {
-        guard try !readVerify(text, split: ReactionCommand.words) else { return }
-        throw Failure(.invalid, "invalid verify in \(context): \(text.printable)", try: "verify=PATH ARG…")
-    }
-}

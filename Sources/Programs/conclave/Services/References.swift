@@ -81,11 +81,7 @@ struct FileReference {
             doubt = Quantities.doubt(aboutMode: parts[1])
         case "on-change": try reaction.setOnChange(parts[1], in: "\(kind) request", isOfGrant: isOfGrant)
         case "verify": try reaction.setVerify(parts[1], in: "\(kind) request")
-        case "timeout":
-            guard let nanoseconds = try? Moments.read(duration: parts[1]), nanoseconds >= 1_000_000 else {
-                throw Failure(.invalid, "invalid timeout in \(kind) request: \(parts[1].printable)", try: "timeout=30s")
-            }
-            reaction.timeoutMilliseconds = UInt64(nanoseconds / 1_000_000)
+        case "timeout": try reaction.setTimeout(parts[1], in: "\(kind) request")
         default:
             throw Failure(
                 .invalid, "invalid field in \(kind) request: \(parts[0].printable)",

@@ -1,4 +1,5 @@
 import CommandLine
+import Compose
 import DockerJSON
 import Model
 import Text
@@ -71,7 +72,7 @@ enum RuntimeFlags {
 
     private static func changeDevices(_ program: inout ProgramSpec, _ session: Session) {
         let removed = session.parsed.list("device-rm")
-        let added = (session.parsed.list("device") + session.parsed.list("device-add")).map(ProgramInputs.device)
+        let added = (session.parsed.list("device") + session.parsed.list("device-add")).map(Device.init(text:))
         program.devices = program.devices.without(removed, by: \.source).without(removed, by: \.target)
             .replacing(with: added, by: \.effectiveTarget)
     }
