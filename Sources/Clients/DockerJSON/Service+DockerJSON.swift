@@ -68,7 +68,7 @@ extension ServiceSpec {
     /// The mode as Docker's tables show it, such as `replicated job`.
     package var modeWords: String { (global == nil ? "replicated" : "global") + (job == nil ? "" : " job") }
 
-    private var modeJSON: JSON {
+    package var modeJSON: JSON {
         let replicas = replicated?.replicas ?? 0
         guard let job else { return global == nil ? ["Replicated": ["Replicas": JSON(replicas)]] : ["Global": [:]] }
         guard global == nil else { return ["GlobalJob": [:]] }
@@ -88,7 +88,7 @@ extension UpdateConfig {
             "FailureAction": .string(failureAction.dockerWord),
             "Monitor": JSON(milliseconds: effectiveMonitorMilliseconds),
             "MaxFailureRatio": ratioJSON,
-            "Order": .string(order == .startFirst ? "start-first" : "stop-first"),
+            "Order": .string(order.dockerWord),
         ]
     }
 }
@@ -116,6 +116,10 @@ extension FailureAction {
     }
 }
 
+extension UpdateOrder {
+    package var dockerWord: String { self == .startFirst ? "start-first" : "stop-first" }
+}
+
 extension UpdateState {
     package var dockerWord: String {
         switch self {
@@ -131,7 +135,7 @@ extension UpdateState {
 }
 
 extension UpdateConfig {
-    var ratioJSON: JSON {
+    package var ratioJSON: JSON {
         Int64(exactly: maxFailureRatio).map { JSON($0) }
             ?? .number(maxFailureRatio)
     }

@@ -1,0 +1,57 @@
+import DockerJSON
+import Model
+import Text
+import Wire
+
+extension ShownTask {
+    /// The task as Swarm's API answers it.
+    package func apiJSON(networks: [Network]) -> JSON {
+        let task = task ?? StoredTask()
+        let (spec, status) = (task.spec ?? TaskSpec(), task.status ?? TaskStatus())
+        let writer = SpecWriter(
+            networks: networks, digest: task.imageDigest.isEmpty ? status.fetchedDigest ?? "" : task.imageDigest)
+        let isFromStackFile = spec.container?.labels[StackLabel.dockerNamespace] != nil
+        var object = JSONObject(apiID: task.id.description, meta: task.meta, revision: task.meta?.revision)
+        object.append("Labels", [:])
+        object.append("Spec", .object(writer.taskMembers(spec, isFromStackFile: isFromStackFile)))
+        object.add("ServiceID", task.serviceID.description)
+        // Swarm counts a job's slots from 0, and the docker command's progress adds 1.
+        object.add("Slot", task.jobIteration > 0 && task.slot > 0 ? task.slot - 1 : task.slot)
+        // The progress of a global service counts tasks by node, also those that wait.
+        let node = task.nodeID == .none ? task.boundNode : task.nodeID
+        if node != .none { object.add("NodeID", node.description) }
+        object.append("Status", statusJSON(status, of: task))
+        object.add("DesiredState", task.desired.dockerWord.lowercased())
+        object.add("NetworksAttachments", list: task.networks.map { $0.apiJSON(networks: networks) })
+        if task.jobIteration > 0 { object.append("JobIteration", .version(task.jobIteration)) }
+        return .object(object)
+    }
+
+    /// The engine's ID of the task's container; without one, 64 hexadecimal digits that follow from the task's ID.
+    package var containerID: String {
+        if let id = task?.status?.containerID, !id.isEmpty { return id }
+        let id = task?.id ?? TaskID.none
+        return [id.high, id.low, id.high, id.low].map { word in
+            let digits = String(word, radix: 16)
+            return String(repeating: "0", count: 16 - digits.count) + digits
+        }.joined()
+    }
+
+    private func statusJSON(_ status: TaskStatus, of task: StoredTask) -> JSON {
+        let state = status.state.dockerWord.lowercased()
+        var object = JSONObject()
+        object.append("Timestamp", (status.since == .zero ? task.meta?.created ?? .zero : status.since).apiJSON)
+        object.add("State", state)
+        object.add("Message", status.message.isEmpty ? state : status.message)
+        object.add("Err", status.error)
+        if status.state >= .starting || !status.containerID.isEmpty {
+            object.add("ContainerStatus") {
+                $0.add("ContainerID", containerID)
+                $0.append("PID", JSON(status.pid))
+                $0.append("ExitCode", JSON(status.exitCode ?? 0))
+            }
+        }
+        object.append("PortStatus", .members { $0.add("Ports", list: task.ports.filter(\.isHostMode).map(\.apiJSON)) })
+        return .object(object)
+    }
+}
