@@ -101,43 +101,53 @@ let targets: [Target] = [
         "RaftLog", "Relaying", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
-    module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
+    module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "Model", "Platform", "Wire", "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
     module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
+    module("Sources/Agent/Gateways", "Model", "Wire"),
     module("Sources/Agent/NameService"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model",
+        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "Gateways", "HTTP",
+        "Model",
         "NameService",
         "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
-    module("Sources/Host/HTTPServing", "CMicroHTTP", "Linux", "Platform"),
+    module("Sources/Host/HTTPServing", "Bytes", "CMicroHTTP", "Linux", "Platform"),
     module(
         "Sources/Host/Transport", "Bytes", "Cryptography", "Identity", "Link", "Logging", "Model", "Platform",
         "Sealing", "Wire"),
     module(
-        "Sources/Host/Node", "Bytes", "Cryptography", "Dispatching", "Identity", "KeyManagement", "Link", "Logging",
+        "Sources/Host/Node", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "Identity", "KeyManagement", "Link",
+        "Logging",
         "ManagerState", "Managing", "Membership", "Model", "NodeAgent", "Platform", "Raft", "RaftLog", "Relaying",
         "Sealing", "Storage", "Store", "Transport", "Wire", "Worker"),
 
     module("Sources/Clients/Client", "Bytes", "Link", "Linux", "Model", "Platform", "Wire", exclude: ["README.md"]),
     module("Sources/Clients/Compose", "CYAML", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
+    module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
+    module("Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "Model", "Registries", "Text", "Wire"),
+    module("Sources/Clients/Registries", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
     module("Sources/Clients/Metrics", "DockerJSON", "Model"),
     module("Sources/Clients/HostChecks", "Text"),
     module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Text"),
 
     program(
         "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DockerJSON",
-        "HostChecks", "Linux", "Model", "Platform", "Provisioning", "Runners", "Storage", "Store", "Text", "Wire"),
+        "HostChecks", "Linux", "Model", "Platform", "Provisioning", "Registries", "Runners", "Storage", "Store", "Text",
+        "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
     program("Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "Text"),
+    program(
+        "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",
+        "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
     program("Sources/Programs/conclave-net", "CSockets", "CommandLine", "NameService"),
     program(
         "Sources/Programs/conclave-volumes", "Bytes", "Client", "CommandLine", "HTTPServing", "Linux", "Model",
@@ -198,16 +208,20 @@ let targets: [Target] = [
     tests("Cryptography", "Bytes", "Cryptography", "TestSupport"),
     tests("Dispatching", "Bytes", "Dispatching", "Model", "Store", "TestSupport", "Wire"),
     tests("DockerJSON", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
+    tests("DockerAPI", "Bytes", "DockerAPI", "Model", "Text", "Wire"),
+    tests("DockerSpecs", "Bytes", "DockerSpecs", "Model", "TestSupport", "Text", "Wire"),
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Consumers", "Cryptography", "Dispatching", "DockerJSON", "HostChecks", "Identity", "Link",
+        "Conformance", "Consumers", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON", "DockerSpecs",
+        "HostChecks", "Identity", "Link",
         "Model",
         "NameService", "Noise",
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport",
         "Text", "VolumePlugin", "Wire", "Worker"),
+    tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
     tests("HostChecks", "HostChecks"),
@@ -215,7 +229,8 @@ let targets: [Target] = [
     tests(
         "Integration", "Bytes", "CommandLine", "Cryptography", "Identity", "Link", "Linux", "Managing", "Model",
         "NetworkHosts", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
-        "WireTools", "client-example", "conclave", "conclave-driver", "conclave-net", "conclave-volumes",
+        "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway", "conclave-net",
+        "conclave-volumes",
         "conclave-web", "conclaved",
         "wire"),
     tests(
@@ -272,7 +287,8 @@ let targets: [Target] = [
     tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(
-        "conclave", "Bytes", "Client", "CommandLine", "Compose", "DockerJSON", "Linux", "Model", "TestSupport", "Text",
+        "conclave", "Bytes", "Client", "CommandLine", "Compose", "DockerJSON", "Linux", "Model", "Registries",
+        "TestSupport", "Text",
         "Wire", "conclave"),
     tests(
         "conclaved", "CommandLine", "Cryptography", "Logging", "Managing", "Model", "Node", "NodeAgent", "Storage",
@@ -285,6 +301,7 @@ let package = Package(
         .executable(name: "conclave", targets: ["conclave"]),
         .executable(name: "conclaved", targets: ["conclaved"]),
         .executable(name: "conclave-driver", targets: ["conclave-driver"]),
+        .executable(name: "conclave-gateway", targets: ["conclave-gateway"]),
         .executable(name: "conclave-net", targets: ["conclave-net"]),
         .executable(name: "conclave-volumes", targets: ["conclave-volumes"]),
         .executable(name: "conclave-web", targets: ["conclave-web"]),

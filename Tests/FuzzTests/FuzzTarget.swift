@@ -50,7 +50,7 @@ struct FuzzTarget: Sendable {
             .registries,
             .reactions,
             .schedule, .rotationSchedule, .driverOutput, .zone, .ports,
-            .dns, .networkFiles, .volumeCalls,
+            .dns, .networkFiles, .dockerSpecs, .dockerRequests, .volumeCalls,
         ]
 }
 

@@ -1,5 +1,6 @@
 import DockerJSON
 import Model
+import Registries
 import Testing
 import Wire
 
@@ -54,8 +55,7 @@ import Wire
         ]
         var sent: [String] = []
         let login = RegistryLogin(server: "r.test", user: hasUser ? "ann" : nil, secret: "s3")
-        var lookup = TagLookup(image: ImageName("r.test/team/app:2"), login: login)
-        lookup.send = { (options) throws(Failure) in
+        let lookup = TagLookup(image: ImageName("r.test/team/app:2"), login: login) { (options) throws(Failure) in
             sent.append(TagLookup.configuration(options))
             return RegistryResponse(parsing: responses.removeFirst())
         }

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Registries
 import Testing
 import Text
 

@@ -88,6 +88,21 @@ func session(_ words: [String]) throws -> Session {
     #expect(try session(["service", "update", "web", "--", "/bin/x", "-y"]).parsed.beforeDashes == 1)
 }
 
+@Test func `--docker-api sets a level, without which a deployment advises one`() throws {
+    var task = TaskSpec { $0.program = ProgramSpec() }
+    task.program?.mounts = [Mount { ($0.type, $0.source) = (.bind, "/run/docker.sock") }]
+    for word in ["discover", "engine", "default"] {
+        let update = try session(["service", "update", "--docker-api", word, "web"])
+        try SpecFlags.apply(&task, update)
+        #expect(task.dockerAPI.word == word)
+        var spec = ServiceSpec { $0.task = task }
+        #expect((StackDeployment.socketAdvice(for: [spec]) != nil) == (word == "default"))
+        spec.labels["conclave.docker-api"] = "engine"
+        let agrees = (try? SpecFlags.checkDockerAPI(against: spec.labels, update)) != nil
+        #expect(agrees == (word == "engine"))
+    }
+}
+
 @Test func `a task's options go into its spec, and nothing else changes`() throws {
     var task = TaskSpec()
     try SpecFlags.apply(

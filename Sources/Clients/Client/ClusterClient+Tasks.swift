@@ -44,19 +44,30 @@ extension ClusterClient {
         connection.sendFrame(.logsStart, stream: stream, start.encoded())
         while true {
             let message = try nextMessage(stream, until: nil)
-            switch message.type {
-            case .logsSource: if let source = try? LogsSource.decode(message.body) { try body(.source(source)) }
-            case .logsChunk:
-                if let chunk = try? LogsChunk.decode(message.body) { try body(.chunk(chunk)) }
-                connection.returnCredit(message.body.count, of: stream)
-            case .logsEnd:
-                guard let end = try? LogsEnd.decode(message.body) else { throw .unexpected }
-                if !message.isLast { try body(.end(end)) } else if let failure = end.failure { throw failure }
-                if message.isLast { return }
-            case .failure:
-                throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the logs can't be read")
-            default: break
-            }
+            if let news = try LogMessage(message) { try body(news) }
+            if message.type == .logsChunk { connection.returnCredit(message.body.count, of: stream) }
+            if message.isLast { return }
+        }
+    }
+}
+
+extension ClusterClient.LogMessage {
+    /// What a frame of a stream of logs says; `nil`: nothing, as at the stream's clean end.
+    package init?(_ message: FramedMessage) throws(Failure) {
+        switch message.type {
+        case .logsSource:
+            guard let source = try? LogsSource.decode(message.body) else { return nil }
+            self = .source(source)
+        case .logsChunk:
+            guard let chunk = try? LogsChunk.decode(message.body) else { return nil }
+            self = .chunk(chunk)
+        case .logsEnd:
+            guard let end = try? LogsEnd.decode(message.body) else { throw .unexpected }
+            if message.isLast, let failure = end.failure { throw failure }
+            if message.isLast { return nil }
+            self = .end(end)
+        case .failure: throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the logs can't be read")
+        default: return nil
         }
     }
 }

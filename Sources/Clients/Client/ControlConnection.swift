@@ -27,7 +27,7 @@ package final class ControlConnection {
     private var multiplexer: Multiplexer
     private var receivers: [UInt32: Receiver] = [:]
     /// Grows while the daemon is alive: answers to pings count too.
-    private(set) var receivedBytes = 0
+    package private(set) var receivedBytes = 0
 
     /// Dials; frames that are sent before the connection is open wait for it.
     ///

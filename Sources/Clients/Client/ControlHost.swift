@@ -4,14 +4,14 @@ import Model
 import Platform
 
 /// A place where a client finds a daemon.
-enum ControlHost: Equatable {
+package enum ControlHost: Equatable {
     /// `unix:///path`, or a path; kept as it was given, for messages.
     case socket(String)
     /// `ssh://[user@]host[:port]`: the default control socket of another host, through `conclave dial-stdio` there.
     case ssh(String)
 
     /// How long after a daemon's stop a client waits for its restart.
-    static let restartLimit = Duration.seconds(15)
+    package static let restartLimit = Duration.seconds(15)
     /// How long after a daemon's stop a client waits for its unlock in any case. Up to 0.4.0, a locked daemon's failure
     /// does not say that it is asking its peers.
     static let unlockLimit = Duration.seconds(5)
@@ -24,7 +24,7 @@ enum ControlHost: Equatable {
     }
 
     /// Whether a daemon here began to stop less than `limit` ago.
-    func hasStopped(within limit: Duration) -> Bool {
+    package func hasStopped(within limit: Duration) -> Bool {
         guard case .socket(let text) = self, case .unix(let path)? = SocketAddress(text) else { return false }
         return StopMark.age(of: path).map { $0 < limit } ?? false
     }

@@ -5,7 +5,7 @@ import Wire
 package struct LogsCursor {
     /// The opening of the next stream.
     package private(set) var start: LogsStart
-    private(set) var isResumed = false
+    package private(set) var isResumed = false
     private var places: [TaskID: LogsPosition] = [:]
     /// Tasks that ended without a position, since `tail` left none of their lines. A second stream has them all.
     private var passed: Set<TaskID> = []

@@ -24,6 +24,7 @@ extension TaskSpec {
         if let logging { object["LogDriver"] = logging.dockerJSON }
         object["ForceUpdate"] = JSON(forceUpdate)
         object["OnPartition"] = .string(onPartition == .stop ? "stop" : "keep")
+        if dockerAPI != .unspecified { object["DockerAPI"] = .string(dockerAPI.word) }
         object["SecretMemory"] = .string(memory == .preferred ? "preferred" : "required")
         return .object(object)
     }

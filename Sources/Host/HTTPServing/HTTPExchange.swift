@@ -1,9 +1,14 @@
+import Glibc
+import Linux
+import Platform
+
 /// One request that an `HTTPServer` has received, and the way to answer it.
 package final class HTTPExchange {
     struct Response {
         var status: UInt32
         var headers: [(String, String)]
         var body: [UInt8]
+        var stream: HTTPStream?
     }
 
     package let method: String
@@ -12,15 +17,23 @@ package final class HTTPExchange {
     package internal(set) var body: [UInt8] = []
     /// Names are in lowercase.
     var headers: [(name: String, value: String)] = []
-    var arguments: [(name: String, value: String)] = []
+    package internal(set) var arguments: [(name: String, value: String)] = []
     private(set) var response: Response?
     /// Set while the connection waits for a late response.
     var resume: (() -> Void)?
+    private let socket: Descriptor
 
-    init(method: String, path: String) {
+    init(method: String, path: String, socket: Descriptor) {
+        self.socket = socket
         self.method = method
         self.path = path
     }
+
+    /// The client of a unix socket. Only before the answer.
+    package var credentials: Credentials? { Credentials(peerOf: socket) }
+
+    /// Whether the client has closed its connection. Only before the answer.
+    package var isAbandoned: Bool { socket.hasPollEvent(POLLHUP) }
 
     /// The first header of that name, in any case.
     package func header(_ name: String) -> String? { headers.first { $0.name == name.lowercased() }?.value }
@@ -30,9 +43,26 @@ package final class HTTPExchange {
 
     /// Answers, at once or in a later turn of the loop. Only the first call counts.
     package func respond(_ status: UInt32, headers: [(String, String)], body: [UInt8]) {
+        deliver(Response(status: status, headers: headers, body: body))
+    }
+
+    /// Answers with a body that comes later. With the status 101, the connection then carries raw bytes both ways.
+    package func respond(_ status: UInt32, headers: [(String, String)], stream: HTTPStream) {
+        guard response == nil else { return stream.markClosed() }
+        deliver(Response(status: status, headers: headers, body: [], stream: stream))
+    }
+
+    private func deliver(_ answer: Response) {
         guard response == nil else { return }
-        response = Response(status: status, headers: headers, body: body)
+        response = answer
         resume?()
         resume = nil
+    }
+}
+
+extension Descriptor {
+    func hasPollEvent(_ events: Int32) -> Bool {
+        var watched = pollfd(fd: self, events: Int16(events), revents: 0)
+        return unsafe poll(&watched, 1, 0) > 0
     }
 }

@@ -14,26 +14,34 @@ package final class HTTPServer {
     private var connections = OpenConnections(limit: Int(HTTPServer.maxConnections) - 100)
     /// The request that each socket is receiving, or waiting to have answered.
     private var exchanges: [Descriptor: HTTPExchange] = [:]
+    private var streams: [Descriptor: StreamedResponse] = [:]
+    /// Answers a request whose body is over the bound, given the reason.
+    package var refuseOversized: (HTTPExchange, String) -> Void = {
+        $0.respond(413, headers: [("Content-Type", "text/plain")], body: Array("\($1)\n".utf8))
+    }
+    private var isWaking = false
     private var timer: (any Platform.Timer)?
 
     /// Within the usual limit of 1,024 open files.
     private static let maxConnections: UInt32 = 900
-    private static let idleSeconds: UInt32 = 10
+    /// Streams never give way to a new connection, so the handler must not have more than these.
+    package static let maxStreams = 256
 
     /// - Parameters:
-    ///   - socket: a listening socket, which the server owns from now on.
+    ///   - socket: a listening socket, which the server owns from now on; `nil`: see `addConnection`.
     ///   - bodyBytes: a longer body is refused with 413. With 0, any method but GET is handled as soon as its headers are
     ///     there, and its connection ends with the answer.
     ///   - handler: gets each whole request, and must see to it that the request is answered.
     @discardableResult
     package init(
-        _ loop: Loop, socket: Descriptor, bodyBytes: Int, handler: @escaping (HTTPExchange) -> Void
+        _ loop: Loop, socket: Descriptor?, bodyBytes: Int, idleSeconds: UInt32 = 10,
+        handler: @escaping (HTTPExchange) -> Void
     ) throws(SystemError) {
         self.loop = loop
         self.bodyBytes = bodyBytes
         self.handler = handler
         unsafe daemon = cm_start(
-            socket, Self.maxConnections, Self.idleSeconds,
+            socket ?? -1, Self.maxConnections + UInt32(Self.maxStreams), idleSeconds,
             { context, connection, path, method, _, piece, count, _ in
                 let server = unsafe Unmanaged<HTTPServer>.fromOpaque(context!).takeUnretainedValue()
                 let body = unsafe Array(UnsafeRawBufferPointer(start: piece, count: count!.pointee))
@@ -43,13 +51,35 @@ package final class HTTPServer {
             { context, connection, _, event in
                 let server = unsafe Unmanaged<HTTPServer>.fromOpaque(context!).takeUnretainedValue()
                 let socket = unsafe cm_socket(connection)
-                server.exchanges[socket] = nil
+                server.exchanges.removeValue(forKey: socket)?.response?.stream?.markClosed()
+                server.streams.removeValue(forKey: socket)?.stream.markClosed()
                 guard event == cm_started else { return server.connections.closed(socket) }
                 // The library sees the end of the stream, and closes the descriptor itself.
                 if let idlest = server.connections.opened(socket) { shutdown(idlest, Int32(SHUT_RDWR)) }
             }, Unmanaged.passRetained(self).toOpaque())
         guard unsafe daemon != nil else { throw SystemError("start the HTTP server", detail: "libmicrohttpd refused") }
         try loop.onReadable(unsafe cm_events(daemon)) { self.runLibrary() }
+    }
+
+    /// For a process whose requests hold secrets, since the library's buffers can't be wiped one by one. The allocator
+    /// leaves out the few small blocks that it keeps for reuse.
+    package static func overwriteFreedMemory() { cm_overwrite_freed() }
+
+    package var streamCount: Int { streams.count }
+
+    /// Serves a connected socket, which the server owns from now on.
+    package func addConnection(_ socket: Descriptor) {
+        unsafe cm_add(daemon, socket)
+        wakeLibrary()
+    }
+
+    private func wakeLibrary() {
+        guard !isWaking else { return }
+        isWaking = true
+        loop.after(.zero) { [self] in
+            isWaking = false
+            runLibrary()
+        }
     }
 
     private func runLibrary() {
@@ -67,7 +97,7 @@ package final class HTTPServer {
     {
         let socket = unsafe cm_socket(connection)
         guard let exchange = exchanges[socket] else {
-            let exchange = HTTPExchange(method: method, path: path)
+            let exchange = HTTPExchange(method: method, path: path, socket: socket)
             exchanges[socket] = exchange
             return unsafe bodyBytes == 0 && method != "GET" ? answer(exchange, on: connection) : cm_yes
         }
@@ -81,27 +111,41 @@ package final class HTTPServer {
         let socket = unsafe cm_socket(connection)
         connections.requested(on: socket)
         if exchange.body.count > bodyBytes {
-            let text = "a request may have \(bodyBytes) bytes at most\n"
-            exchange.respond(413, headers: [("Content-Type", "text/plain")], body: Array(text.utf8))
+            refuseOversized(exchange, "a request may have \(bodyBytes) bytes at most")
         } else if exchange.response == nil {
             unsafe Self.copyFields(of: connection, to: exchange)
             handler(exchange)
         }
-        guard var answer = exchange.response else {
+        guard let answer = exchange.response else {
             // The library keeps a suspended connection, even if its client has gone.
             unsafe MHD_suspend_connection(connection)
             exchange.resume = {
                 unsafe MHD_resume_connection(connection)
-                self.loop.after(.zero) { self.runLibrary() }
+                self.wakeLibrary()
             }
             return cm_yes
         }
         exchanges[socket] = nil
-        let count = answer.body.count
-        guard let response = unsafe MHD_create_response_from_buffer(count, &answer.body, cm_copy) else { return cm_no }
+        guard let response = unsafe makeResponse(answer, on: connection) else { return cm_no }
         defer { unsafe MHD_destroy_response(response) }
         for (name, value) in answer.headers { unsafe MHD_add_response_header(response, name, value) }
+        if answer.stream != nil, answer.status != 101 {
+            unsafe MHD_add_response_header(response, "Connection", "close")
+        }
         return unsafe MHD_queue_response(connection, answer.status, response)
+    }
+
+    private func makeResponse(_ answer: HTTPExchange.Response, on connection: OpaquePointer?) -> OpaquePointer? {
+        guard let stream = answer.stream else {
+            return unsafe answer.body.withUnsafeBytes {
+                unsafe MHD_create_response_from_buffer($0.count, .init(mutating: $0.baseAddress), cm_copy)
+            }
+        }
+        let socket = unsafe cm_socket(connection)
+        let streamed = unsafe StreamedResponse(stream, on: connection, loop, wakeLibrary: wakeLibrary)
+        connections.closed(socket)
+        streams[socket] = streamed
+        return unsafe streamed.makeResponse(isUpgrade: answer.status == 101)
     }
 
     private static func copyFields(of connection: OpaquePointer?, to exchange: HTTPExchange) {

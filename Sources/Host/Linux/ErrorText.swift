@@ -1,6 +1,6 @@
 import CLinux
 
 /// The system's message for an errno.
-func errorText(_ code: Int32) -> String {
+package func errorText(_ code: Int32) -> String {
     unsafe String(cString: cl_error_text(code))
 }

@@ -1,4 +1,6 @@
+import CLinux
 import Glibc
+import Model
 import Platform
 
 extension Loop {
@@ -7,5 +9,22 @@ extension Loop {
         let poll = try Poll(self, fcntl(descriptor, F_DUPFD_CLOEXEC, 0))
         poll.ready = { _, _ in handler() }
         poll.setInterest(read: true, write: false)
+    }
+
+    /// Accepts the connections of a unix socket that listens already, for as long as the result is kept.
+    package func adoptListeningSocket(
+        _ descriptor: Descriptor, accepted: @escaping (any Connection) -> Void
+    ) throws(SystemError) -> any Listener {
+        _ = cl_set_nonblocking(descriptor)
+        return try LoopListener(self, descriptor, .unix(path: ""), accepted)
+    }
+}
+
+extension Credentials {
+    /// The process at the other end of a unix socket; `nil`: the kernel does not say.
+    package init?(peerOf socket: Descriptor) {
+        var who = Credentials(uid: .max, gid: .max, pid: 0)
+        guard unsafe cl_peer_credentials(socket, &who.uid, &who.gid, &who.pid) == 0 else { return nil }
+        self = who
     }
 }

@@ -109,9 +109,7 @@ extension Loop: Sockets {
             cl_tcp_options(descriptor)
             return try Stream(self, descriptor, peer: Self.socketAddress(descriptor, peer: true))
         case .unix:
-            var who = Credentials(uid: .max, gid: .max, pid: 0)
-            let code = unsafe cl_peer_credentials(descriptor, &who.uid, &who.gid, &who.pid)
-            return try Stream(self, descriptor, peer: address, credentials: code == 0 ? who : nil)
+            return try Stream(self, descriptor, peer: address, credentials: Credentials(peerOf: descriptor))
         }
     }
 }

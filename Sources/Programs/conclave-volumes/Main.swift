@@ -36,7 +36,7 @@ struct Main {
 
     static func main() {
         do throws(UsageError) {
-            write(try answer(programArguments()), to: STDOUT_FILENO)
+            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
         } catch {
             write(error.text(program: declaration.name), to: STDERR_FILENO)
             exit(FailureCode.invalid.exitCode)
@@ -44,17 +44,9 @@ struct Main {
     }
 
     /// The output of a command line; does not return if the line asks to serve.
-    private static func answer(_ words: [String]) throws(UsageError) -> String {
-        guard words.first != Shell.request else {
-            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
-        }
-        switch try declaration.parse(words) {
-        case .help(let text): return text
-        case .run(let parsed) where parsed.has("version"): return "\(declaration.name) \(programVersion)\n"
-        case .run(let parsed) where parsed.command.action == .showSupportFile:
-            return try declaration.supportFile(askedBy: parsed)
-        case .run(let parsed): try serve(parsed)
-        }
+    private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
+        guard parsed.command.action == .showSupportFile else { try serve(parsed) }
+        return try declaration.supportFile(askedBy: parsed)
     }
 
     private static func serve(_ parsed: Parsed<Work>) throws(UsageError) -> Never {

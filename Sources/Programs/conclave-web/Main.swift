@@ -43,7 +43,7 @@ struct Main {
 
     static func main() {
         do throws(UsageError) {
-            write(try answer(programArguments()), to: STDOUT_FILENO)
+            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
         } catch {
             write(error.text(program: declaration.name), to: STDERR_FILENO)
             exit(FailureCode.invalid.exitCode)
@@ -51,21 +51,13 @@ struct Main {
     }
 
     /// The output of a command line; does not return if the line asks to serve.
-    private static func answer(_ words: [String]) throws(UsageError) -> String {
-        guard words.first != Shell.request else {
-            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
-        }
-        switch try declaration.parse(words) {
-        case .help(let text): return text
-        case .run(let parsed) where parsed.has("version"): return "\(declaration.name) \(programVersion)\n"
-        case .run(let parsed):
-            switch parsed.command.action {
-            case .showDefaults: return settings.commentedFile
-            case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
-            case .serve, nil:
-                try settings.checkVariables(programEnvironment())
-                try serve(try settings.complete(parsed, environment: environmentVariable))
-            }
+    private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
+        switch parsed.command.action {
+        case .showDefaults: return settings.commentedFile
+        case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
+        case .serve, nil:
+            try settings.checkVariables(programEnvironment())
+            try serve(try settings.complete(parsed, environment: environmentVariable))
         }
     }
 

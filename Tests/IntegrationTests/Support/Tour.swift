@@ -28,7 +28,8 @@ enum Tour: CaseIterable {
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
                 "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService")
+                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService",
+                "Services/TaskSocket", "Start/DockerClients")
         case .operations:
             Self.users(
                 "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",

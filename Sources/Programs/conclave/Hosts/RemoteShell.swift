@@ -76,13 +76,3 @@ final class RemoteShell {
         return try body(pipe.read, pipe.write)
     }
 }
-
-extension ChildProgram {
-    /// The end of what a program that failed has said; `nil`: it succeeded.
-    var complaint: String? {
-        guard status != .exited(0) else { return nil }
-        let lines = errors.split(whereSeparator: \.isNewline).suffix(8).joined(separator: "\n")
-        return !lines.isEmpty
-            ? lines : status == .signalled(SIGKILL) ? "it took too long" : "exit code \(status?.code ?? -1)"
-    }
-}

@@ -1,6 +1,7 @@
 import Linux
 import Model
 import Platform
+import Registries
 import Text
 
 /// The programs `docker-credential-NAME`, in which Docker's client keeps logins.

@@ -1,6 +1,8 @@
 import CommandLine
 import DockerJSON
+import Linux
 import Model
+import Registries
 import Text
 
 /// `stack deploy --resolve-image`: which services have their tags looked up at the registry.
@@ -31,8 +33,15 @@ struct ImageResolution {
     init(_ session: Session) {
         self.init(session.parsed.text("resolve-image").flatMap { Mode(rawValue: $0) }) { (image) throws(Failure) in
             let login = try RegistryLogins.ofUser().login(for: image.registry, warn: session.printWarning)
-            return TagLookup(image: image, login: login).resolveTag()
+            return TagLookup(image: image, login: login, send: Self.runCurl).resolveTag()
         }
+    }
+
+    private static func runCurl(_ options: TagLookup.Options) throws(Failure) -> RegistryResponse {
+        let input = TagLookup.configuration(options)
+        let curl = try ChildProgram.run(TagLookup.curl, input: input, limit: TagLookup.timeLimit)
+        if let complaint = curl.complaint { throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline })) }
+        return RegistryResponse(parsing: curl.output)
     }
 
     /// Sets how the nodes treat the tag of `container`, whose service is `held` before the deployment.

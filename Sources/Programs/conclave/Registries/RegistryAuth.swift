@@ -1,6 +1,7 @@
 import Bytes
 import CommandLine
 import Model
+import Registries
 import Text
 import Wire
 
@@ -10,9 +11,6 @@ enum RegistryAuth {
     static let flag = Flag.truth(
         "with-registry-auth", nil, "Send your registry login to the nodes; the login is stored as a secret")
 
-    /// The label that names the registry on a secret that holds a login.
-    private static let label = "conclave.registry"
-
     /// Stores the login for a task's image as a secret, and refers to it in the task's spec.
     static func attachLogin(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         guard session.parsed.has("with-registry-auth") else { return }
@@ -21,32 +19,16 @@ enum RegistryAuth {
         }
         let registry = ImageName(container.image).registry
         guard let login = try credentials(for: registry, session) else { return }
-        let name = secretName(registry)
+        let name = RegistrySecret.secretName(registry)
         try storeLogin(login, to: registry, name, session)
-        task.container?.registry = reference(name)
+        task.container?.registry = RegistrySecret.reference(name)
     }
 
     private static func storeLogin(
         _ login: SecretBox, to registry: String, _ name: String, _ session: Session
     ) throws(Failure) {
-        guard let held = try findLoginSecret(name, session) else {
-            let put = PutSecret {
-                $0.spec = spec(registry, name)
-                $0.value = login
-            }
-            _ = try session.askDaemon(.putSecret(put))
-            return
-        }
-        guard held.spec?.labels[label] == registry else {
-            throw Failure(
-                .conflict, "secret \(name) exists and is not a login for \(registry.printable)",
-                try: "conclave secret inspect \(name)")
-        }
-        let replace = ReplaceSecret {
-            $0.reference = held.id.description
-            $0.value = login
-        }
-        _ = try session.askDaemon(.replaceSecret(replace))
+        let held = try findLoginSecret(name, session)
+        _ = try session.askDaemon(RegistrySecret.storing(login, as: RegistrySecret.spec(registry, name), held: held))
     }
 
     private static func findLoginSecret(_ name: String, _ session: Session) throws(Failure) -> Secret? {
@@ -71,26 +53,5 @@ enum RegistryAuth {
                 "\(logins.path.printable) has no login to \(registry.printable); images are pulled from it without one")
         }
         return login?.engineHeader
-    }
-
-    /// The name of the secret that holds the login; the colon before a port becomes a dash.
-    static func secretName(_ registry: String) -> String { "registry-" + registry.map { $0 == ":" ? "-" : $0 } }
-
-    static func spec(_ registry: String, _ name: String) -> SecretSpec {
-        var spec = SecretSpec()
-        spec.name = name
-        spec.labels[label] = registry
-        return spec
-    }
-
-    static func reference(_ name: String) -> SecretReference {
-        SecretReference { $0.secretName = name }
-    }
-
-    /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.
-    static func carryOverLogin(_ held: ContainerSpec?, in container: inout ContainerSpec) {
-        func host(_ spec: ContainerSpec) -> String { RegistryLogins.host(ImageName(spec.image).registry) }
-        let isSame = held.map(host) == host(container)
-        container.registry = isSame ? held?.registry : nil
     }
 }

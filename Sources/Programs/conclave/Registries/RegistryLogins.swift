@@ -2,6 +2,7 @@ import Bytes
 import Glibc
 import Linux
 import Model
+import Registries
 import Text
 
 /// The logins to image registries that this user's Docker client keeps: in its `config.json`, or in the credential
@@ -41,7 +42,7 @@ struct RegistryLogins {
     ///
     /// - Parameter warn: receives the failure of a helper whose login is not known to be needed.
     func login(for registry: String, warn: (String) -> Void) throws(Failure) -> RegistryLogin? {
-        let host = Self.host(registry)
+        let host = RegistryLogin.host(registry)
         let (listed, ownHelper) = (entry(of: host, in: "auths"), entry(of: host, in: "credHelpers"))
         let server = listed?.key ?? (host == ImageName.usualRegistry ? "https://index.\(host)/v1/" : host)
         let written = listed.flatMap { Self.login($0.value, server: server) }
@@ -61,7 +62,7 @@ struct RegistryLogins {
     private func entry(of host: String, in section: String) -> (key: String, value: JSON)? {
         let entries = config[section]?.object ?? JSONObject()
         // Docker's client keeps the tokens of its own website under longer keys of the same host.
-        let key = entries.keys.filter { Self.host($0) == host }.min { $0.count < $1.count }
+        let key = entries.keys.filter { RegistryLogin.host($0) == host }.min { $0.count < $1.count }
         guard let key, let value = entries[key] else { return nil }
         return (key, value)
     }
@@ -76,14 +77,5 @@ struct RegistryLogins {
         return RegistryLogin(
             server: server, user: String(decoding: pair[..<colon], as: UTF8.self),
             secret: String(decoding: pair[(colon + 1)...].prefix { $0 != 0 }, as: UTF8.self))
-    }
-
-    /// The host in a key of `auths`; Docker's own registry is written `https://index.docker.io/v1/`.
-    static func host(_ key: String) -> String {
-        var rest = key[...]
-        for scheme in ["https://", "http://"] where rest.hasPrefix(scheme) { rest.removeFirst(scheme.count) }
-        let host = String(rest.prefix { $0 != "/" })
-        return ["index.", "registry-1."].contains { host == $0 + ImageName.usualRegistry }
-            ? ImageName.usualRegistry : host
     }
 }

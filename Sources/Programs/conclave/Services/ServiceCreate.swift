@@ -131,6 +131,7 @@ enum ServiceCreate {
         placement.constraints = parsed.list("constraint")
         for text in parsed.list("placement-pref") { placement.spread.append(try ProgramInputs.preference(text)) }
         if placement != Placement() { task.placement = placement }
+        try SpecFlags.checkDockerAPI(against: session.labels(parsed.list("label")), session)
         try SpecFlags.apply(&task, session)
         try RegistryAuth.attachLogin(&task, session)
         return task

@@ -24,6 +24,7 @@ struct ServicePage {
         page.config("UpdateConfig:", " Update order:      ", spec["UpdateConfig"] ?? .null)
         page.config("RollbackConfig:", " Rollback order:    ", spec["RollbackConfig"] ?? .null)
         page.program(task)
+        page.option("Docker API:\t", task["DockerAPI"])
         if let driver = task["LogDriver"] { page.logDriver(driver) }
         page.resources(task["Resources"] ?? .null)
         page.networks(task["Networks"])

@@ -1,6 +1,7 @@
 import CommandLine
 import Compose
 import Model
+import Registries
 import Text
 import Wire
 
@@ -15,6 +16,7 @@ enum SpecChange {
         try changeProgram(&task, session)
         try changeContainer(&task, session)
         try changePlacement(&task, session)
+        try SpecFlags.checkDockerAPI(against: spec.labels, session)
         try SpecFlags.apply(&task, session)
         try RegistryAuth.attachLogin(&task, session)
         if parsed.has("force") { task.forceUpdate &+= 1 }
@@ -117,7 +119,7 @@ enum SpecChange {
                 container.image = image
                 container.unpinned = false
             }
-            RegistryAuth.carryOverLogin(task.container, in: &container)
+            RegistrySecret.carryOverLogin(task.container, in: &container)
             changeLabels(&container.labels, "container-label", session)
             task.container = container
         } else {

@@ -2,6 +2,7 @@ import CommandLine
 import Compose
 import Model
 import Text
+import Wire
 
 /// Options of a task that `service create` and `service update` share.
 enum SpecFlags {
@@ -35,6 +36,9 @@ enum SpecFlags {
             .choice(
                 "on-partition", nil, ["keep", "stop"],
                 "Whether tasks keep running when their node loses contact with the managers"),
+            .choice(
+                "docker-api", nil, ["default", "discover", "engine"],
+                "What the tasks get at Docker's socket; discover only reads the cluster, without the engine"),
             secretMemory,
         ] + ModeFlags.job + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
 
@@ -61,7 +65,17 @@ enum SpecFlags {
         case "stop": task.onPartition = .stop
         default: break
         }
+        if let level = parsed.text("docker-api").flatMap(DockerAPILevel.init(word:)) { task.dockerAPI = level }
         applySecretMemory(&task, session)
+    }
+
+    /// Refuses a `--docker-api` that the service's label would override.
+    static func checkDockerAPI(against labels: StringMap, _ session: Session) throws(Failure) {
+        guard let word = session.parsed.text("docker-api"), let label = labels[DockerAPILevel.label], word != label
+        else { return }
+        throw Failure(
+            .invalid, "--docker-api \(word) contradicts the label \(DockerAPILevel.label)=\(label.printable)",
+            try: "change or remove the label")
     }
 
     static func applySecretMemory(_ task: inout TaskSpec, _ session: Session) {

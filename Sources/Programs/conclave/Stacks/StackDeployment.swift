@@ -3,6 +3,7 @@ import CommandLine
 import Compose
 import Glibc
 import Model
+import Registries
 import Text
 import Wire
 
@@ -48,8 +49,20 @@ struct StackDeployment {
         } else {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
+        if let advice = Self.socketAdvice(for: definition.services) { session.printNote(advice) }
         if keepsImage { session.printNote("Unchanged tags keep their images; --resolve-image always looks them up") }
         return (earlier + [rollout]).filter { $0 != .none }
+    }
+
+    /// One line about the services that mount the engine's socket and have chosen no level.
+    static func socketAdvice(for services: [ServiceSpec]) -> String? {
+        let names = services.filter { service in
+            guard let task = service.task else { return false }
+            return task.dockerAPI == .unspecified && task.usesGateway
+        }.map(\.name.printable)
+        guard !names.isEmpty else { return nil }
+        return "Docker's socket gives \(names.joined(separator: ", ")) root on the node; "
+            + "to only read the cluster, set x-conclave-docker-api: discover"
     }
 
     /// Shows what deploying would do; returns the exit code.
@@ -166,7 +179,7 @@ struct StackDeployment {
         var services = definition.services
         for (index, service) in definition.services.enumerated() {
             guard var container = service.task?.container else { continue }
-            RegistryAuth.carryOverLogin(byName[service.name]?.spec?.task?.container, in: &container)
+            RegistrySecret.carryOverLogin(byName[service.name]?.spec?.task?.container, in: &container)
             if let login = logins[ImageName(container.image).registry] { container.registry = login }
             try resolution.applyMode(to: &container, held: byName[service.name])
             services[index].task?.container = container
@@ -178,14 +191,14 @@ struct StackDeployment {
 
     private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
         guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
-        let name = "\(stack)_\(RegistryAuth.secretName(registry))"
+        let name = "\(stack)_\(RegistrySecret.secretName(registry))"
         var put = PutSecret()
-        var spec = RegistryAuth.spec(registry, name)
+        var spec = RegistrySecret.spec(registry, name)
         spec.labels[StackLabel.namespace] = stack
         put.spec = spec
         put.value = login
         try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(put)) }
-        return RegistryAuth.reference(name)
+        return RegistrySecret.reference(name)
     }
 
     // MARK: Values

@@ -5,7 +5,7 @@ extension TaskSpec {
     /// Gives a task's container and volumes the labels by which tools for Docker Swarm recognise them.
     ///
     /// The node adds them, because a change of the stored spec would replace the tasks of existing stacks.
-    mutating func addDockerLabels(of task: StoredTask) {
+    package mutating func addDockerLabels(of task: StoredTask) {
         guard var labels = container?.labels else { return }
         Self.copyStackLabel(in: &labels)
         let own = [

@@ -1,31 +1,44 @@
 import DockerJSON
-import Linux
 import Model
 import Text
 
 /// Asks a registry for the digest of a tag. It is a `HEAD` request, which registries do not count as a pull.
 ///
 /// `curl` speaks TLS, and reads its options from standard input so that no login is in an argument list.
-struct TagLookup {
-    enum Outcome: Equatable {
+package struct TagLookup {
+    package enum Outcome: Equatable {
         case digest(String)
         case refused(RegistryRefusal)
         /// This machine can't tell, but a node may have another route or a stored login.
         case unknown(String)
     }
 
-    typealias Options = [(name: String, value: String?)]
+    package typealias Options = [(name: String, value: String?)]
 
     let image: ImageName
     let login: RegistryLogin?
-    var send: (Options) throws(Failure) -> RegistryResponse = TagLookup.runCurl
+    let send: (Options) throws(Failure) -> RegistryResponse
+
+    package static let curl = [
+        "curl", "--disable", "--silent", "--show-error", "--include", "--globoff", "--config", "-",
+    ]
+    package static let timeLimit = Duration.seconds(20)
 
     private static let accepted = [
         "oci.image.index.v1", "docker.distribution.manifest.list.v2", "oci.image.manifest.v1",
         "docker.distribution.manifest.v2",
     ].map { "application/vnd.\($0)+json" }.joined(separator: ", ")
 
-    func resolveTag() -> Outcome {
+    /// - Parameter send: runs `curl` with the `configuration` of its options.
+    package init(
+        image: ImageName, login: RegistryLogin?, send: @escaping (Options) throws(Failure) -> RegistryResponse
+    ) {
+        self.image = image
+        self.login = login
+        self.send = send
+    }
+
+    package func resolveTag() -> Outcome {
         let response: RegistryResponse
         do throws(Failure) { response = try askRegistry() } catch { return .unknown(error.message) }
         if let refusal = RegistryRefusal(status: response.status) {
@@ -39,7 +52,7 @@ struct TagLookup {
         return .digest(digest)
     }
 
-    private var isUsual: Bool { RegistryLogins.host(image.registry) == ImageName.usualRegistry }
+    private var isUsual: Bool { RegistryLogin.host(image.registry) == ImageName.usualRegistry }
     /// Only a registry on this machine is asked without TLS, as by Docker.
     private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" }) }
 
@@ -57,7 +70,7 @@ struct TagLookup {
     private func askForManifest(scheme: String) throws(Failure) -> RegistryResponse {
         let host = isUsual ? "registry-1.\(ImageName.usualRegistry)" : image.registry
         let head: Options =
-            target("\(scheme)://\(host)/v2/\(repository)/manifests/\(image.tag ?? "latest")")
+            target("\(scheme)://\(host)/v2/\(repository)/manifests/\(image.digest ?? image.tag ?? "latest")")
             + [("head", nil), ("location", nil), ("header", "Accept: \(Self.accepted)")]
         let first = try send(head)
         guard first.status == 401 else { return first }
@@ -92,7 +105,7 @@ struct TagLookup {
     // MARK: - curl
 
     /// The options as a file of curl. A registry chooses some values, which must not become options themselves.
-    static func configuration(_ options: Options) -> String {
+    package static func configuration(_ options: Options) -> String {
         var text = ""
         for (name, value) in options {
             let escaped = (value ?? "").unicodeScalars.filter { $0.value >= 0x20 }.map {
@@ -101,12 +114,5 @@ struct TagLookup {
             text += value == nil ? "\(name)\n" : "\(name) = \"\(escaped.joined())\"\n"
         }
         return text
-    }
-
-    private static func runCurl(_ options: Options) throws(Failure) -> RegistryResponse {
-        let words = ["curl", "--disable", "--silent", "--show-error", "--include", "--globoff", "--config", "-"]
-        let curl = try ChildProgram.run(words, input: configuration(options), limit: .seconds(20))
-        if let complaint = curl.complaint { throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline })) }
-        return RegistryResponse(parsing: curl.output)
     }
 }

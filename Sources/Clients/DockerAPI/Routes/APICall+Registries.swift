@@ -1,0 +1,63 @@
+import DockerJSON
+import Model
+import Registries
+import Text
+import Wire
+
+extension APICall {
+    /// Clients pin a service's image to this digest. It names the index, so no platform is left out.
+    func resolveImage() throws -> Answer {
+        let image = ImageName(request.parts.dropFirst().dropLast().joined(separator: "/"))
+        guard image.isValid else { throw APIError(400, "invalid reference format") }
+        var question: (any Error)?
+        var headers: [String: String] = [:]
+        let lookup = TagLookup(image: image, login: RegistryLogin(header: request.registryAuth)) {
+            [self] (options) throws(Failure) in
+            do {
+                if case .registry(let text) = try finding(for: .registry(TagLookup.configuration(options))) {
+                    let response = RegistryResponse(parsing: text)
+                    headers = response.headers
+                    return response
+                }
+            } catch let failure as Failure {
+                throw failure
+            } catch {
+                question = question ?? error
+            }
+            throw Failure.unexpected
+        }
+        let outcome = lookup.resolveTag()
+        if let question { throw question }
+        switch outcome {
+        case .digest(let digest):
+            let descriptor: JSON = [
+                "mediaType": .string(headers["content-type"] ?? ""), "digest": .string(digest),
+                "size": JSON(Int(headers["content-length"] ?? "") ?? 0),
+            ]
+            return .json(200, ["Descriptor": descriptor, "Platforms": []])
+        case .refused(let refusal): throw APIError(403, "\(refusal)")
+        case .unknown(let why): throw APIError(500, why)
+        }
+    }
+
+    /// Stores the login that came with the request as a secret, and refers to it in the spec.
+    func attachLogin(to spec: inout ServiceSpec) throws {
+        guard let login = RegistryLogin(header: request.registryAuth), var task = spec.task,
+            var container = task.container
+        else { return }
+        let (registry, stack) = (ImageName(container.image).registry, spec.labels[StackLabel.namespace])
+        let name = (stack.map { "\($0)_" } ?? "") + RegistrySecret.secretName(registry)
+        var secret = RegistrySecret.spec(registry, name)
+        secret.labels[StackLabel.namespace] = stack
+        let held = try tolerating(.notFound) { try find(name, in: secrets).secret }
+        // Another client may store the same registry's login at this moment.
+        let operation = try RegistrySecret.storing(login.engineHeader, as: secret, held: held)
+        do { try askDaemon(operation) } catch let failure as Failure where failure.code == .conflict && waited == .zero
+        {
+            throw Question.later
+        }
+        container.registry = RegistrySecret.reference(name)
+        task.container = container
+        spec.task = task
+    }
+}

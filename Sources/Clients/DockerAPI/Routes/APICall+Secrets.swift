@@ -1,0 +1,100 @@
+import Bytes
+import DockerSpecs
+import Model
+import Text
+import Wire
+
+// MARK: - Secrets
+
+extension APICall {
+    func listSecrets() throws -> Answer {
+        let filters = try filters("id", "label", "name", "names")
+        let admitted = try secrets(filters.narrowing).filter { shown in
+            guard let secret = shown.secret else { return false }
+            return filters.admit(id: secret.id.description, name: secret.name)
+                && filters.admit(labels: secret.spec?.labels)
+        }
+        return .list(admitted.map(\.apiJSON))
+    }
+
+    func createSecret() throws -> Answer {
+        let given = try ContentSpec(bodyFields(), isSecret: true)
+        var put = PutSecret()
+        put.spec = SecretSpec {
+            ($0.name, $0.labels) = (given.name, given.labels.storedLabels(held: nil))
+            ($0.driver, $0.templating) = (given.driver, given.templating)
+        }
+        put.value = try Self.secretValue(given.data)
+        put.change = VersionChange()
+        return .json(201, ["ID": .string(try askDaemon(.putSecret(put)).id.shownID)])
+    }
+
+    func updateSecret(_ reference: String) throws -> Answer {
+        let revision = try request.revision(of: "secret")
+        let given = try ContentSpec(bodyFields(), isSecret: true)
+        let secret = try find(reference, in: secrets).secret ?? Secret()
+        guard secret.meta?.specRevision == revision else { throw APIError.outOfSequence }
+        var wish = ReplaceSecret { ($0.reference, $0.expected) = (secret.id.description, revision) }
+        wish.value = try Self.secretValue(given.data)
+        // Each `docker stack deploy` sends the value again, and only the leader can compare it.
+        if wish.value != nil,
+            case .preview(let preview)? = try askDaemon(.previewChange(PreviewChange { $0.secret = wish })).result,
+            preview.objects.allSatisfy({ $0.action == "change settings" })
+        {
+            wish.value = nil
+        }
+        let held = ContentSpec(secret)
+        try given.checkUpdate(of: held, hasNewData: wish.value != nil)
+        let labels = given.labels.storedLabels(held: held.labels)
+        (wish.labelsAdded, wish.labelsRemoved) = held.labels.changes(to: labels)
+        return labels == held.labels && wish.value == nil ? .empty(200) : try change(.replaceSecret(wish), 200)
+    }
+
+    private static func secretValue(_ data: Bytes) throws(APIError) -> SecretBox? {
+        guard data.count < StoreLimits.secretBytes else {
+            throw .invalid("secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
+        }
+        defer { data.wipe() }
+        return data.isEmpty ? nil : SecretBox(SecretBytes(copying: data))
+    }
+}
+
+// MARK: - Configs
+
+extension APICall {
+    func listConfigs() throws -> Answer {
+        let filters = try filters("id", "label", "name", "names")
+        let ids = try configs(filters.narrowing).compactMap(\.config).filter {
+            filters.admit(id: $0.id.description, name: $0.name) && filters.admit(labels: $0.spec?.labels)
+        }.map(\.id.description)
+        guard !ids.isEmpty else { return .list([]) }
+        // Only a config that is asked for by name comes with its data, and it may be gone by now.
+        guard let whole = try tolerating(.notFound, { try configs(ListObjects { $0.references = ids }) }) else {
+            throw Question.later
+        }
+        return .list(whole.map(\.apiJSON))
+    }
+
+    func createConfig() throws -> Answer {
+        let given = try ContentSpec(bodyFields(), isSecret: false)
+        var put = PutConfig { ($0.data, $0.change) = (given.data, VersionChange()) }
+        put.spec = ConfigSpec {
+            ($0.name, $0.labels, $0.templating) = (given.name, given.labels.storedLabels(held: nil), given.templating)
+        }
+        return .json(201, ["ID": .string(try askDaemon(.putConfig(put)).id.shownID)])
+    }
+
+    func updateConfig(_ reference: String) throws -> Answer {
+        let revision = try request.revision(of: "config")
+        let given = try ContentSpec(bodyFields(), isSecret: false)
+        let config = try find(reference, in: configs).config ?? Config()
+        guard config.meta?.specRevision == revision else { throw APIError.outOfSequence }
+        var wish = ReplaceConfig { ($0.reference, $0.expected) = (config.id.description, revision) }
+        let held = ContentSpec(config)
+        if given.data != held.data { wish.data = given.data }
+        try given.checkUpdate(of: held, hasNewData: !wish.data.isEmpty)
+        let labels = given.labels.storedLabels(held: held.labels)
+        (wish.labelsAdded, wish.labelsRemoved) = held.labels.changes(to: labels)
+        return labels == held.labels && wish.data.isEmpty ? .empty(200) : try change(.replaceConfig(wish), 200)
+    }
+}

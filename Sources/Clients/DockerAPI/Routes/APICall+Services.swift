@@ -1,0 +1,73 @@
+import Bytes
+import DockerJSON
+import DockerSpecs
+import Model
+import Text
+import Wire
+
+extension APICall {
+    func listServices() throws -> Answer {
+        let filters = try filters("id", "label", "mode", "name", "runtime")
+        try filters.checkChoices(of: "mode", ["replicated", "global", "replicated-job", "global-job"])
+        let (all, networks, hasStatus) = (try services(filters.narrowing), try knownNetworks(), request.isSet("status"))
+        return .list(
+            all.compactMap { shown -> JSON? in
+                guard let service = shown.service, let spec = service.spec,
+                    filters.admit(id: service.id.description, name: spec.name), filters.admit(labels: spec.labels),
+                    filters.admit("mode", word: String(spec.modeWords.map { $0 == " " ? "-" : $0 })),
+                    filters.admit("runtime", word: "container")
+                else { return .none }
+                return shown.apiJSON(networks: networks, insertsDefaults: false, hasStatus: hasStatus)
+            })
+    }
+
+    func showService(_ reference: String) throws -> Answer {
+        let (shown, networks) = (try find(reference, in: services), try knownNetworks())
+        return .json(
+            200, shown.apiJSON(networks: networks, insertsDefaults: request.isSet("insertDefaults"), hasStatus: false))
+    }
+
+    func createService() throws -> Answer {
+        var spec = try ServiceSpec(apiJSON: body(), held: nil, networks: knownNetworks())
+        // Docker makes a name up, too.
+        if spec.name.isEmpty { spec.name = "service-" + String(request.time.rawValue, radix: 36) }
+        try attachLogin(to: &spec)
+        let reply = try askDaemon(.putService(PutService { $0.spec = spec }))
+        var answer: JSONObject = ["ID": .string(reply.id.shownID)]
+        let warnings = Self.warnings(reply) + Self.socketAdvice(spec)
+        if !warnings.isEmpty { answer["Warnings"] = warnings.dockerJSON }
+        return .json(201, .object(answer))
+    }
+
+    func updateService(_ reference: String) throws -> Answer {
+        let revision = try request.revision(of: "service")
+        let held = try find(reference, in: services).service ?? Service()
+        guard held.meta?.specRevision == revision else { throw APIError.outOfSequence }
+        var wish = ReplaceService { ($0.reference, $0.expected) = (held.id.description, revision) }
+        switch request.text("rollback") {
+        case "previous":
+            guard held.previousSpec != nil else {
+                throw APIError.rpc(400, "FailedPrecondition", "service \(held.id) does not have a previous spec")
+            }
+            wish.rollback = true
+        case "", "none":
+            let minor = request.version.map { Int($0.minor) } ?? .max
+            var spec = try ServiceSpec(apiJSON: body(), held: held, networks: knownNetworks(), apiMinor: minor)
+            try attachLogin(to: &spec)
+            wish.spec = spec
+        default: throw APIError(400, "unrecognized rollback option \(request.text("rollback").printable)")
+        }
+        let warnings = Self.warnings(try askDaemon(.replaceService(wish)))
+        return .json(200, ["Warnings": warnings.isEmpty ? .null : warnings.dockerJSON])
+    }
+
+    private static func warnings(_ reply: Reply) -> [String] { reply.warning.split(separator: "\n").map(String.init) }
+
+    private static func socketAdvice(_ spec: ServiceSpec) -> [String] {
+        guard let task = spec.task, task.dockerAPI == .unspecified, task.usesGateway else { return [] }
+        return [
+            "service \(spec.name) mounts the engine's socket, which makes it root on its node; if it only reads the "
+                + "swarm, give it the label conclave.docker-api=discover"
+        ]
+    }
+}

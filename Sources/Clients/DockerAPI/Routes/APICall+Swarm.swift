@@ -1,0 +1,129 @@
+import Bytes
+import DockerJSON
+import DockerSpecs
+import Model
+import Text
+import Wire
+
+extension APICall {
+    func showSwarm() throws -> Answer {
+        var swarm = try clusterStatus().swarmMembers
+        func token(_ role: Role) throws -> JSON {
+            scope == .host ? try askDaemon(.getJoinToken(GetJoinToken { $0.role = role })).tokenJSON : ""
+        }
+        swarm["JoinTokens"] = ["Worker": try token(.worker), "Manager": try token(.manager)]
+        return .json(200, .object(swarm))
+    }
+
+    func showUnlockKey() throws -> Answer {
+        let reply = try tolerating(.notFound) { try askDaemon(.getUnlockKey(GetUnlockKey())) } ?? Reply()
+        // The previous key ends once the cluster hears that this one was shown.
+        if reply.tokenJSON != "" {
+            sequel = .changeCluster(ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) })
+        }
+        return .json(200, ["UnlockKey": reply.tokenJSON])
+    }
+
+    func initSwarm() throws -> Answer {
+        var (fields, wish) = (try bodyFields(), InitCluster())
+        (wish.advertise, wish.availability) = try Self.readEntry(&fields)
+        var settings = try Self.readSettings(fields.object("Spec"), held: ClusterStatus())
+        if try fields.bool("AutoLockManagers") { settings.autolock = true }
+        if settings != ChangeCluster() { wish.settings = settings }
+        // Clients always send a size, which counts only beside a pool; and a pool is refused.
+        fields.ignore("SubnetSize")
+        try fields.finish()
+        guard case .joined(let joined)? = try askDaemon(.initCluster(wish)).result else { throw Failure.unexpected }
+        return .json(200, "\(joined.nodeID)")
+    }
+
+    func joinSwarm() throws -> Answer {
+        var (fields, wish) = (try bodyFields(), JoinCluster())
+        (wish.advertise, wish.availability) = try Self.readEntry(&fields)
+        wish.managers = try fields.strings("RemoteAddrs")
+        wish.token = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("JoinToken"))))
+        try fields.finish()
+        if case .joined(let joined)? = try askDaemon(.joinCluster(wish)).result, joined.pending {
+            throw APIError(
+                503, "This node waits for approval; try: conclave node approve \(joined.nodeID), on a manager")
+        }
+        return .empty(200)
+    }
+
+    func unlockSwarm() throws -> Answer {
+        var fields = try bodyFields()
+        let key = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("UnlockKey"))))
+        guard try clusterStatus(isLocal: true).locked else { throw APIError(409, "swarm is not locked") }
+        do {
+            return try change(.unlockNode(UnlockNode { $0.key = key }), 200)
+        } catch let failure as Failure where [.denied, .invalid, .locked].contains(failure.code) {
+            throw APIError(401, "swarm could not be unlocked: invalid key provided")
+        }
+    }
+
+    func updateSwarm() throws -> Answer {
+        let (revision, status) = (try request.revision(of: "swarm"), try clusterStatus())
+        if let meta = status.meta, meta.specRevision != revision { throw APIError.outOfSequence }
+        var wish = try Self.readSettings(bodyFields(), held: status)
+        if request.isSet("rotateManagerUnlockKey") { wish.rotate = [.unlock] }
+        // A daemon that is no manager refuses even an empty change.
+        if wish != ChangeCluster() || status.meta == nil { try askDaemon(.changeCluster(wish)) }
+        for (flag, role) in [("rotateWorkerToken", Role.worker), ("rotateManagerToken", .manager)]
+        where request.isSet(flag) {
+            try askDaemon(.getJoinToken(GetJoinToken { ($0.role, $0.rotate) = (role, true) }))
+        }
+        return .empty(200)
+    }
+
+    /// The members that `init` and `join` share.
+    private static func readEntry(_ fields: inout JSONFields) throws -> (advertise: String, Availability) {
+        guard ["", "0.0.0.0", "0.0.0.0:2377"].contains(try fields.string("ListenAddr")) else {
+            throw APIError.unsupported("ListenAddr", try: "the option listen of conclaved")
+        }
+        return (try fields.string("AdvertiseAddr"), try availability(fields.string("Availability")))
+    }
+
+    /// How a client's spec differs from the cluster's.
+    private static func readSettings(_ given: JSONFields, held status: ClusterStatus) throws -> ChangeCluster {
+        var (spec, wish) = (given, ChangeCluster())
+        let held = status.settings ?? ClusterSpec()
+        guard ["", "default"].contains(try spec.string("Name")) else {
+            throw APIError(400, #"swarm spec must be named "default""#)
+        }
+        for (name, section) in held.fixedSections {
+            var fields = try spec.object(name)
+            for (key, value) in zip(section.keys, section.values) {
+                guard let number = try fields.number(key), number != 0, JSON(number) != value else { continue }
+                throw APIError.unsupported("a change of \(name).\(key)", try: "the same command without that option")
+            }
+            try fields.finish()
+        }
+        var (history, authority) = (try spec.object("Orchestration"), try spec.object("CAConfig"))
+        if let limit = try history.number("TaskHistoryRetentionLimit"), limit != held.effectiveTaskHistory {
+            guard limit > 0 else { throw APIError.unsupported("a TaskHistoryRetentionLimit of 0", try: "1") }
+            wish.taskHistory = UInt32(clamping: limit)
+        }
+        if let life = try authority.number("NodeCertExpiry"), life > 0,
+            life / 1_000_000_000 != held.effectiveCertificateSeconds
+        {
+            wish.certificateSeconds = max(1, life / 1_000_000_000)
+        }
+        guard try authority.number("ForceRotate") ?? 0 == 0 else {
+            throw APIError.unsupported("CAConfig.ForceRotate", try: "conclave swarm ca --rotate")
+        }
+        var encryption = try spec.object("EncryptionConfig")
+        // A client that leaves the lock out does not mean to remove it.
+        if let locks = try encryption.optionalBool("AutoLockManagers"), locks != (status.keys?.autolock == true) {
+            wish.autolock = locks
+        }
+        for fields in [history, authority, encryption, spec] { try fields.finish() }
+        return wish
+    }
+}
+
+extension Reply {
+    fileprivate var tokenJSON: JSON {
+        guard case .token(let shown)? = result, let token = shown.token else { return "" }
+        return .string(unsafe token.borrow { unsafe String(decoding: $0, as: UTF8.self) })
+    }
+}

@@ -1,0 +1,53 @@
+import DockerJSON
+import DockerSpecs
+import Model
+import Text
+import Wire
+
+extension APICall {
+    func listTasks() throws -> Answer {
+        let filters = try filters("_up-to-date", "desired-state", "id", "label", "name", "node", "runtime", "service")
+        try filters.checkChoices(of: "desired-state", ["accepted", "ready", "remove", "running", "shutdown"])
+        var list = ListTasks { ($0.services, $0.nodes) = (filters["service"], filters["node"]) }
+        let isForProgress = !filters["_up-to-date"].isEmpty
+        var owners: [ServiceID: Service]?
+        if isForProgress || !filters["label"].isEmpty {
+            // As in Swarm, a task has its service's labels.
+            var narrowed = ListObjects { $0.references = list.services }
+            narrowed.filters = filters.narrowing.filters.filter { $0.key == "label" }
+            let found = try services(narrowed).compactMap(\.service).filter { filters.admit(labels: $0.spec?.labels) }
+            guard !found.isEmpty else { return .list([]) }
+            owners = Dictionary(found.map { ($0.id, $0) }) { first, _ in first }
+            list.services = found.map(\.id.description)
+        }
+        let all: [ShownTask]
+        do { all = try tasks(list) } catch let failure as Failure where failure.message.hasPrefix(Self.noService) {
+            guard owners == nil else { throw Question.later }
+            throw APIError(404, "service \(failure.message.dropFirst(Self.noService.count)) not found")
+        }
+        let admitted = all.filter { shown in
+            guard let task = shown.task else { return false }
+            if isForProgress, owners?[task.serviceID]?.isRun(by: task, task.status) != true { return false }
+            return filters.admit(id: task.id.description, name: task.containerName)
+                && filters.admit("desired-state", word: task.desired.dockerWord)
+                && filters.admit("runtime", word: "container")
+        }
+        return .list(try describeTasks(admitted))
+    }
+
+    private static let noService = "no such service: "
+
+    func describeTasks(_ tasks: [ShownTask]) throws -> [JSON] {
+        var known: [Network]?
+        return try tasks.map { shown in
+            // A task that has a node carries its networks, which saves a request.
+            let task = shown.task ?? StoredTask()
+            let own = task.networks.compactMap(\.network)
+            if (task.spec?.networks ?? []).allSatisfy({ named in own.contains { $0.name == named.network } }) {
+                return shown.apiJSON(networks: own)
+            }
+            known = try known ?? knownNetworks()
+            return shown.apiJSON(networks: known ?? [])
+        }
+    }
+}

@@ -1,0 +1,58 @@
+import DockerJSON
+import Model
+import Text
+import Wire
+
+/// Writes the cluster's events as Docker sends those of a swarm.
+package struct EventFormat {
+    fileprivate let filters: APIFilters
+    private static let types = ["config", "network", "node", "secret", "service"]
+
+    /// Whether any event of the cluster can pass the filters.
+    package var concernsCluster: Bool {
+        filters.admit("type", where: Self.types.contains) && filters.admit("scope", word: "swarm")
+            && ["container", "daemon", "image", "plugin", "volume"].allSatisfy { filters[$0].isEmpty }
+    }
+
+    /// `nil`: Docker has no such event, or the client does not want it.
+    package func line(of event: ClusterEvent) -> [UInt8]? {
+        var attributes: StringMap = ["name": event.name]
+        if !event.state.isEmpty { attributes[event.type == "service" ? "updatestate.new" : "state.new"] = event.state }
+        let isNamed = Self.types.allSatisfy { type in
+            filters.admit(type) { type == event.type && (event.name.hasPrefix($0) || event.shownID.hasPrefix($0)) }
+        }
+        guard Self.types.contains(event.type), isNamed, filters.admit("type", word: event.type),
+            filters.admit("event", word: event.event), filters.admit(labels: attributes)
+        else { return nil }
+        let json: JSON = [
+            "Type": .string(event.type), "Action": .string(event.event),
+            "Actor": ["ID": .string(event.shownID), "Attributes": attributes.dockerJSON], "scope": "swarm",
+            "time": JSON(event.time.seconds), "timeNano": JSON(event.time.rawValue),
+        ]
+        return json.utf8 + [UInt8(ascii: "\n")]
+    }
+}
+
+extension APICall {
+    func watchEvents() throws -> Answer {
+        let format = EventFormat(
+            filters: try filters(
+                "config", "container", "daemon", "event", "image", "label", "network", "node", "plugin", "scope",
+                "secret", "service", "type", "volume"))
+        guard format.concernsCluster || hasEngine else {
+            throw APIError.unsupported(
+                "events of containers, images and volumes", try: "the socket of a node's engine, or type=service")
+        }
+        var watch = WatchEvents()
+        (watch.since, watch.until) = (try request.timestamp("since"), try request.timestamp("until"))
+        // To the daemon, zero means now.
+        if watch.since == .zero, !request.text("since").isEmpty || watch.until != .zero {
+            watch.since = Timestamp(rawValue: 1)
+        }
+        guard watch.until == .zero || watch.since <= watch.until else {
+            throw APIError(
+                400, "`since` time (\(request.text("since"))) cannot be after `until` time (\(request.text("until")))")
+        }
+        return .events(watch, format)
+    }
+}

@@ -1,0 +1,44 @@
+import Bytes
+import Model
+import Text
+import Wire
+
+/// The secret that holds a login to a registry. It is sent only to nodes that fetch an image from there.
+package enum RegistrySecret {
+    /// The label that names the registry.
+    private static let label = "conclave.registry"
+
+    /// The request that stores a login, where `held` is the secret that has the spec's name now.
+    package static func storing(_ login: SecretBox, as spec: SecretSpec, held: Secret?) throws(Failure) -> Operation {
+        guard let held else {
+            return .putSecret(PutSecret { ($0.spec, $0.value) = (spec, login) })
+        }
+        guard held.spec?.labels[label] == spec.labels[label] else {
+            throw Failure(
+                .conflict, "secret \(spec.name) exists and is not a login for \((spec.labels[label] ?? "").printable)",
+                try: "conclave secret inspect \(spec.name)")
+        }
+        return .replaceSecret(ReplaceSecret { ($0.reference, $0.value) = (held.id.description, login) })
+    }
+
+    /// The name of the secret that holds the login; the colon before a port becomes a dash.
+    package static func secretName(_ registry: String) -> String { "registry-" + registry.map { $0 == ":" ? "-" : $0 } }
+
+    package static func spec(_ registry: String, _ name: String) -> SecretSpec {
+        var spec = SecretSpec()
+        spec.name = name
+        spec.labels[label] = registry
+        return spec
+    }
+
+    package static func reference(_ name: String) -> SecretReference {
+        SecretReference { $0.secretName = name }
+    }
+
+    /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.
+    package static func carryOverLogin(_ held: ContainerSpec?, in container: inout ContainerSpec) {
+        func host(_ spec: ContainerSpec) -> String { RegistryLogin.host(ImageName(spec.image).registry) }
+        let isSame = held.map(host) == host(container)
+        container.registry = isSame ? held?.registry : nil
+    }
+}

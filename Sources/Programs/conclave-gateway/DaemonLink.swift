@@ -1,0 +1,66 @@
+import Client
+import Linux
+import Model
+import Platform
+import Wire
+
+/// The way to the daemon, which may restart at any time.
+final class DaemonLink {
+    let loop: Loop
+    /// None in a host's gateway.
+    let task: TaskID
+    private let host: String
+    /// For all requests that have one answer.
+    private var shared: ControlConnection?
+
+    static let retryPause = Duration.milliseconds(250)
+    /// Swarm's own limit. Docker's clients wait longer.
+    private static let timeout = Duration.seconds(20)
+
+    init(_ loop: Loop, path: String, task: TaskID) {
+        self.loop = loop
+        self.task = task
+        host = "unix://\(path)"
+    }
+
+    /// A connection for one stream, which ends when it is closed.
+    func openConnection() -> ControlConnection { ControlConnection(loop, dialling: host) }
+
+    func makeRequest(_ operation: Operation, caller: Actor? = nil) -> Request {
+        var request = Request(operation, timeout: Self.timeout)
+        (request.caller, request.task) = (caller, task)
+        return request
+    }
+
+    func askDaemon(_ operation: Operation, caller: Actor? = nil, done: @escaping (Result<Reply, Failure>) -> Void) {
+        send(makeRequest(operation, caller: caller), until: loop.now + Self.timeout, mayBeDone: false, done)
+    }
+
+    /// A request that meets a restart is sent again under its ID, so a change is made once.
+    private func send(
+        _ request: Request, until deadline: Moment, mayBeDone: Bool, _ done: @escaping (Result<Reply, Failure>) -> Void
+    ) {
+        let connection = shared.flatMap { $0.isOpen ? $0 : nil } ?? openConnection()
+        shared = connection
+        // Creating, opening or erasing a node takes dozens of durable writes.
+        let timer = loop.after(request.actsOnDaemon ? .seconds(600) : Self.timeout + .seconds(10)) {
+            connection.closeConnection(Failure(.timedOut, "conclaved does not answer", try: "conclave status"))
+        }
+        connection.sendRequest(request) { [self] result in
+            timer.cancel()
+            guard case .failure(let failure) = result,
+                !connection.isOpen || [.unavailable, .locked].contains(failure.code)
+            else { return done(result) }
+            let mayBeDone = mayBeDone || request.isChange && !connection.isOpen && connection.receivedBytes > 0
+            guard !connection.isOpen, !request.actsOnDaemon, loop.now < deadline,
+                ControlHost.socket(host).hasStopped(within: ControlHost.restartLimit)
+            else { return done(mayBeDone ? .failure(.unknownOutcome(why: failure.message)) : result) }
+            loop.after(Self.retryPause) { self.send(request, until: deadline, mayBeDone: mayBeDone, done) }
+        }
+    }
+}
+
+extension Failure {
+    /// Whether a restart of the daemon or a change of leader may be the cause.
+    var isPassing: Bool { [.unavailable, .notLeader, .locked, .timedOut].contains(code) }
+}

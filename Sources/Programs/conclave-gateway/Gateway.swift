@@ -1,0 +1,125 @@
+import DockerAPI
+import Glibc
+import HTTPServing
+import Linux
+import Model
+import Platform
+import Registries
+import Text
+import Wire
+
+/// Carries out what each `APICall` decides.
+final class Gateway {
+    /// Runs before each request.
+    var beforeRequest: () -> Void = {}
+    private let link: DaemonLink
+    private let loop: Loop
+    /// The path of the engine's socket.
+    private let engine: String?
+    private let scope: APICall.Scope
+    /// Only in a task.
+    private let view: ViewKeeper?
+    private let execs: ExecTable
+    private var server: HTTPServer?
+    private var front: (any Listener)?
+
+    static let host = HostInfo.ofThisHost()
+    /// Longer than the pause between the rounds of a proxy.
+    private static let idleSeconds: UInt32 = 40
+    /// The daemon's limit for one task.
+    private static let maxWatches = 4
+
+    init(_ link: DaemonLink, engine: String?) {
+        self.link = link
+        self.engine = engine
+        loop = link.loop
+        scope = link.task == .none ? .host : .task(link.task, hasEngine: engine != nil)
+        view = link.task == .none ? nil : ViewKeeper(link)
+        execs = ExecTable(link)
+    }
+
+    func startServer(on socket: Descriptor) throws(SystemError) {
+        let server = try HTTPServer(
+            loop, socket: engine == nil ? socket : nil, bodyBytes: scope == .host ? APIRequest.bodyBytes : 1,
+            idleSeconds: Self.idleSeconds, handler: serve)
+        self.server = server
+        // No answer to a task depends on a body, so none is kept.
+        server.refuseOversized = { [self] exchange, reason in
+            if scope == .host || ["GET", "HEAD"].contains(exchange.method) {
+                exchange.refuse(APIError(413, reason))
+            } else {
+                serve(exchange)
+            }
+        }
+        guard let engine else { return view?.readAhead() ?? () }
+        front = try loop.adoptListeningSocket(socket) { [loop] in
+            EngineFront(loop, client: $0, engine: engine).startForwarding(to: server)
+        }
+    }
+
+    private func serve(_ exchange: HTTPExchange) {
+        beforeRequest()
+        var request = APIRequest(exchange.method, exchange.path)
+        (request.arguments, request.body, request.time) = (exchange.arguments, exchange.body, loop.wallClock)
+        request.registryAuth = exchange.header("x-registry-auth") ?? ""
+        advance(APICall(request, scope: scope, host: Self.host), exchange)
+    }
+
+    private func advance(_ call: APICall, _ exchange: HTTPExchange) {
+        func supply(_ finding: Result<APICall.Finding, Failure>) {
+            call.supplyFinding(finding)
+            advance(call, exchange)
+        }
+        switch call.advance() {
+        case .ask(.daemon(let operation)):
+            let done = { (result: Result<Reply, Failure>) in supply(result.map(APICall.Finding.daemon)) }
+            if let view {
+                view.askView(operation, done: done)
+            } else {
+                link.askDaemon(operation, caller: exchange.caller, done: done)
+            }
+        case .ask(.engine): EngineQuery.fetchAnswer(to: exchange, from: engine ?? "", loop, done: supply)
+        case .ask(.registry(let configuration)): runCurl(configuration, done: supply)
+        case .ask(.later):
+            guard !exchange.isAbandoned else { return exchange.refuse(APIError(408, "the client has gone")) }
+            loop.after(APICall.pause) { self.advance(call, exchange) }
+        case .answer(let answer):
+            if let sequel = call.sequel, !exchange.isAbandoned {
+                link.askDaemon(sequel, caller: exchange.caller) { result in
+                    if case .failure(let failure) = result { Main.report("\(exchange.path): \(failure.explanation)") }
+                }
+            }
+            deliver(answer, exchange)
+        }
+    }
+
+    private func deliver(_ answer: APICall.Answer, _ exchange: HTTPExchange) {
+        let maxStreams = scope != .host && engine == nil ? Self.maxWatches : HTTPServer.maxStreams
+        let isFull = (server?.streamCount ?? 0) >= maxStreams
+        switch answer {
+        case .json(let status, let json): exchange.respond(status, json)
+        case .bytes(let status, let type, let body): exchange.respond(status, type: type, body)
+        case .events where isFull, .logs where isFull, .exec(.start) where isFull:
+            let limit = "at most \(maxStreams) streams of events, logs and exec may be open"
+            exchange.refuse(APIError(503, "\(limit); try: again when one has ended"))
+        case .events(let watch, let format):
+            EventFeed(exchange, link, watch, format) { [view] in view?.expireView() }.startFeed(engine: engine)
+        case .logs(let start, let format): LogFeed(exchange, link, start, format).startFeed()
+        case .exec(let call): execs.serve(call, exchange)
+        }
+    }
+
+    private func runCurl(_ configuration: String, done: @escaping (Result<APICall.Finding, Failure>) -> Void) {
+        let deadline = loop.now + TagLookup.timeLimit
+        func awaitEnd(of curl: ChildProgram) {
+            if loop.now > deadline { curl.sendSignal(SIGKILL) }
+            guard curl.isDone else { return _ = loop.after(.milliseconds(10)) { awaitEnd(of: curl) } }
+            done(curl.complaint.map { .failure(Failure(.unavailable, $0)) } ?? .success(.registry(curl.output)))
+        }
+        do throws(Failure) {
+            awaitEnd(of: try ChildProgram.start(TagLookup.curl, reading: configuration, on: loop))
+        } catch {
+            done(.failure(error))
+        }
+    }
+}

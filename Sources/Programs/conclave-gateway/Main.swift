@@ -1,0 +1,121 @@
+import Bytes
+import CommandLine
+import Glibc
+import HTTPServing
+import Linux
+import Model
+import Platform
+
+@main
+struct Main {
+    private enum Work { case serveHost, serveTask, showDefaults, showSupportFile }
+
+    private static let settings = Settings(
+        program: "conclave-gateway", path: "/etc/conclave/conclave-gateway.conf",
+        flags: [
+            .text("listen", nil, "string", "Socket to serve on", standard: "unix:///run/conclave-gateway/docker.sock"),
+            .text("host", "H", "string", "Control socket of the daemon", standard: "unix:///run/conclave/control.sock"),
+            .text("user", nil, "name", "Account that root becomes once the socket is made"),
+        ])
+
+    private static let declaration = Command<Work>(
+        "conclave-gateway", "Serves Docker's API for a Conclave cluster",
+        discussion: """
+            Serves Docker's API for a Conclave cluster, so that the docker command, Ansible and other clients of Docker \
+            Swarm work unchanged. Its socket lets in those whom the control socket lets in. It has no key, and no answer \
+            holds a secret's value. Under systemd, "docker-gateway = on" in conclaved.conf turns it on.
+
+            \(settings.discussion)
+            """,
+        examples: [Example("conclave-gateway --listen unix:///run/swarm.sock", "Serve on another socket")],
+        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .serveHost
+    ).with(commands: [
+        .completion(.showSupportFile),
+        Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),
+        Command(
+            "task", "Serve one task; the daemon starts this itself",
+            flags: [
+                .text("listen", nil, "string", "Socket to serve on, in place of descriptor 3"),
+                .text("host", "H", "string", "Discovery socket of the daemon"),
+                .text("engine", nil, "string", "Socket of the engine that answers all else"),
+            ], arguments: [Argument("TASK")], action: .serveTask),
+    ])
+
+    static func main() {
+        do throws(UsageError) {
+            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
+        } catch {
+            write(error.text(program: declaration.name), to: STDERR_FILENO)
+            exit(FailureCode.invalid.exitCode)
+        }
+    }
+
+    /// The output of a command line; does not return if the line asks to serve.
+    private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
+        switch parsed.command.action {
+        case .showDefaults: return settings.commentedFile
+        case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
+        case .serveTask: try serveTask(parsed)
+        case .serveHost, nil:
+            try settings.checkVariables(programEnvironment())
+            try serveHost(try settings.complete(parsed, environment: environmentVariable))
+        }
+    }
+
+    private static func serveHost(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        let (path, control) = (try socketPath("listen", parsed), try socketPath("host", parsed))
+        do throws(SystemError) {
+            try leaveNoTraces()
+            try hardenProcess()
+            let socket = try HostSocket(at: path, beside: control)
+            let user = parsed.text("user") ?? ""
+            if let warning = HostProcess.protectMemory(keepsRoot: getuid() == 0 && user.isEmpty) { report(warning) }
+            if !user.isEmpty { try HostProcess.becomeUser(user, joining: socket.group) }
+            let loop = Loop()
+            let gateway = Gateway(DaemonLink(loop, path: socket.daemonPath, task: .none), engine: nil)
+            gateway.beforeRequest = socket.exitIfAdmissionChanged
+            try gateway.startServer(on: socket.descriptor)
+            write("serving on unix://\(path)\n", to: STDERR_FILENO)
+            ServiceManager.notify("READY=1")
+            while true { loop.run() }
+        } catch {
+            report("can't \(error)")
+            exit(1)
+        }
+    }
+
+    private static func serveTask(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        guard let task = TaskID(parsed.arguments[0]), task != .none else {
+            throw parsed.failure("TASK must be a task's whole ID")
+        }
+        let path = parsed.isGiven("listen") ? try socketPath("listen", parsed) : nil
+        let engine = parsed.isGiven("engine") ? try socketPath("engine", parsed) : nil
+        let loop = Loop()
+        let gateway = Gateway(DaemonLink(loop, path: try socketPath("host", parsed), task: task), engine: engine)
+        do throws(SystemError) {
+            try hardenProcess()
+            var socket: Descriptor = 3
+            if let path { socket = try Loop.openListeningSocket(.unix(path: path), ListenOptions()).descriptor }
+            try gateway.startServer(on: socket)
+        } catch {
+            report("can't \(error)")
+            exit(1)
+        }
+        while true { loop.run() }
+    }
+
+    private static func socketPath(_ option: String, _ parsed: Parsed<Work>) throws(UsageError) -> String {
+        let text = parsed.text(option) ?? ""
+        guard case .unix(let path)? = SocketAddress(text) else {
+            throw parsed.failure(
+                text, of: option, "must be a unix socket, such as unix:///path: only that tells who calls")
+        }
+        return path
+    }
+
+    static func report(_ line: String) { write("\(declaration.name): \(line)\n", to: STDERR_FILENO) }
+
+    private static func write(_ text: String, to descriptor: Descriptor) {
+        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
+    }
+}

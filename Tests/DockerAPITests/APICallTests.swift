@@ -1,0 +1,124 @@
+import Bytes
+import Model
+import Testing
+import Text
+import Wire
+
+@testable import DockerAPI
+
+@Suite struct APICallTests {
+    private struct Outcome {
+        var status: UInt32 = 0
+        var json = JSON.null
+        var asked: [Operation] = []
+        var message: String { json["message"]?.string ?? "" }
+    }
+
+    private func call(
+        _ method: String, _ path: String, _ arguments: [(name: String, value: String)] = [], body: JSON = nil,
+        scope: APICall.Scope = .host, engine: String = "{}",
+        daemon: (Operation) -> Result<Answer?, Failure> = { _ in .success(nil) }
+    ) -> Outcome {
+        var (request, outcome) = (APIRequest(method, path), Outcome())
+        (request.arguments, request.body) = (arguments, body.utf8)
+        let call = APICall(request, scope: scope, host: HostInfo())
+        while true {
+            switch call.advance() {
+            case .ask(.daemon(let operation)):
+                outcome.asked.append(operation)
+                call.supplyFinding(daemon(operation).map { answer in .daemon(Reply { $0.result = answer }) })
+            case .ask(.later): break
+            case .ask: call.supplyFinding(.success(.engine(status: 200, body: Array(engine.utf8))))
+            case .answer(let answer):
+                if case .json(let status, let json) = answer { (outcome.status, outcome.json) = (status, json) }
+                if case .bytes(let status, _, let body) = answer {
+                    (outcome.status, outcome.json) = (status, (try? JSON.read(body)) ?? .null)
+                }
+                return outcome
+            }
+        }
+    }
+
+    @Test func `every prefix from the oldest on is taken, and none`() {
+        for prefix in ["", "/v1.24", "/v1.47", "/v1.99"] {
+            #expect(call("GET", prefix + "/version").json["ApiVersion"] == "1.47")
+        }
+        #expect(call("GET", "/v1.23/version").status == 400)
+    }
+
+    @Test func `a task's write is refused before the daemon is asked`() {
+        let outcome = call("DELETE", "/services/web", scope: .task(TaskID(high: 1, low: 1), hasEngine: true))
+        #expect(outcome.status == 403 && outcome.message.contains("roles") && outcome.asked.isEmpty)
+    }
+
+    @Test func `the engine's answers do not depend on a leader`() {
+        let scope = APICall.Scope.task(TaskID(high: 1, low: 1), hasEngine: true)
+        for (path, answer) in [("/info", #"{"Name":"a"}"#), ("/networks", #"[{"Name":"a"}]"#), ("/networks/a", "{}")] {
+            #expect(call("GET", path, scope: scope, engine: answer) { _ in .failure(.notLeader) }.json.text == answer)
+        }
+        #expect(call("GET", "/services", scope: scope) { _ in .failure(.notLeader) }.status == 503)
+    }
+
+    @Test(arguments: [(false, false, 200, 0), (true, false, 400, 0), (true, true, 200, 1)])
+    func `a secret takes other data only with its label`(isNew: Bool, rotates: Bool, status: Int, changes: Int) {
+        var secret = Secret { $0.meta = Meta { $0.specRevision = Index(7) } }
+        secret.spec = SecretSpec { $0.name = "db" }
+        let body: JSON = ["Name": "db", "Data": "bmV3", "Labels": rotates ? ["conclave.rotate": "true"] : nil]
+        let preview = ChangePreview { $0.objects = isNew ? [PlannedObject { $0.action = "v1 → v2" }] : [] }
+        let outcome = call("POST", "/secrets/db/update", [("version", "7")], body: body) { operation in
+            guard case .listSecrets = operation else { return .success(.preview(preview)) }
+            return .success(.secrets(SecretList { $0.secrets = [ShownSecret { $0.secret = secret }] }))
+        }
+        #expect(outcome.status == status && outcome.asked.count == 2 + changes)
+    }
+
+    @Test func `base64 may have line ends, and its refusal shows none of it`() {
+        #expect(call("POST", "/secrets/create", body: ["Name": "a", "Data": "aGVs\r\nbG8K\n"]).status == 201)
+        for (data, place) in [("hunter2!", 7), ("eA==eA==", 2), ("abc", 3)] {
+            let outcome = call("POST", "/secrets/create", body: ["Name": "a", "Data": .string(data)])
+            #expect(outcome.message == "illegal base64 data at input byte \(place)")
+        }
+    }
+
+    @Test func `an update of the swarm that does not name the lock keeps it`() {
+        var status = ClusterStatus { $0.keys = KeyStatus { $0.autolock = true } }
+        status.meta = Meta { $0.specRevision = Index(3) }
+        let body: JSON = ["Orchestration": ["TaskHistoryRetentionLimit": 4]]
+        let outcome = call("POST", "/swarm/update", [("version", "3")], body: body) { _ in .success(.status(status)) }
+        #expect(outcome.asked.last == .changeCluster(ChangeCluster { $0.taskHistory = 4 }))
+    }
+
+    @Test func `a network's removal waits for its last tasks`() {
+        var left: UInt64 = 3
+        let outcome = call("DELETE", "/networks/n") { operation in
+            guard case .listNetworks = operation else { return left == 0 ? .success(nil) : .failure(.unexpected) }
+            left -= 1
+            return .success(.networks(NetworkList { $0.networks = [ShownNetwork { $0.tasks = left }] }))
+        }
+        #expect(outcome.status == 204)
+    }
+
+    @Test func `both forms of filters mean the same, and all labels must match`() throws {
+        for text in [#"{"label":["a","b=2"]}"#, #"{"label":{"a":true,"b=2":true}}"#] {
+            let filters = try APIFilters(text, known: ["label"])
+            let verdicts = ([["a": "", "b": "2"], ["a": "1"], ["a": "", "b": "3"]] as [StringMap]).map {
+                filters.admit(labels: $0)
+            }
+            #expect(verdicts == [true, false, false])
+        }
+        #expect(call("GET", "/tasks", [("filters", #"{"x":["1"]}"#)]).message == "Invalid filter 'x'")
+    }
+
+    @Test func `a pattern finds what a regular expression finds`() throws {
+        var generator = SplitMix(seed: 47)
+        func text(_ parts: [String]) -> String {
+            (0..<Int.random(in: 1...5, using: &generator)).map { _ in parts.randomElement(using: &generator)! }.joined()
+        }
+        for _ in 0..<500 {
+            let pattern = text(["a", "b", "a*", "b?", ".", ".*", #"\."#, "^", "$", "a|b"])
+            let name = text(["a", "b", "."])
+            let expected = try Regex(".*(?:\(pattern)).*").wholeMatch(in: name) != nil
+            #expect(NamePattern(pattern)?.isFound(in: name) == expected, "\(pattern) in \(name)")
+        }
+    }
+}
