@@ -11,7 +11,11 @@ import Wire
 extension TestManager: RequestView {
     package var zones: (any ZoneDatabase)? { nil }
     package func absence(ofDriver name: String) -> String? { "none is installed" }
-    package var observations: Observations { Observations() }
+    package var observations: Observations {
+        var observations = Observations()
+        observations.tasks = observed
+        return observations
+    }
     package var clusterStatus: ClusterStatus { ClusterStatus { $0.name = identity.name } }
 
     /// An envelope stands for its value.

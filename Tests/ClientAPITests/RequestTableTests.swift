@@ -34,6 +34,38 @@ import Wire
         #expect(try operations { isAllowed($0, .plugin(uid: 0, gid: 0)) } == ["claim_folder"])
     }
 
+    @Test func `a task's gateway gets whole lists, status and events, and only for a task`() throws {
+        let task = TaskID(high: 1, low: 1)
+        func isAllowedForTask(_ request: Request, _ origin: Origin) -> Bool {
+            var request = request
+            request.task = task
+            return isAllowed(request, origin)
+        }
+        let expected: Set = [
+            "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_networks",
+            "watch_events",
+        ]
+        #expect(try operations { isAllowedForTask($0, .discovery) } == expected)
+        #expect(try operations { isAllowedForTask($0, .worker(.w4)) } == expected.union(["leave_cluster"]))
+        #expect(try operations { isAllowed($0, .discovery) } == [])
+        let narrowed: [Operation] = [
+            .configs("c"), .listSecrets(ListObjects { $0.filters = [Filter()] }),
+            .listTasks(ListTasks { $0.secret = "s" }),
+        ]
+        for operation in narrowed { #expect(!isAllowedForTask(Request { $0.operation = operation }, .discovery)) }
+    }
+
+    @Test func `only root and the gateway's account name a caller, and only on the control socket`() {
+        let caller = Actor { ($0.uid, $0.gid) = (7, 8) }
+        for origin in [Origin.client(uid: 0, gid: 0), .client(uid: 99, gid: 1)] {
+            #expect(origin.speaking(for: caller, gateway: 99) == .client(uid: 7, gid: 8))
+            #expect(origin.speaking(for: nil, gateway: 99) == origin)
+        }
+        for origin in [Origin.client(uid: 5, gid: 99), .monitor(uid: 0, gid: 0), .discovery, .worker(.w4)] {
+            #expect(origin.speaking(for: caller, gateway: 99) == origin)
+        }
+    }
+
     @Test func `a monitor sees states but no config's data, even as root`() throws {
         let monitor = Origin.monitor(uid: 0, gid: 0)
         let expected: Set = [

@@ -56,6 +56,29 @@ import Wire
         #expect(follower.tick() == [] && follower.isTrackerEmpty)
     }
 
+    @Test func `a monitor can neither see nor test the hash in Ansible's label`() {
+        var spec = SecretSpec()
+        spec.labels["team"] = "a"
+        func list(_ spec: SecretSpec) -> Reply {
+            let shown = ShownSecret { $0.secret = Secret { $0.spec = spec } }
+            return Reply { $0.result = .secrets(SecretList { $0.secrets = [shown] }) }
+        }
+        let hidden = list(spec)
+        spec.labels["ansible_key"] = "5e88"
+        let monitor = Origin.monitor(uid: 0, gid: 0)
+        for (origin, expected) in [(monitor, hidden), (.client(uid: 1, gid: 1), list(spec))] {
+            follower.ask(.listSecrets(ListObjects()), by: origin)
+            follower.receive(list(spec))
+            #expect(follower.reply == expected)
+        }
+        let guess = Filter { ($0.key, $0.values) = ("label", ["ansible_key=5e88"]) }
+        #expect(follower.ask(.listSecrets(ListObjects { $0.filters = [guess] }), by: monitor) == [.fail(.denied)])
+    }
+
+    @Test func `the tracker never answers a task`() {
+        #expect(leader.ask(.nodes, by: .worker(.w4)) { $0.task = TaskID(high: 1, low: 1) } == [.fail(.denied)])
+    }
+
     // MARK: Other nodes
 
     @Test func `a forwarded request keeps its actor and digest, and is marked with the node that sent it`() {

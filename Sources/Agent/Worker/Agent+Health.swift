@@ -59,7 +59,7 @@ extension Agent {
             advanceTask(id, at: now, &effects)
         case .unhealthy(let why):
             watched.removeAll { $0 == id }
-            guard !held.isStopping else { return }
+            guard !held.isStopping else { return resetDrain(of: id, to: .zero, at: now) }
             tasks[id]?.complaint = "task: unhealthy: \(why)"
             stopProgram(id, at: now, &effects)
         }

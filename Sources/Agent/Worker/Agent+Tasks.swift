@@ -69,7 +69,9 @@ extension Agent {
             tasks[task.id]?.isRemoved = false
             changeFolder(to: task)
         }
-        if task.desired >= .shutdown { endTask(task.id, at: now, &effects) }
+        if task.desired >= .shutdown {
+            endTask(task.id, drain: .milliseconds(min(task.drainMilliseconds, 3_600_000)), at: now, &effects)
+        }
     }
 
     mutating func removeTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
@@ -114,12 +116,15 @@ extension Agent {
     }
 
     /// Ends a task: stops its program if it may be alive, else cleans up at once.
-    mutating func endTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
-        guard let held = tasks[id], !held.isStopping else { return }
+    ///
+    /// - Parameter drain: how long a running program serves on; zero also cuts an earlier drain short.
+    mutating func endTask(_ id: TaskID, drain: Duration = .zero, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id] else { return }
+        guard !held.isStopping else { return resetDrain(of: id, to: drain, at: now) }
         switch held.phase {
         case .starting, .running:
             tasks[id]?.isStopping = true
-            stopProgram(id, at: now, &effects)
+            stopProgram(id, drain: held.complaint == nil ? drain : .zero, at: now, &effects)
         case .preparing:
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
         case .accepted, .ready:
@@ -127,26 +132,6 @@ extension Agent {
             setTaskState(id, .shutdown, "shutdown")
             cleanUpTask(id, &effects)
         case .cleaning, .cleaned: return
-        }
-    }
-
-    /// Stops a program; one that takes traffic first leaves names and ports.
-    mutating func stopProgram(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
-        guard let held = tasks[id] else { return }
-        guard held.status.state == .running, !held.task.addresses.isEmpty else {
-            return effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
-        }
-        guard held.status.message != TaskStatus.leavingMessage else { return }
-        setTaskState(id, .running, TaskStatus.leavingMessage)
-        leaving.append((id, now + Self.leavingTime))
-    }
-
-    mutating func stopLeavingTasks(at now: Moment, _ effects: inout [Effect]) {
-        while let (id, stop) = leaving.first, stop <= now {
-            leaving.removeFirst()
-            if let held = tasks[id], held.isLive {
-                effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
-            }
         }
     }
 

@@ -164,7 +164,7 @@ package struct Agent {
     var watched: [TaskID] = []
 
     /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.
-    var leaving: [(task: TaskID, stop: Moment)] = []
+    var leaving: [LeavingTask] = []
 
     var grants = GrantState()
     var shutdown = HostShutdown.notBegun

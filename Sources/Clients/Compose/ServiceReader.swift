@@ -41,6 +41,7 @@ struct ServiceReader {
         task.program = program
         readPolicies(&task)
         readDeploy(&spec, &task)
+        task.dockerAPI = readDockerAPI(label: spec.labels[DockerAPILevel.label])
         spec.labels[StackLabel.namespace] = context.stack
         spec.task = task
         noteIgnoredKeys()
@@ -216,6 +217,24 @@ struct ServiceReader {
         health.startIntervalMilliseconds = inner.milliseconds("start_interval") ?? 0
         inner.reportUnknownKeys()
         return health
+    }
+
+    private mutating func readDockerAPI(label: String?) -> DockerAPILevel {
+        let key = "x-conclave-docker-api"
+        let level = section.choice(
+            key, ["default": DockerAPILevel.unspecified, "discover": .discover, "engine": .engine])
+        if let level, let label, level.word != label {
+            report.error(section.mark(of: key), "\(section.name(key)) contradicts the label \(DockerAPILevel.label)")
+        }
+        // Other keys with `x-` are ignored, and ignoring these would leave the task with the engine.
+        var nested = false
+        if case .mapping(let inner)? = section.node("x-conclave")?.content { nested = inner["docker-api"] != nil }
+        if nested || section.node("x-conclave.docker-api") != nil {
+            report.error(
+                section.mark(of: nested ? "x-conclave" : "x-conclave.docker-api"),
+                "\(section.path): write \(key) as one key of the service")
+        }
+        return level ?? label.flatMap(DockerAPILevel.init(word:)) ?? .unspecified
     }
 
     /// Reads the task policies for which compose files have no key.

@@ -1,4 +1,5 @@
 import Bytes
+import ClientAPI
 import Identity
 import Managing
 import Model
@@ -12,7 +13,7 @@ import Wire
 
 extension Daemon {
     /// These sockets' users are not administrators, and must not use up the daemon's descriptors or memory.
-    private static let maxClients: [ClientSocket: Int] = [.monitor: 16, .plugin: 256]
+    private static let maxClients: [ClientSocket: Int] = [.monitor: 16, .plugin: 256, .discovery: 512]
 
     func acceptClient(_ connection: any Connection, on socket: ClientSocket) {
         guard clientCounts[socket, default: 0] < Self.maxClients[socket, default: .max] else {
@@ -26,6 +27,7 @@ extension Daemon {
         }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)
         peer.socket = socket
+        peer.gatewayUser = settings.gatewayUser
         clients[peer.number] = peer
         clientCounts[socket, default: 0] += 1
         peer.onMessage = { [weak self, weak peer] message in
@@ -35,6 +37,7 @@ extension Daemon {
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
             if clients.removeValue(forKey: peer.number) != nil { clientCounts[socket, default: 1] -= 1 }
+            node?.discovery.clientClosed(peer)
             restoring?.senderClosed(peer)
             currentManager?.channelEndClosed(peer)
         }
@@ -65,6 +68,9 @@ extension Daemon {
             return answer(.failure(error))
         }
         switch request.operation {
+        case _ where request.isDiscovery:
+            guard let node, node.hasSession else { return answer(.failure(.discoveryHasNoLeader)) }
+            node.discovery.relayRequest(request, on: stream, from: channelEnd)
         case .unlockNode(let wish): unlockNode(wish, answer)
         case .claimFolder(let claim): claimFolder(claim, answer)
         case .getStatus(let get) where get.local || servingManager == nil:

@@ -29,7 +29,7 @@ package final class Daemon {
     let version: String
     let state: StateDirectory
     var phase = Phase.outside
-    /// The control socket, and those of the monitor and the volume plugin if there are any.
+    /// The control socket, and those of discovery, the monitor and the volume plugin if there are any.
     private var sockets: [any Listener] = []
     var tcpListener: (any Listener)?
     var clients: [UInt64: Peer] = [:]
@@ -84,6 +84,15 @@ package final class Daemon {
         }
         if !settings.pluginSocket.isEmpty {
             try listen(on: settings.pluginSocket, group: settings.pluginGroup, as: .plugin, flag: "run-dir")
+        }
+        if !settings.discoverySocket.isEmpty {
+            // A control socket's path may leave no room for this one's, and the node does all else without it.
+            do throws(Failure) {
+                try listen(on: settings.discoverySocket, group: nil, as: .discovery, flag: "socket")
+            } catch {
+                logger.warning(
+                    "tasks can't discover the cluster: \(error.message)", ["why": error.why, "try": error.advice])
+            }
         }
         if let (identity, keyring) = loaded {
             try resumeNode(identity, keyring)

@@ -19,6 +19,10 @@ package struct DaemonSettings: Sendable {
     /// The socket of the volume plugin, which may only claim folders; empty: none.
     package var pluginSocket = ""
     package var pluginGroup: UInt32?
+    /// The socket of the tasks' gateways, which may only discover; empty: none.
+    package var discoverySocket = ""
+    /// The account of the host's gateway, which may name its callers.
+    package var gatewayUser: UInt32?
     /// The highest feature level that this node offers as a manager.
     package var heldLevel = FeatureLevel.own
 

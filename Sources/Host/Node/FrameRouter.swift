@@ -17,7 +17,7 @@ struct FrameRouter {
     var manager: Manager?
     /// The node's agent, if the frame comes from the manager of its session.
     var agent: (FramedMessage, ChannelEnd) -> AgentDriver? = { _, _ in nil }
-    /// The node whose certificate a frame may concern.
+    /// The node whose certificate or discovery a frame may concern.
     var node: LocalNode?
 
     func routeFrame(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
@@ -37,7 +37,9 @@ struct FrameRouter {
         case .clusterKeysWanted: manager?.receiveKeysWanted(from: channelEnd)
 
         case .request: routeRequest(frame, from: channelEnd)
-        case .reply: if let manager { manager.receiveReply(frame, from: channelEnd) } else { frame.wipeSecret() }
+        case .reply:
+            if node?.discovery.takeReply(frame, from: channelEnd) == true { return }
+            if let manager { manager.receiveReply(frame, from: channelEnd) } else { frame.wipeSecret() }
         case .backupChunk: daemon?.restoring?.receiveBackupChunk(frame, from: channelEnd)
 
         case .renew: manager?.receiveRenew(frame, from: channelEnd)
@@ -67,6 +69,8 @@ struct FrameRouter {
             routeStream(frame, from: channelEnd) { _ in frame.wipeSecret() }
         case .failure:
             manager?.receiveStreamFailure(frame, from: channelEnd)
+            // The agent's streams are on the bulk connection, where the same number means another stream.
+            if channelEnd is Peer, !channelEnd.isBulk { return }
             routeStream(frame, from: channelEnd) { $0.receiveStreamFailure(frame) }
         }
     }

@@ -59,7 +59,8 @@ final class LocalNode {
     /// The daemon's `--peer` options.
     private let peerAddresses: [(manager: String, address: String)]
     /// The agent's channel to the leader's dispatcher.
-    private var channel: ChannelEnd?
+    private var channel: ChannelEnd? { didSet { discovery.followSession(to: channel) } }
+    let discovery: DiscoveryDriver
     /// The channel for streams to tasks: the one on which the leader last opened such a stream.
     private var programs: ChannelEnd?
     /// A manager whose link the agent waits for.
@@ -87,6 +88,7 @@ final class LocalNode {
     ) throws(Failure) {
         self.parts = parts
         started = parts.environment.time.wallClock
+        discovery = DiscoveryDriver(parts.environment.time)
         self.state = state
         self.peerAddresses = peerAddresses
         onFatal = fatal
@@ -166,6 +168,7 @@ final class LocalNode {
         case .back(let time)?: parts.logger.info("this node has a leader again, after \(time.components.seconds) s")
         case nil: break
         }
+        discovery.checkDeadlines()
         logOverdueCertificate()
         followRole()
         parts.environment.time.after(.seconds(1)) { [weak self] in self?.tickNode() }

@@ -36,6 +36,8 @@ package class ChannelEnd {
     package var credentials: Credentials? { nil }
     /// The socket through which a client came.
     package var socket = ClientSocket.control
+    /// The account of the host's gateway, which may name its callers.
+    package var gatewayUser: UInt32?
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
     /// This end's key in that handshake. The channel keeps both when its nodes renew their certificates.
@@ -66,7 +68,7 @@ package class ChannelEnd {
 
 /// The sockets on which a daemon serves the clients of its host.
 package enum ClientSocket: Sendable {
-    case control, monitor, plugin
+    case control, monitor, plugin, discovery
 }
 
 extension ChannelEnd {
@@ -81,8 +83,11 @@ extension ChannelEnd {
         case .control: .client(uid: user.uid, gid: user.gid)
         case .monitor: .monitor(uid: user.uid, gid: user.gid)
         case .plugin: .plugin(uid: user.uid, gid: user.gid)
+        case .discovery: .discovery
         }
     }
+
+    package func origin(for caller: Actor?) -> Origin { origin.speaking(for: caller, gateway: gatewayUser) }
 
     package func streamAddress(_ stream: UInt32) -> StreamAddress { StreamAddress(channel: number, stream: stream) }
 

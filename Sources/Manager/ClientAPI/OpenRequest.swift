@@ -44,6 +44,8 @@ struct OpenRequest {
     var leadersObstacle = ""
     /// Whether this manager filled in `request.known`.
     var isKnownOwn = false
+    /// Whether the client may not read contents, and so no hashes of them.
+    var hidesHashes = false
 
     var isProposed: Bool { if case .proposed = state { true } else { false } }
     var forwardedTo: NodeID? { if case .forwarded(let node) = state { node } else { nil } }

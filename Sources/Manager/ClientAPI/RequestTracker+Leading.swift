@@ -41,6 +41,7 @@ extension RequestTracker {
     private mutating func planCommand(_ asked: OpenRequest, _ view: some RequestView) {
         do throws(Failure) {
             var plan = try RequestPlanner(view.store).plan(asked.request, generator: &generator)
+            plan.command = try LabelAdmission(view.store).admitCommand(plan.command)
             plan.command = try JobAdmission(view.store, zones: view.zones, at: view.wallClock).admitCommand(
                 plan.command)
             plan.command = try RotationAdmission(view.store, zones: view.zones, at: view.wallClock)

@@ -161,6 +161,8 @@ extension RequestTracker {
 
     private func refusal(of request: Request, by origin: Origin) -> Failure? {
         do throws(Failure) { try origin.authorize(request.permission) } catch { return error }
+        // Only `DiscoveryServer` answers a task: nothing is cut down here.
+        if request.task != .none { return Failure(.denied, "a task may not make that request") }
         if isStopped { return .managerStops }
         if waiting.count + forwards.count >= Self.maxInFlight { return .managerIsBusy }
         if origin.node == nil { return nil }
@@ -172,6 +174,8 @@ extension RequestTracker {
     private mutating func completeLocalRequest(_ asked: inout OpenRequest, by origin: Origin, _ view: some RequestView)
     {
         asked.request.actor = view.actor(of: origin)
+        asked.request.caller = nil
+        asked.hidesHashes = (try? origin.authorize(Permission(.read, .secret))) == nil
         asked.request.via = .none
         asked.request.page = asked.request.isChange ? .none : .first
         // With an ID a change is executed once, also when this manager has to ask a second leader.
@@ -371,6 +375,7 @@ extension RequestTracker {
 
     /// Answers with a reply that may be one page of several. The client's own manager asks for the next page.
     private mutating func answerWithPage(_ asked: OpenRequest, _ reply: Reply, _ view: some RequestView) {
+        let reply = asked.hidesHashes ? reply.withoutHashes : reply
         guard reply.nextPage != .none, !asked.isForwarded, reply.encodedSize <= Limits.messageBytes else {
             return answerRequest(asked, reply)
         }

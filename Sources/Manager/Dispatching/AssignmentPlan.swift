@@ -57,12 +57,16 @@ struct AssignmentPlan {
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
         for task in live where task.needsValues { due[task.id] = store.versions(for: task) }
         let surplus = store.tasksOverMemory(due, room: room, isThere)
+        let level = session.claims.description?.level ?? 0
         for task in live.inTurns(after: isThere) {
             let workItem = WorkItem(.assigning, task)
             if quarantine.omits(workItem) {
                 holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
             } else if !store.canFillIn(due[task.id] ?? [], on: node) {
                 holdBack(task, isThere(task.id), "conclaved on its node is too old for templates")
+            } else if level < FeatureLevel.gateway, task.spec?.dockerAPI == .discover {
+                // The node was downgraded since the task was placed, and would mount the engine's own socket.
+                holdBack(task, isThere(task.id), "conclaved on its node is too old for --docker-api discover")
             } else if surplus.contains(task.id) {
                 holdBack(
                     task, isThere(task.id),

@@ -170,6 +170,7 @@ extension Dispatcher {
                 guard let current = store.task(task.id), !current.hasEnded else { break }
                 precondition(current.nodeID == node, "D1: node \(node) is sent task \(task.id) of another node")
                 task.desired = current.desired
+                task.drainMilliseconds = current.drainMilliseconds
                 change = AssignmentChange(.task(task))
             }
             let size = change?.fieldBytes ?? 0

@@ -78,7 +78,7 @@ extension ManagerView {
             localActor(uid: uid, gid: gid)
         // The daemon runs as root. The cluster as its actor would hide refusals and demotions from the audit trail.
         case .daemon: localActor(uid: 0, gid: 0)
-        case .unidentified, .manager, .worker: nil
+        case .discovery, .unidentified, .manager, .worker: nil
         }
     }
 

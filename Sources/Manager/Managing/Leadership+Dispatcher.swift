@@ -1,3 +1,4 @@
+import ClientAPI
 import Dispatching
 import KeyManagement
 import Link
@@ -23,6 +24,7 @@ extension Leadership {
     }
 
     func channelEndClosed(_ channelEnd: ChannelEnd) {
+        stepDiscovery(.channelClosed(channelEnd.number))
         guard sessionChannelEnds.removeValue(forKey: channelEnd.number) != nil else { return }
         stepDispatcher(.channelLost(channelEnd.node, channelEnd.number))
     }

@@ -1,4 +1,5 @@
 import Bytes
+import ClientAPI
 import Dispatching
 import KeyManagement
 import Membership
@@ -26,6 +27,7 @@ package final class Leadership {
     package var reportViolation: ((String) -> Void)?
     private var pacer = PlanPacer()
     var hookPacer = HookPacer()
+    var discovery: DiscoveryServer
     /// The functions that kill the running hooks.
     var runningHooks: [SecretID: () -> Void] = [:]
     /// The channels on which agents have sent messages in this term.
@@ -35,6 +37,7 @@ package final class Leadership {
     var hasLoggedBootstrap = false
 
     private(set) lazy var dispatcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepDispatcher(.wake) })
+    private(set) lazy var discoveryAlarm = Alarm(environment.time, wake: { [unowned self] in stepDiscovery(.wake) })
     private lazy var keysAlarm = Alarm(environment.time, wake: {}, endTurn: { [unowned self] in clusterChanged() })
     private lazy var plannerAlarm = Alarm(
         environment.time, wake: { [unowned self] in stepPacer(.wake) },
@@ -47,6 +50,7 @@ package final class Leadership {
             lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
             generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
         planner = Self.makePlanner(environment)
+        discovery = DiscoveryServer(at: manager.now)
         renewals = Renewals(generator: environment.makeGenerator())
         keyRotator = KeyRotator(generator: environment.makeGenerator())
     }
@@ -59,6 +63,7 @@ package final class Leadership {
 
     func stopLeading() {
         isStopped = true
+        stepDiscovery(.stopping)
         for secret in runningHooks.keys.sorted() { runningHooks[secret]?() }
         manager.redirectAgents(sessionChannelEnds.keys.sorted()[...])
         sessionChannelEnds = [:]
@@ -97,6 +102,7 @@ package final class Leadership {
             }
         }
         if manager.store.level >= FeatureLevel.networks { stepDispatcher(.objectsChanged(changes.map(\.object))) }
+        stepDiscovery(.storeChanged)
         if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
         if concernsPlanner || sources.contains(where: manager.store.mayRelease) { stepPacer(.changed) }

@@ -48,8 +48,9 @@ extension Manager {
         member.transfers.receiveAnswer(answer, channelEnd, frame.stream)
     }
 
-    /// A snapshot's sender could not read it to its end, or its receiver is too busy.
+    /// A snapshot's sender could not read it to its end, its receiver is too busy, or a task's client is gone.
     package func receiveStreamFailure(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
+        leadership?.stepDiscovery(.cancelled(channelEnd.streamAddress(frame.stream)))
         if channelEnd.isBulk { member.transfers.streamsClosed(channelEnd, stream: frame.stream) }
     }
 }

@@ -15,7 +15,8 @@ extension Manager {
         registerChannelEnd(channelEnd)
         var opening = opening
         if case .exec(var start) = opening, channelEnd.sender == .client {
-            start.actor = actor(of: channelEnd.origin)
+            start.actor = actor(of: channelEnd.origin(for: start.caller))
+            start.caller = nil
             opening = .exec(start)
         }
         stepRelays(.opened(opening, on: channelEnd.streamAddress(stream), byClient: channelEnd.sender == .client))

@@ -19,7 +19,12 @@ extension Manager {
     /// Takes a request from a client or another node; the answer goes to `stream` of `channelEnd`.
     package func receiveRequest(_ request: Request, on stream: UInt32, from channelEnd: ChannelEnd) {
         registerChannelEnd(channelEnd)
-        stepRequests(.asked(request, on: channelEnd.streamAddress(stream), by: channelEnd.origin))
+        let (address, origin) = (channelEnd.streamAddress(stream), channelEnd.origin(for: request.caller))
+        guard request.isDiscovery, let node = origin.node, (try? origin.authorize(request.permission)) != nil else {
+            return stepRequests(.asked(request, on: address, by: origin))
+        }
+        guard let leadership else { return channelEnd.sendReply(Reply(failure: .discoveryHasNoLeader), stream: stream) }
+        leadership.stepDiscovery(.asked(request, on: address, by: node))
     }
 
     /// Makes a request of the daemon itself, which is served like a client's.

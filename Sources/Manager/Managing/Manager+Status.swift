@@ -142,6 +142,8 @@ extension Manager {
         status.careful += environment.quarantine.notices(of: identity.name, store)
         status.level = store.cluster == nil ? 0 : store.level
         status.audit = store.auditHead
+        status.settings = store.cluster?.spec
+        status.meta = store.cluster?.meta
         return status
     }
 

@@ -23,6 +23,8 @@ struct Orchestrator {
     var awaitsTasks = false
     /// Includes the folders that the plan creates.
     var folderRooms: [NodeID: FolderRoom] = [:]
+    /// Whether any service can discover the cluster; `nil`: this plan has not needed to know.
+    var hasProxy: Bool?
 
     /// - Parameter crowdedOut: tasks for which their node no longer has room.
     init(_ view: PlanView, crowdedOut: Set<TaskID>, generator: any RandomNumberGenerator & Sendable) {
@@ -40,6 +42,8 @@ struct Orchestrator {
         pinImage(service)
         if let job = JobSupervisor(service, view) { return planJob(job) }
         guard let supervisor = UpdateSupervisor(service, view) else { return true }
+        let firstChange = plan.changes.count
+        defer { drainStoppedTasks(of: service, from: firstChange) }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
         for occupied in positions.values.sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.tasksToRemove(

@@ -173,7 +173,8 @@ struct UpdateSupervisor {
         let (limit, isHuge) = task.graceMilliseconds.addingReportingOverflow(PlanLimits.stoppingMilliseconds)
         let asked = task.meta?.updated ?? .zero
         return Obstacle(
-            end: max(view.isAhead(asked) ? .zero : asked, view.begun).adding(milliseconds: isHuge ? .max : limit),
+            end: max(view.isAhead(asked) ? .zero : asked, view.begun).adding(milliseconds: isHuge ? .max : limit)
+                .adding(milliseconds: task.drainMilliseconds),
             reason: "task \(task.id), which does not stop")
     }
 

@@ -20,6 +20,8 @@ struct DaemonOptions: Equatable, Sendable {
     var socket = "/run/conclave/control.sock"
     /// Group that may use the socket, which makes it a cluster administrator; empty: root only.
     var socketGroup = ""
+    /// The account of the host's gateway; empty: the package's, if the host has it.
+    var gatewayUser = ""
     var stateDirectory = "/var/lib/conclave"
     var runDirectory = "/run/conclave"
     /// The node's name; empty: the host name.
@@ -50,6 +52,12 @@ struct DaemonOptions: Equatable, Sendable {
     var peers: [Peer] = []
     /// A file whose content unlocks this manager; empty: none.
     var unlockFile = ""
+
+    /// Beside the control socket. Daemons whose sockets share a folder get different names.
+    var discoverySocket: String {
+        socket.hasSuffix("/control.sock")
+            ? "\(socket.dropLast("control.sock".count))discovery.sock" : socket + ".discovery"
+    }
 
     /// One `--peer NAME=ADDRESS`.
     struct Peer: Equatable, Sendable {
@@ -109,6 +117,7 @@ extension DaemonOptions {
             .text(
                 "socket", nil, "path", "Control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
             .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
+            .text("gateway-user", nil, "user", "Account that may name its callers (default conclave-gateway)"),
             .text(
                 "monitor-socket", nil, "path", "Second socket, which only shows the cluster's state; for conclave-web"),
             .text("monitor-group", nil, "group", "Group that may use the monitor socket"),
@@ -129,6 +138,9 @@ extension DaemonOptions {
                 "networking", nil, ["on", "off"],
                 "Networks between hosts and published ports; off leaves the firewall alone",
                 standard: "on"),
+            .choice(
+                "docker-gateway", nil, ["on", "off"],
+                "In the settings file: have systemd run conclave-gateway for Docker's clients", standard: "off"),
             .choice(
                 "volume-plugin", nil, ["on", "off"],
                 "Hand granted folders to Docker and Podman through conclave-volumes",
@@ -191,6 +203,7 @@ extension DaemonOptions {
                 parsed.text("hold-level") ?? "", of: "hold-level", "this version works at the levels \(levels)")
         }
         socketGroup = parsed.text("socket-group") ?? ""
+        gatewayUser = parsed.text("gateway-user") ?? ""
         stateDirectory = try Self.path(parsed, "state-dir")
         runDirectory = try Self.path(parsed, "run-dir")
         name = parsed.text("name") ?? ""

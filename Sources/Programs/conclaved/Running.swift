@@ -55,6 +55,8 @@ final class Running {
         settings.monitorGroup = accounts.monitorGroup
         if options.hasPlugin { settings.pluginSocket = "\(options.runDirectory)/\(GrantedFolder.socketName)" }
         settings.pluginGroup = accounts.pluginGroup
+        settings.discoverySocket = options.discoverySocket
+        settings.gatewayUser = accounts.gatewayUser
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: programVersion,
             parts: { [self] in makeNodeParts(hookUser: accounts.hookUser) },
@@ -209,11 +211,19 @@ final class Running {
         let grants = GrantRunner(host: environment, options: options.grantOptions, finder: engineFinder, memory: files)
         var parts = NodeParts(
             environment: environment,
-            runners: [runner, engine, grants], taskFiles: grants.taskFiles,
+            runners: addingGateways(to: [runner, engine]) + [grants], taskFiles: grants.taskFiles,
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
         parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
         parts.networks = LinuxNetworks(networkSupport, containers: engine, version: programVersion, host: environment)
         return parts
+    }
+
+    private func addingGateways(to runners: [any Runner]) -> [any Runner] {
+        let gateways = GatewayRunner.Options(
+            runDirectory: options.runDirectory, discoverySocket: options.discoverySocket,
+            user: Result { () throws(SystemError) in try options.taskUsers.gatewayUser(in: environment.files) },
+            warn: { [logger] in logger.warning($0) })
+        return runners.map { GatewayRunner(around: $0, host: environment, options: gateways, finder: engineFinder) }
     }
 
     private func findNetworkSupport() -> NetworkSupport {

@@ -22,23 +22,10 @@ package struct JobAdmission {
     /// - Throws: `invalid`, naming the service and the setting.
     package func admitCommand(_ command: Command) throws(Failure) -> Command {
         guard store.level >= FeatureLevel.networks else { return command }
-        switch command {
-        case .createService(var create):
-            create.spec = try admitSpec(create.spec, replacing: nil)
-            return .createService(create)
-        case .updateService(var update):
-            let held = store.service(update.id)?.spec
-            if Self.isScaling(held, to: update.spec) { return command }
-            update.spec = try admitSpec(update.spec, replacing: held)
-            return .updateService(update)
-        case .stagePiece(var stage):
-            guard case .service(var staged) = stage.piece else { return command }
-            let held = store.indexes.services.byName[(staged.spec?.name ?? "").folded].flatMap(store.service)
-            staged.spec = try admitSpec(staged.spec, replacing: held?.spec)
-            stage.piece = .service(staged)
-            return .stagePiece(stage)
-        default: return command
+        if case .updateService(let update) = command, Self.isScaling(store.service(update.id)?.spec, to: update.spec) {
+            return command
         }
+        return try store.admitServiceSpec(in: command, by: admitSpec)
     }
 
     /// Whether only the replicas of an ordinary service change. That starts its tasks now, whatever its labels say.

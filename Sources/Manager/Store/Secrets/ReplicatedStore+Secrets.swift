@@ -266,7 +266,8 @@ extension ReplicatedStore {
 extension StoredTask {
     /// When the task will be killed, if its last change was the request to stop; rounded up to a second.
     fileprivate var graceEnd: Timestamp {
-        let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + graceMilliseconds / 1000 + 1
+        let seconds =
+            (meta?.updated ?? .zero).rawValue / 1_000_000_000 + drainMilliseconds / 1000 + graceMilliseconds / 1000 + 1
         return Timestamp(seconds: min(seconds, .max / 1_000_000_000))
     }
 }

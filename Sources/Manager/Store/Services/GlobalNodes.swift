@@ -30,7 +30,8 @@ extension TaskSpec {
 extension ReplicatedStore {
     /// The level that a node must have to run a task of `spec`; 0: any node can.
     package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
-        max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0)
+        let gateway = spec?.dockerAPI == .discover ? FeatureLevel.gateway : 0
+        return max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
     }
 }
 

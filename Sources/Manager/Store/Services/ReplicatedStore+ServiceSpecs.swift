@@ -143,3 +143,29 @@ extension ReplicatedStore {
         throw Failure(.notFound, "\(kind)\(names.count == 1 ? "" : "s") not found: \(names.joined(separator: ", "))")
     }
 }
+
+// MARK: - Before a proposal
+
+extension ReplicatedStore {
+    /// The command with its service's spec, if it has one, replaced by what `admitSpec` makes of that and the held one.
+    func admitServiceSpec(
+        in command: Command, by admitSpec: (ServiceSpec?, ServiceSpec?) throws(Failure) -> ServiceSpec?
+    ) throws(Failure) -> Command {
+        switch command {
+        case .createService(var create):
+            create.spec = try admitSpec(create.spec, nil)
+            return .createService(create)
+        case .updateService(var update):
+            let held = service(update.id)?.spec
+            update.spec = try admitSpec(update.spec, held)
+            return .updateService(update)
+        case .stagePiece(var stage):
+            guard case .service(var staged) = stage.piece else { return command }
+            let held = indexes.services.byName[(staged.spec?.name ?? "").folded].flatMap(service)
+            staged.spec = try admitSpec(staged.spec, held?.spec)
+            stage.piece = .service(staged)
+            return .stagePiece(stage)
+        default: return command
+        }
+    }
+}

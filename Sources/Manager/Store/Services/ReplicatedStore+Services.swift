@@ -94,6 +94,7 @@ extension ReplicatedStore {
                 removeObject(task, at)
             } else if task.desired != .remove {
                 task.desired = .remove
+                task.drainMilliseconds = 0
                 put(task, at)
             }
         }

@@ -18,6 +18,7 @@ extension ReplicatedStore {
                 positions[task.position] = nil
                 for successor in all where successor.nodeID == .none { removeObject(successor, at) }
                 task.desired = .running
+                task.drainMilliseconds = 0
                 task.status = TaskStatus {
                     $0.state = .assigned
                     $0.since = at.time

@@ -10,6 +10,9 @@ extension ReplicatedStore {
             guard var task = tasks[change.id] else { continue }
             let before = task
             assignTask(&task, change.nodeID, at)
+            if at.level >= FeatureLevel.gateway, task.desired <= .running, change.desired > .running {
+                task.drainMilliseconds = change.drainMilliseconds
+            }
             if task.desired < change.desired { task.desired = change.desired }
             if task.isOfGrant { task.renewed = max(task.renewed, change.renewed) }
             if let status = change.status { applyTaskStatus(status, &task) }

@@ -122,6 +122,8 @@ public struct TaskChange: Message {
     public var remove = false
     /// Raises `StoredTask.renewed`.
     public var renewed = Index.zero
+    /// The task's drain time, if this change asks it to stop. Level 9.
+    public var drainMilliseconds: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -136,6 +138,7 @@ public struct TaskChange: Message {
         try coder.message(5, "status", &status)
         try coder.bool(6, "remove", &remove)
         try coder.uint64(7, "renewed", &renewed)
+        try coder.uint64(8, "drain_ms", &drainMilliseconds)
         try coder.unknown(&unknown)
     }
 }

@@ -201,7 +201,7 @@ extension Operation {
         case .changeNode: Row(.leader, .changes, .update, .node)
         case .deleteNode: Row(.leader, .changes, .remove, .node)
 
-        case .listSecrets(let list): Row(.leader, .lists(list), .view, .secret)
+        case .listSecrets(let list): Row(.leader, .lists(list), list.filtersByHash ? .read : .view, .secret)
         case .putSecret(let put) where put.concernsRotation:
             Row(.leader, .changes, .create, .secret, level: FeatureLevel.drivers)
         case .replaceSecret(let replace) where replace.concernsRotation:
@@ -211,7 +211,8 @@ extension Operation {
         case .deleteSecret: Row(.leader, .changes, .remove, .secret)
 
         // A config that is asked for by name comes with its data.
-        case .listConfigs(let list): Row(.leader, .lists(list), list.references.isEmpty ? .view : .read, .config)
+        case .listConfigs(let list):
+            Row(.leader, .lists(list), list.references.isEmpty && !list.filtersByHash ? .view : .read, .config)
         case .putConfig(let put): Row(.leader, .changes, .create, .config, level: put.spec?.templating?.level)
         case .replaceConfig(let replace): Row(.leader, .changes, .update, .config, level: replace.change?.level)
         case .deleteConfig: Row(.leader, .changes, .remove, .config)
@@ -248,6 +249,15 @@ extension Operation {
 
 // MARK: - Properties that depend on a request's fields
 
+extension ListObjects {
+    /// The label in which Ansible stores an unsalted hash of the content: whoever sees it can test guesses.
+    package static let hashLabel = "ansible_key"
+
+    fileprivate var filtersByHash: Bool {
+        filters.contains { $0.key == "label" && $0.values.contains { $0.hasPrefix(Self.hashLabel) } }
+    }
+}
+
 extension ChangeCluster {
     fileprivate var level: UInt32? { compromised.isEmpty ? nil : FeatureLevel.sets }
 }
@@ -263,6 +273,7 @@ extension VersionChange {
 extension ServiceSpec {
     fileprivate var level: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
         if self.task.nodeLevel > 0 { return self.task.nodeLevel }
         if task.container?.unpinned == true { return FeatureLevel.returns }
         let isPlain =
@@ -277,7 +288,9 @@ extension PutPiece {
     fileprivate var level: UInt32? {
         switch piece {
         case .secret(let put) where put.concernsRotation: FeatureLevel.drivers
-        case .service(let put): put.spec?.task?.container?.lookup ?? 0 > 0 ? FeatureLevel.returns : put.spec?.level
+        case .service(let put) where put.spec?.task?.container?.lookup ?? 0 > 0:
+            max(FeatureLevel.returns, put.spec?.level ?? 0)
+        case .service(let put): put.spec?.level
         case .secret(let put): put.spec?.templating?.level
         case .config(let put): put.spec?.templating?.level
         case nil: network == nil ? nil : FeatureLevel.networks

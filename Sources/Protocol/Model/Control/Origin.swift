@@ -1,4 +1,4 @@
-/// Who asks, as the kernel or a handshake has established it; never taken from a message.
+/// Who asks, as the kernel or a handshake has established it. Only the host's gateway may name another user.
 package enum Origin: Equatable, Sendable {
     /// A user of the control socket.
     case client(uid: UInt32, gid: UInt32)
@@ -6,6 +6,8 @@ package enum Origin: Equatable, Sendable {
     case monitor(uid: UInt32, gid: UInt32)
     /// A user of the volume plugin's socket.
     case plugin(uid: UInt32, gid: UInt32)
+    /// A user of the discovery socket: a task's gateway.
+    case discovery
     /// A connection to a socket for which the kernel gave no credentials.
     case unidentified
     /// This daemon itself, which records a backup or an unlock, or leaves its cluster.
@@ -27,9 +29,13 @@ package enum Origin: Equatable, Sendable {
         case .plugin:
             if permission.action == .claim { return }
             throw Failure(.denied, "the plugin's socket only hands out granted folders", try: "the control socket")
+        case .discovery:
+            if permission.action == .discover { return }
+            throw Failure(
+                .denied, "the discovery socket only shows whole lists and events to a task", try: "the control socket")
         case .worker:
             // A leaving manager that has lost its vote is a worker according to its row, and still asks to leave.
-            if permission == Permission(.leave, .daemon) { return }
+            if permission == Permission(.leave, .daemon) || permission.action == .discover { return }
             throw Failure(.denied, "only a manager may make that request")
         case .unidentified:
             throw Failure(
@@ -38,11 +44,17 @@ package enum Origin: Equatable, Sendable {
         }
     }
 
+    /// The origin of a request that names its `caller`, which counts only from root or `gateway` on the control socket.
+    package func speaking(for caller: Actor?, gateway: UInt32?) -> Origin {
+        guard let caller, case .client(let uid, _) = self, uid == 0 || uid == gateway else { return self }
+        return .client(uid: caller.uid, gid: caller.gid)
+    }
+
     /// The node that asks over its link; `nil`: the request was made at this daemon.
     package var node: NodeID? {
         switch self {
         case .manager(let node), .worker(let node): node
-        case .client, .monitor, .plugin, .unidentified, .daemon: nil
+        case .client, .monitor, .plugin, .discovery, .unidentified, .daemon: nil
         }
     }
 }

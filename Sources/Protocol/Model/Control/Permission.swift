@@ -9,6 +9,8 @@ package struct Permission: Equatable, Sendable {
         case join, leave, unlock
         /// Asks a node to hold a granted folder; shows nothing of its content.
         case claim
+        /// Shows what a task may know of its cluster: names, labels, states and addresses.
+        case discover
     }
 
     package enum Object: Sendable {

@@ -256,6 +256,10 @@ public struct ClusterStatus: Message {
     public var audit: AuditHead?
     /// Only in the answer to a local request.
     public var counts: NodeCounts?
+    /// The cluster's settings; only from a manager.
+    public var settings: ClusterSpec?
+    /// The cluster's metadata; only from a manager.
+    public var meta: Meta?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -296,6 +300,8 @@ public struct ClusterStatus: Message {
         try coder.uint32(31, "level", &level)
         try coder.message(32, "audit", &audit)
         try coder.message(33, "counts", &counts)
+        try coder.message(34, "settings", &settings)
+        try coder.message(35, "meta", &meta)
         try coder.unknown(&unknown)
     }
 }

@@ -43,7 +43,20 @@ extension Request {
 
     package var route: Route { if stale, case .lists = row.effect { .anyManager } else { row.route } }
 
-    package var permission: Permission { row.permission }
+    package var permission: Permission { isDiscovery ? Permission(.discover, row.permission.object) : row.permission }
+
+    /// Whether a task asks for something that it may discover. Lists are whole: a filter could test hidden fields.
+    package var isDiscovery: Bool {
+        guard task != .none else { return false }
+        switch operation {
+        case .getStatus, .watchEvents: return true
+        case .listNodes(let list), .listServices(let list), .listNetworks(let list), .listSecrets(let list),
+            .listConfigs(let list):
+            return list == ListObjects()
+        case .listTasks(let list): return list == ListTasks()
+        default: return false
+        }
+    }
 
     /// Whether the request changes something: a client that gets no answer to it does not know the current state.
     package var isChange: Bool { row.effect == .changes }

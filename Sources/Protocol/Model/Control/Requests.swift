@@ -17,6 +17,10 @@ public struct Request: Message {
     public var digest = Bytes()
     /// Between managers: the requested page of a list; 16 bytes. Absent: the whole list in one reply.
     public var page = PageID.none
+    /// The user for whom a gateway asks; believed only from root and the gateway's account.
+    public var caller: Actor?
+    /// The task for which its gateway asks; the answer is cut down to the level `discover`.
+    public var task = TaskID.none
     /// The requested operation.
     public var operation: Operation?
     public var unknown = UnknownFields()
@@ -34,6 +38,8 @@ public struct Request: Message {
         try coder.bytes(6, "via", &via)
         try coder.bytes(7, "digest", &digest)
         try coder.bytes(8, "page", &page)
+        try coder.message(9, "caller", &caller)
+        try coder.bytes(10, "task", &task)
         try coder.oneof("operation", &operation)
         try coder.unknown(&unknown)
     }

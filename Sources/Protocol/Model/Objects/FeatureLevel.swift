@@ -20,4 +20,6 @@ package enum FeatureLevel {
     package static let consumers: UInt32 = 9
     /// Scheduled rotations, values from drivers, and the secrets and options of hooks.
     package static let drivers: UInt32 = 9
+    /// Docker's API in tasks, and draining.
+    package static let gateway: UInt32 = 9
 }

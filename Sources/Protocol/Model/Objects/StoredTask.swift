@@ -89,6 +89,8 @@ public struct StoredTask: Message {
     public var volume = ""
     /// For a grant's task: no consumer is left that saw a version which was replaced up to this entry.
     public var renewed = Index.zero
+    /// How long the task goes on serving once it is asked to stop, for proxies that poll. Level 9.
+    public var drainMilliseconds: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -118,6 +120,7 @@ public struct StoredTask: Message {
         try coder.messages(20, "ports", &ports)
         try coder.string(21, "volume", &volume)
         try coder.uint64(22, "renewed", &renewed)
+        try coder.uint64(23, "drain_ms", &drainMilliseconds)
         try coder.unknown(&unknown)
     }
 }

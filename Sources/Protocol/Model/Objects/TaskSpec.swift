@@ -139,6 +139,8 @@ public struct TaskSpec: Message {
     public var logging: LogDriver?
     /// The task is a folder; `program` has only its files and their reaction.
     public var grant: GrantSpec?
+    /// Level 9.
+    public var dockerAPI = DockerAPILevel.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -159,6 +161,7 @@ public struct TaskSpec: Message {
         try coder.messages(12, "ports", &ports)
         try coder.message(13, "logging", &logging)
         try coder.message(14, "grant", &grant)
+        try coder.enumeration(15, "docker_api", &dockerAPI)
         try coder.unknown(&unknown)
     }
 }

@@ -19,6 +19,8 @@ public struct ExecStart: Message {
     public var actor: Actor?
     /// Whether the program runs without its exit being awaited or its output read.
     public var detached = false
+    /// The user for whom a gateway asks; believed only from root and the gateway's account.
+    public var caller: Actor?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -38,6 +40,7 @@ public struct ExecStart: Message {
         try coder.string(10, "task", &task)
         try coder.message(11, "actor", &actor)
         try coder.bool(12, "detached", &detached)
+        try coder.message(13, "caller", &caller)
         try coder.unknown(&unknown)
     }
 }

@@ -1,0 +1,52 @@
+import Model
+import Store
+import Wire
+
+// A proxy that polls goes to tasks' addresses, and learns late that one is to stop. Such a task gets a drain time: it is
+// no longer listed as desired to run, and its agent lets it serve on.
+
+extension Orchestrator {
+    /// Gives a drain time to the tasks that the changes from `firstChange` on ask to stop, if another task stays to serve.
+    /// Without one the proxy has no route anyway, and a drain would only delay the successor.
+    mutating func drainStoppedTasks(of service: Service, from firstChange: Int) {
+        let stops = (firstChange..<plan.changes.count).filter { plan.changes[$0].desired > .running }
+        guard !stops.isEmpty, view.store.level >= FeatureLevel.gateway, let spec = service.spec else { return }
+        let time = spec.statedDrainMilliseconds ?? proxyDrainMilliseconds(spec)
+        guard time > 0 else { return }
+        let stopped = Set(stops.map { plan.changes[$0].id })
+        let serving = Set(view.store.tasks(of: service.id).filter(mayServe).map(\.id))
+        guard !serving.isSubset(of: stopped) else { return }
+        for index in stops where serving.contains(plan.changes[index].id) {
+            plan.changes[index].drainMilliseconds = time
+        }
+    }
+
+    private mutating func proxyDrainMilliseconds(_ spec: ServiceSpec) -> UInt64 {
+        let keys = spec.labels.pairs.map(\.key)
+        let isOfTraefik =
+            keys.contains { $0.hasPrefix("traefik.") } && spec.labels["traefik.enable"]?.lowercased() != "false"
+        let isOfCaddy = keys.contains { $0 == "caddy" || $0.hasPrefix("caddy.") || $0.hasPrefix("caddy_") }
+        // A port in host mode has no other task behind it. Such a service is mostly the proxy itself, with its dashboard.
+        guard isOfTraefik || isOfCaddy, let task = spec.task, !task.ports.contains(where: \.isHostMode) else {
+            return 0
+        }
+        if hasProxy == nil { hasProxy = view.store.services.contains { $0.1.usesGateway } }
+        return hasProxy != true ? 0 : isOfCaddy ? PlanLimits.caddyDrainMilliseconds : PlanLimits.drainMilliseconds
+    }
+
+    /// Whether a task runs, or may well: its node has not reported it to this leader yet.
+    private func mayServe(_ task: StoredTask) -> Bool {
+        guard task.isPlaced, view.loss(task) != .gone, view.store.node(task.nodeID)?.isCompromised != true else {
+            return false
+        }
+        let status = view.status(task)
+        return status.state == .running || status.state == .assigned && status.since < view.begun
+    }
+}
+
+extension Service {
+    fileprivate var usesGateway: Bool {
+        guard let spec, let task = spec.task else { return false }
+        return task.usesGateway
+    }
+}

@@ -1,0 +1,64 @@
+import Model
+import Text
+import Wire
+
+/// Checks the service labels `conclave.docker-api` and `conclave.drain`, and sets the spec's level from the first.
+///
+/// The leader does this before it proposes a spec, so the labels mean the same from every client.
+package struct LabelAdmission {
+    private let store: ReplicatedStore
+
+    package init(_ store: ReplicatedStore) { self.store = store }
+
+    /// The command to propose in place of `command`.
+    ///
+    /// - Throws: `Failure`, naming the service and the label.
+    package func admitCommand(_ command: Command) throws(Failure) -> Command {
+        try store.admitServiceSpec(in: command, by: admitSpec)
+    }
+
+    private func admitSpec(_ spec: ServiceSpec?, replacing held: ServiceSpec?) throws(Failure) -> ServiceSpec? {
+        guard var spec, !spec.isGrant else { return spec }
+        let level = spec.labels[DockerAPILevel.label].flatMap(DockerAPILevel.init(word:))
+        let labels = [
+            (DockerAPILevel.label, level != nil, "discover, engine or default"),
+            (ServiceSpec.drainLabel, spec.statedDrainMilliseconds != nil, "a duration from 0s to 1h, such as 20s"),
+        ]
+        let heldLabels = held?.labels ?? StringMap()
+        for (key, isValid, advice) in labels {
+            guard let text = spec.labels[key], text != heldLabels[key] else { continue }
+            guard isValid else {
+                throw Failure(.invalid, "service \(spec.name): the label \(key) can't be \(text.quoted)", try: advice)
+            }
+            try checkLevel(of: "service \(spec.name): the label \(key)")
+        }
+        if let level, store.level >= FeatureLevel.gateway { spec.task?.dockerAPI = level }
+        if let task = spec.task, task.dockerAPI != .unspecified {
+            try checkLevel(of: "service \(spec.name): docker-api")
+            guard task.dockerAPI == .discover || task.dockerAPI == .engine else {
+                throw Failure(
+                    .invalid, "service \(spec.name): unknown level of Docker's API", try: "discover, engine or default")
+            }
+        }
+        return spec
+    }
+
+    private func checkLevel(of setting: String) throws(Failure) {
+        guard store.level < FeatureLevel.gateway else { return }
+        throw Failure(
+            .unimplemented, "\(setting) needs level \(FeatureLevel.gateway)", why: "not every manager offers it yet",
+            try: "conclave status shows each manager's version and level")
+    }
+}
+
+extension ServiceSpec {
+    fileprivate static let drainLabel = "conclave.drain"
+
+    /// The drain time that the service's label states; `nil`: none, or no valid one.
+    package var statedDrainMilliseconds: UInt64? {
+        guard let text = labels[Self.drainLabel], let nanoseconds = try? Moments.read(duration: text),
+            (0...3_600_000_000_000).contains(nanoseconds)
+        else { return nil }
+        return UInt64(nanoseconds / 1_000_000)
+    }
+}
