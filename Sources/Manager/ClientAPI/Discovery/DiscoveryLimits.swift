@@ -2,10 +2,10 @@ import Model
 
 /// The bounds of discovery. A node holds its tasks to them, and the leader holds each node to them.
 enum DiscoveryLimits {
-    /// Enough for two rounds of all lists at once.
-    static let requestsOfTask = 16
-    /// A gateway needs one; the rest is for connections whose end is not yet known.
-    static let watchesOfTask = 4
+    /// Enough for two rounds of all lists at once, beside the watches.
+    static let requestsOfTask = 32
+    /// One for each client of the task's socket; a socket proxy has several.
+    static let watchesOfTask = 16
     /// Half of what a worker's link carries.
     static let requestsOfNode = 128
     /// The leader's rate for all nodes together: a small share of its loop.
