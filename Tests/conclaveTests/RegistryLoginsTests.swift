@@ -7,6 +7,14 @@ import Text
 @testable import conclave
 
 @Suite struct RegistryLoginsTests {
+    @Test func `a long registry's secret has a name of its own that fits`() {
+        let names = ["eu-central-1", "eu-central-2"].map {
+            RegistrySecret.secretName("123456789012.dkr.ecr.\($0).example.test", stack: "production")
+        }
+        #expect(names[0] != names[1] && names.allSatisfy { $0.count <= 64 })
+        #expect(RegistrySecret.secretName("r.test:5000", stack: "s") == "s_registry-r.test-5000")
+    }
+
     private func logins(_ text: String) throws(Failure) -> RegistryLogins {
         try RegistryLogins(Array(text.utf8), path: "config.json")
     }

@@ -10,9 +10,10 @@ static inline struct MHD_Daemon *cm_start(
     MHD_NotifyConnectionCallback notify, void *context) {
     return MHD_start_daemon(
         MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | (socket < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
-        0, NULL, NULL, handler, context, MHD_OPTION_LISTEN_SOCKET, socket,
+        0, NULL, NULL, handler, context,
         MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_CONNECTION_TIMEOUT, idle_seconds,
-        MHD_OPTION_NOTIFY_CONNECTION, notify, context, MHD_OPTION_END);
+        MHD_OPTION_NOTIFY_CONNECTION, notify, context,
+        socket < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, socket, MHD_OPTION_END);
 }
 
 // The descriptor that is readable when MHD_run has work.

@@ -19,7 +19,7 @@ extension APICall {
         let object = DeleteObject { $0.reference = name }
         switch (request.isReading ? "GET" : request.method, kind, name, verb) {
         case ("GET", "_ping", "", ""): return .bytes(200, type: Self.plainText, Array("OK".utf8))
-        case ("GET", "version", "", ""): return .json(200, host.versionJSON)
+        case ("GET", "version", "", ""): return try showVersion()
         case ("GET", "info", "", ""): return try showInfo()
         case ("GET", "events", "", ""): return try watchEvents()
         case ("GET", "distribution", _, _) where request.parts.last == "json": return try resolveImage()

@@ -56,6 +56,8 @@ package final class APICall {
     package internal(set) var sequel: Operation?
     /// The time that has gone in pauses.
     private(set) var waited = Duration.zero
+    /// Found by its name after a pause, since an ID takes a list of all tasks.
+    var awaitedContainer: String?
     private var findings: [Result<Finding, Failure>] = []
     private var used = 0
     private var parsed: JSON?

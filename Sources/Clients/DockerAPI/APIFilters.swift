@@ -6,13 +6,13 @@ import Wire
 package struct APIFilters {
     private var values: [String: [String]] = [:]
 
-    /// Reads `{"k":{"v":true}}` and `{"k":["v"]}`.
-    package init(_ text: String, known: [String]) throws(APIError) {
+    /// Reads `{"k":{"v":true}}` and `{"k":["v"]}`. Without `known`, every key is taken.
+    package init(_ text: String, known: [String]?) throws(APIError) {
         guard !text.isEmpty, text != "null" else { return }
         let malformed = APIError(400, #"invalid filter: write it as {"name":["value"]}"#)
         guard let object = try? JSON.read(text).object else { throw malformed }
         for (key, given) in zip(object.keys, object.values) {
-            guard known.contains(key) else { throw APIError(400, "Invalid filter '\(key.printable)'") }
+            guard known?.contains(key) != false else { throw APIError(400, "Invalid filter '\(key.printable)'") }
             switch given {
             case .null: break
             case .object(let set) where set.values.allSatisfy { $0.bool != nil }: values[key] = set.keys

@@ -33,6 +33,10 @@ struct TaskContainer {
     var isRunning: Bool { status.state == .running || status.state == .starting }
     var exitCode: Int32 { status.exitCode ?? 0 }
     private var state: String { isRunning ? "running" : task.hasEnded ? "exited" : "created" }
+    private var health: String {
+        guard isRunning, let test = program.health?.test.first, test != "NONE" else { return "none" }
+        return status.state == .running ? "healthy" : "starting"
+    }
     private var image: String { spec.container?.image ?? "" }
     private var imageID: String { ImageName(status.imageDigest).digest ?? status.imageDigest }
     private var words: [String] { program.command + program.arguments }
@@ -43,6 +47,14 @@ struct TaskContainer {
             let (own, other) = (ImageName(image), ImageName(wanted))
             return own.repository == other.repository && (own.tag == other.tag || own.reference == other.reference)
         }
+        func isPort(_ wanted: String) -> Bool {
+            task.ports.contains {
+                $0.isHostMode && [wanted, wanted + "/tcp"].contains("\($0.published)/\($0.protocolName)")
+            }
+        }
+        func isMount(_ wanted: String) -> Bool {
+            program.mounts.contains { $0.source == wanted || $0.target == wanted }
+        }
         func isNetwork(_ wanted: String) -> Bool {
             task.networks.compactMap(\.network).contains { $0.name == wanted || $0.apiID.hasPrefix(wanted) }
         }
@@ -51,6 +63,8 @@ struct TaskContainer {
             && filters.admit("is-task", word: "true")
             && filters.admit("exited", word: task.hasEnded ? "\(exitCode)" : "")
             && filters.admit("ancestor", where: isImage) && filters.admit("network", where: isNetwork)
+            && filters.admit("health", word: health) && filters.admit("publish", where: isPort)
+            && filters.admit("volume", where: isMount)
     }
 
     func summary(at now: Timestamp) -> JSON {
@@ -62,7 +76,8 @@ struct TaskContainer {
             ]
         }
         let command = words.map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
-        let phrase = isRunning ? "Up \(age)" : task.hasEnded ? "Exited (\(exitCode)) \(age) ago" : "Created"
+        let note = ["healthy": " (healthy)", "starting": " (health: starting)"][health] ?? ""
+        let phrase = isRunning ? "Up \(age)\(note)" : task.hasEnded ? "Exited (\(exitCode)) \(age) ago" : "Created"
         return [
             "Id": .string(id), "Names": ["/\(name)"], "Image": .string(image), "ImageID": .string(imageID),
             "Command": .string(command), "Created": JSON(created.seconds), "Ports": .array(ports),
@@ -91,9 +106,9 @@ struct TaskContainer {
             "FinishedAt": (task.hasEnded ? status.since : .zero).apiJSON,
         ]
         object.fill("Paused Restarting OOMKilled Dead", with: false)
-        if isRunning, let test = program.health?.test.first, test != "NONE" {
+        if health != "none" {
             object["Health"] = [
-                "Status": status.state == .running ? "healthy" : "starting", "FailingStreak": 0, "Log": [],
+                "Status": .string(health), "FailingStreak": 0, "Log": [],
             ]
         }
         return .object(object)

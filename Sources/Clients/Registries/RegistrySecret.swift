@@ -21,8 +21,17 @@ package enum RegistrySecret {
         return .replaceSecret(ReplaceSecret { ($0.reference, $0.value) = (held.id.description, login) })
     }
 
-    /// The name of the secret that holds the login; the colon before a port becomes a dash.
-    package static func secretName(_ registry: String) -> String { "registry-" + registry.map { $0 == ":" ? "-" : $0 } }
+    /// The name of the secret that holds the login to a registry or a repository. One that would be too long, as for
+    /// Amazon's registries, ends with a hash of the whole.
+    package static func secretName(_ place: String, stack: String? = nil) -> String {
+        let name = (stack.map { "\($0)_" } ?? "") + "registry-" + String(place.map { ":/".contains($0) ? "-" : $0 })
+        guard name.utf8.count > 64 else { return name }
+        // FNV-1a.
+        let hash = name.utf8.reduce(0xcbf2_9ce4_8422_2325) { (hash: UInt64, byte) in
+            (hash ^ UInt64(byte)) &* 0x100_0000_01b3
+        }
+        return "\(name.prefix(50))-\(String(hash, radix: 36))"
+    }
 
     package static func spec(_ registry: String, _ name: String) -> SecretSpec {
         var spec = SecretSpec()

@@ -24,6 +24,8 @@ package final class HTTPServer {
 
     /// Within the usual limit of 1,024 open files.
     private static let maxConnections: UInt32 = 900
+    /// A refused body up to this size is read to its end, since most clients see no answer before that.
+    private static let drainedBytes: UInt64 = 256 << 20
     /// Streams never give way to a new connection, so the handler must not have more than these.
     package static let maxStreams = 256
 
@@ -52,7 +54,7 @@ package final class HTTPServer {
                 let server = unsafe Unmanaged<HTTPServer>.fromOpaque(context!).takeUnretainedValue()
                 let socket = unsafe cm_socket(connection)
                 server.exchanges.removeValue(forKey: socket)?.response?.stream?.markClosed()
-                server.streams.removeValue(forKey: socket)?.stream.markClosed()
+                server.streams.removeValue(forKey: socket)?.connectionClosed()
                 guard event == cm_started else { return server.connections.closed(socket) }
                 // The library sees the end of the stream, and closes the descriptor itself.
                 if let idlest = server.connections.opened(socket) { shutdown(idlest, Int32(SHUT_RDWR)) }
@@ -99,7 +101,12 @@ package final class HTTPServer {
         guard let exchange = exchanges[socket] else {
             let exchange = HTTPExchange(method: method, path: path, socket: socket)
             exchanges[socket] = exchange
-            return unsafe bodyBytes == 0 && method != "GET" ? answer(exchange, on: connection) : cm_yes
+            unsafe Self.copyFields(of: connection, to: exchange)
+            if bodyBytes > 0, UInt64(exchange.header("content-length") ?? "") ?? 0 > Self.drainedBytes {
+                refuseBody(of: exchange)
+            }
+            return unsafe exchange.response != nil || bodyBytes == 0 && method != "GET"
+                ? answer(exchange, on: connection) : cm_yes
         }
         guard !piece.isEmpty else { return unsafe answer(exchange, on: connection) }
         // No answer can be given in the middle of a body. One byte over the bound remembers the excess.
@@ -111,9 +118,8 @@ package final class HTTPServer {
         let socket = unsafe cm_socket(connection)
         connections.requested(on: socket)
         if exchange.body.count > bodyBytes {
-            refuseOversized(exchange, "a request may have \(bodyBytes) bytes at most")
+            refuseBody(of: exchange)
         } else if exchange.response == nil {
-            unsafe Self.copyFields(of: connection, to: exchange)
             handler(exchange)
         }
         guard let answer = exchange.response else {
@@ -133,6 +139,10 @@ package final class HTTPServer {
             unsafe MHD_add_response_header(response, "Connection", "close")
         }
         return unsafe MHD_queue_response(connection, answer.status, response)
+    }
+
+    private func refuseBody(of exchange: HTTPExchange) {
+        refuseOversized(exchange, "a request may have \(bodyBytes) bytes at most")
     }
 
     private func makeResponse(_ answer: HTTPExchange.Response, on connection: OpaquePointer?) -> OpaquePointer? {

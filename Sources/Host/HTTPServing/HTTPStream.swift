@@ -17,7 +17,8 @@ package final class HTTPStream {
     var wake: (() -> Void)?
     private var pieces: ArraySlice<ArraySlice<UInt8>> = []
     private var queuedBytes = 0
-    private var isEnding = false
+    private(set) var isEnding = false
+    package private(set) var hasAllInput = false
 
     package init() {}
 
@@ -55,7 +56,8 @@ package final class HTTPStream {
         return first.prefix(limit)
     }
 
-    func markClosed() {
+    /// Ends the answer at once.
+    package func markClosed() {
         guard !isClosed else { return }
         let closed = onClosed
         (isClosed, pieces, queuedBytes) = (true, [], 0)
@@ -70,7 +72,10 @@ package final class HTTPStream {
 
 extension HTTPStream: ConnectionEvents {
     package func bytesReceived(_ bytes: Bytes) { onInput?(bytes) }
-    package func receivedEnd() { onInput?(nil) }
+    package func receivedEnd() {
+        hasAllInput = true
+        onInput?(nil)
+    }
     package func writesDrained() { onDrained?() }
     package func connectionClosed(_ reason: CloseReason) { markClosed() }
 }

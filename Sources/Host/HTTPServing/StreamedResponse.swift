@@ -7,7 +7,8 @@ import Platform
 /// Joins an `HTTPStream` to the library's connection. The server keeps it until that connection is closed.
 @safe
 final class StreamedResponse {
-    let stream: HTTPStream
+    private let stream: HTTPStream
+    private var isConnected = true
     private let connection: OpaquePointer?
     private let socket: Descriptor
     private let loop: Loop
@@ -29,7 +30,7 @@ final class StreamedResponse {
     func makeResponse(isUpgrade: Bool) -> OpaquePointer? {
         let context = unsafe Unmanaged.passUnretained(self).toOpaque()
         unsafe cm_never_time_out(connection)
-        watchForHangUp(isUpgrade ? POLLHUP : Self.peerEnded)
+        watchForHangUp(isUpgrade: isUpgrade)
         if isUpgrade {
             return unsafe MHD_create_response_for_upgrade(
                 { context, _, _, early, count, _, handle in
@@ -47,11 +48,24 @@ final class StreamedResponse {
     }
 
     /// The library does not watch a connection that waits.
-    private func watchForHangUp(_ event: Int32) {
+    private func watchForHangUp(isUpgrade: Bool) {
         loop.after(.milliseconds(500)) { [self] in
-            guard !stream.isClosed else { return }
-            if socket.hasPollEvent(event) { stream.markClosed() } else { watchForHangUp(event) }
+            guard isConnected else { return }
+            // The library may be waiting for a client that reads no more.
+            guard !stream.isClosed else { return _ = shutdown(socket, Int32(SHUT_RDWR)) }
+            let isOver =
+                isUpgrade
+                ? stream.hasAllInput && socket.hasPollEvent(POLLHUP)
+                    || stream.isEnding && stream.pendingBytes == 0 && cm_has_unread(socket) == 0
+                : socket.hasPollEvent(Self.peerEnded)
+            if isOver { stream.markClosed() }
+            watchForHangUp(isUpgrade: isUpgrade)
         }
+    }
+
+    func connectionClosed() {
+        isConnected = false
+        stream.markClosed()
     }
 
     private func fillChunk(_ buffer: UnsafeMutableRawBufferPointer) -> Int {

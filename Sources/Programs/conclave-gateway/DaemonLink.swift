@@ -12,10 +12,15 @@ final class DaemonLink {
     private let host: String
     /// For all requests that have one answer.
     private var shared: ControlConnection?
+    private var requests = 0
 
     static let retryPause = Duration.milliseconds(250)
     /// Swarm's own limit. Docker's clients wait longer.
     private static let timeout = Duration.seconds(20)
+    /// Creating, opening or erasing a node takes dozens of durable writes.
+    private static let slowLimit = Duration.seconds(600)
+    /// Half of the streams that one connection can number.
+    private static let connectionRequests = 1 << 30
 
     init(_ loop: Loop, path: String, task: TaskID) {
         self.loop = loop
@@ -40,21 +45,25 @@ final class DaemonLink {
     private func send(
         _ request: Request, until deadline: Moment, mayBeDone: Bool, _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
+        requests += 1
+        if requests % Self.connectionRequests == 0, let used = shared.take() {
+            loop.after(Self.slowLimit) { used.closeConnection() }
+        }
         let connection = shared.flatMap { $0.isOpen ? $0 : nil } ?? openConnection()
         shared = connection
-        // Creating, opening or erasing a node takes dozens of durable writes.
-        let timer = loop.after(request.actsOnDaemon ? .seconds(600) : Self.timeout + .seconds(10)) {
+        let timer = loop.after(request.actsOnDaemon ? Self.slowLimit : Self.timeout + .seconds(10)) {
             connection.closeConnection(Failure(.timedOut, "conclaved does not answer", try: "conclave status"))
         }
         connection.sendRequest(request) { [self] result in
             timer.cancel()
-            guard case .failure(let failure) = result,
-                !connection.isOpen || [.unavailable, .locked].contains(failure.code)
-            else { return done(result) }
-            let mayBeDone = mayBeDone || request.isChange && !connection.isOpen && connection.receivedBytes > 0
-            guard !connection.isOpen, !request.actsOnDaemon, loop.now < deadline,
-                ControlHost.socket(host).hasStopped(within: ControlHost.restartLimit)
-            else { return done(mayBeDone ? .failure(.unknownOutcome(why: failure.message)) : result) }
+            guard case .failure(let failure) = result else { return done(result) }
+            let isLost = !connection.isOpen || failure == .managerStops
+            let mayBeDone = mayBeDone || request.isChange && isLost && connection.receivedBytes > 0
+            let restarts = isLost && ControlHost.socket(host).hasStopped(within: ControlHost.restartLimit)
+            guard restarts || failure.why == Failure.askingPeers.why, !request.actsOnDaemon, loop.now < deadline else {
+                let isVerdict = !failure.isPassing && failure.code != .denied
+                return done(mayBeDone && !isVerdict ? .failure(.unknownOutcome(why: failure.message)) : result)
+            }
             loop.after(Self.retryPause) { self.send(request, until: deadline, mayBeDone: mayBeDone, done) }
         }
     }

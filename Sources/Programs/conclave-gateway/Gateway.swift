@@ -27,7 +27,7 @@ final class Gateway {
     /// Longer than the pause between the rounds of a proxy.
     private static let idleSeconds: UInt32 = 40
     /// The daemon's limit for one task.
-    private static let maxWatches = 4
+    private static let maxWatches = 16
 
     init(_ link: DaemonLink, engine: String?) {
         self.link = link

@@ -45,9 +45,18 @@ struct HostSocket {
         }
     }
 
+    /// The members of a new group can't connect, so no request of theirs would show the change.
+    func watchAdmission(on loop: Loop) {
+        exitIfAdmissionChanged()
+        loop.after(.seconds(2)) { watchAdmission(on: loop) }
+    }
+
     /// An account without privileges can't follow the daemon to another group.
     func exitIfAdmissionChanged() {
         guard let present = Admission(daemonPath), present != admission else { return }
+        // A daemon that starts makes its socket first, and then sets the group and the mode.
+        usleep(200_000)
+        guard Admission(daemonPath) == present else { return }
         Main.report("the owner, group or mode of \(daemonPath) has changed; the gateway must be started again")
         exit(Self.restartCode)
     }

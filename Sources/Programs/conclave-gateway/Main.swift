@@ -74,6 +74,7 @@ struct Main {
             let loop = Loop()
             let gateway = Gateway(DaemonLink(loop, path: socket.daemonPath, task: .none), engine: nil)
             gateway.beforeRequest = socket.exitIfAdmissionChanged
+            socket.watchAdmission(on: loop)
             try gateway.startServer(on: socket.descriptor)
             write("serving on unix://\(path)\n", to: STDERR_FILENO)
             ServiceManager.notify("READY=1")

@@ -8,7 +8,8 @@ import Wire
 
 extension APICall {
     func listContainers() throws -> Answer {
-        let filters = try filters("ancestor", "exited", "id", "is-task", "label", "name", "network", "status")
+        let filters = try filters(
+            "ancestor", "exited", "health", "id", "is-task", "label", "name", "network", "publish", "status", "volume")
         try filters.checkChoices(
             of: "status", ["created", "dead", "exited", "paused", "removing", "restarting", "running"])
         try filters.checkPatterns(of: "name")
@@ -41,7 +42,8 @@ extension APICall {
     }
 
     func awaitContainer(_ reference: String) throws -> Answer {
-        let container = TaskContainer(try findContainer(reference))
+        let container = TaskContainer(try findContainer(awaitedContainer ?? reference))
+        awaitedContainer = container.name
         guard !container.isRunning else { throw Question.later }
         return .json(200, ["StatusCode": JSON(container.exitCode), "Error": nil])
     }
@@ -73,14 +75,21 @@ extension APICall {
 
     /// A task sees only its own container.
     private func visibleContainers() throws -> [ShownTask] {
-        guard case .task(let own, _) = scope else { return try tasks().filter { !$0.containerID.isEmpty } }
+        guard case .task(let own, _) = scope else { return try tasks().filter(\.hasContainer) }
         let shown = try findTask(own.description)
         // The program may ask before its node has reported the container.
-        if shown.containerID.isEmpty, waited < .seconds(5) { throw Question.later }
+        if !shown.hasContainer, waited < .seconds(5) { throw Question.later }
         return [shown]
     }
 
     private static func noContainer(_ reference: String) -> APIError {
         APIError(404, "No such container: \(reference)")
+    }
+}
+
+extension ShownTask {
+    fileprivate var hasContainer: Bool {
+        guard let task, let status = task.status else { return false }
+        return task.spec?.container == nil ? status.state >= .starting : !status.containerID.isEmpty
     }
 }

@@ -5,6 +5,14 @@ import Text
 import Wire
 
 extension APICall {
+    /// Traefik asks in each round, also under a prefix that today's engines refuse.
+    func showVersion() throws -> Answer {
+        guard hasEngine, case .engine(200, let body)? = try tolerating(nil, { try finding(for: .engine) }) else {
+            return .json(200, host.versionJSON)
+        }
+        return .bytes(200, type: "application/json", body)
+    }
+
     func showInfo() throws -> Answer {
         guard !hasEngine else {
             return try amendEngineAnswer { info in

@@ -46,7 +46,9 @@ extension APICall {
             var container = task.container
         else { return }
         let (registry, stack) = (ImageName(container.image).registry, spec.labels[StackLabel.namespace])
-        let name = (stack.map { "\($0)_" } ?? "") + RegistrySecret.secretName(registry)
+        // Projects of one registry often have a token each. Another name for a service's login would restart its tasks.
+        let repository = ImageName(container.image).repository
+        let name = container.registry?.secretName ?? RegistrySecret.secretName(repository, stack: stack)
         var secret = RegistrySecret.spec(registry, name)
         secret.labels[StackLabel.namespace] = stack
         let held = try tolerating(.notFound) { try find(name, in: secrets).secret }

@@ -16,7 +16,7 @@ extension APICall {
             var narrowed = ListObjects { $0.references = list.services }
             narrowed.filters = filters.narrowing.filters.filter { $0.key == "label" }
             let found = try services(narrowed).compactMap(\.service).filter { filters.admit(labels: $0.spec?.labels) }
-            guard !found.isEmpty else { return .list([]) }
+            guard !found.isEmpty else { return .list(try describeTasks(tasksOfRemovedStack(filters, list))) }
             owners = Dictionary(found.map { ($0.id, $0) }) { first, _ in first }
             list.services = found.map(\.id.description)
         }
@@ -33,6 +33,16 @@ extension APICall {
                 && filters.admit("runtime", word: "container")
         }
         return .list(try describeTasks(admitted))
+    }
+
+    /// `docker stack rm --detach=false` waits for these. Their services are gone, but their containers have the label.
+    private func tasksOfRemovedStack(_ filters: APIFilters, _ list: ListTasks) throws -> [ShownTask] {
+        guard filters["label"].contains(where: { $0.hasPrefix(StackLabel.dockerNamespace) }) else { return [] }
+        return try tasks(list).filter { shown in
+            guard let task = shown.task, !task.hasEnded, let container = task.spec?.container else { return false }
+            return filters.admit(labels: container.labels.apiLabels)
+                && filters.admit("desired-state", word: task.desired.dockerWord)
+        }
     }
 
     private static let noService = "no such service: "

@@ -6,13 +6,23 @@ import Wire
 /// Writes the cluster's events as Docker sends those of a swarm.
 package struct EventFormat {
     fileprivate let filters: APIFilters
-    private static let types = ["config", "network", "node", "secret", "service"]
+    fileprivate static let types = ["config", "network", "node", "secret", "service"]
 
     /// Whether any event of the cluster can pass the filters.
     package var concernsCluster: Bool {
         filters.admit("type", where: Self.types.contains) && filters.admit("scope", word: "swarm")
             && ["container", "daemon", "image", "plugin", "volume"].allSatisfy { filters[$0].isEmpty }
     }
+
+    /// Whether any event of an engine can.
+    package var concernsEngine: Bool {
+        let own = Self.types.filter { $0 != "network" }
+        return filters.admit("type") { !own.contains($0) } && filters.admit("scope", word: "local")
+            && own.allSatisfy { filters[$0].isEmpty }
+    }
+
+    /// Whether the filters have words of Swarm's, which Podman refuses.
+    package var namesSwarm: Bool { !filters["scope"].isEmpty || filters["type"].contains("service") }
 
     /// `nil`: Docker has no such event, or the client does not want it.
     package func line(of event: ClusterEvent) -> [UInt8]? {
@@ -35,10 +45,9 @@ package struct EventFormat {
 
 extension APICall {
     func watchEvents() throws -> Answer {
-        let format = EventFormat(
-            filters: try filters(
-                "config", "container", "daemon", "event", "image", "label", "network", "node", "plugin", "scope",
-                "secret", "service", "type", "volume"))
+        let known =
+            EventFormat.types + ["container", "daemon", "event", "image", "label", "plugin", "scope", "type", "volume"]
+        let format = EventFormat(filters: try APIFilters(request.text("filters"), known: hasEngine ? nil : known))
         guard format.concernsCluster || hasEngine else {
             throw APIError.unsupported(
                 "events of containers, images and volumes", try: "the socket of a node's engine, or type=service")

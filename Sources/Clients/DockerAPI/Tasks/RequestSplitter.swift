@@ -31,9 +31,8 @@ package struct RequestSplitter {
                 pending.removeFirst(end)
                 continue
             }
-            if !names.contains("upgrade"), let first = lines.first, first.endIndex < end {
-                pending.insert(contentsOf: "Connection: close\r\n".utf8, at: first.endIndex + 1)
-            }
+            // Behind the client's own header, which an upgrade needs first.
+            pending.insert(contentsOf: "Connection: close\r\n".utf8, at: end - (pending[end - 2] == 13 ? 2 : 1))
             pieces.append((side, pending))
             (settled, pending) = (side, [])
         }
@@ -57,7 +56,7 @@ package struct RequestSplitter {
         switch request.parts.first {
         case "swarm", "nodes", "services", "tasks", "secrets", "configs": return .gateway
         // The gateway adds the cluster's part to these answers of the engine.
-        case "info", "events", "networks": return request.isReading ? .gateway : .engine
+        case "info", "events", "networks", "version": return request.isReading ? .gateway : .engine
         case "containers": return request.isReading && request.parts.dropFirst(2) == ["json"] ? .gateway : .engine
         default: return .engine
         }

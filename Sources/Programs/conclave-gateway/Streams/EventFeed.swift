@@ -44,6 +44,7 @@ final class EventFeed {
 
     func startFeed(engine: String?) {
         stream.onClosed = { [self] in stopSources() }
+        let engine = format.concernsEngine || !format.concernsCluster ? engine : nil
         openSources = (format.concernsCluster ? 1 : 0) + (engine == nil ? 0 : 1)
         if let engine { return followEngine(engine) }
         if link.task != .none { beginAnswer() }
@@ -106,8 +107,7 @@ final class EventFeed {
                     rest.removeSubrange(...end)
                     writeLine(line)
                 }
-            // Podman refuses the filters of Swarm.
-            case .ended(nil) where !isAnswered && format.concernsCluster:
+            case .ended(nil) where !isAnswered && format.concernsCluster && format.namesSwarm:
                 sourceEnded()
                 beginAnswer()
                 followCluster()
@@ -123,7 +123,7 @@ final class EventFeed {
 
     private func writeLine(_ line: [UInt8]) {
         stream.write(line)
-        if stream.pendingBytes > Self.backlogBytes { stopSources() }
+        if stream.pendingBytes > Self.backlogBytes { stream.markClosed() }
     }
 
     private func refuse(_ error: APIError) {

@@ -52,8 +52,16 @@ final class ExecSession {
         stream.onOpen = { [self] in openExec() }
         stream.onInput = { [self] in passInput($0) }
         stream.onDrained = { [self] in returnCredit() }
-        stream.onClosed = { [self] in endSession(.failure(Failure(.unavailable, "the client has gone"))) }
+        stream.onClosed = { [self] in clientLeft() }
         exchange.respond(type: OutputChannel.contentType, stream: stream, upgrades: upgrades)
+    }
+
+    /// As in Docker, the program runs on; but not one that would wait at a terminal, or take half its input for all.
+    private func clientLeft() {
+        if connection != nil, !record.start.terminal, stream.hasAllInput || !record.start.input {
+            return returnCredit()
+        }
+        endSession(.failure(Failure(.unavailable, "the client has gone")))
     }
 
     private func openExec() {

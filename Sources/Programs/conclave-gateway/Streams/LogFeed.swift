@@ -19,6 +19,7 @@ final class LogFeed {
     /// The credit that the daemon gets once the client has read.
     private var owedBytes = 0
     private var timer: (any Timer)?
+    private var hasBegun = false
     private var isOver = false
 
     init(_ exchange: HTTPExchange, _ link: DaemonLink, _ start: LogsStart, _ format: LogFormat) {
@@ -52,6 +53,7 @@ final class LogFeed {
 
     private func passOn(_ message: FramedMessage) throws(Failure) {
         if let news = try ClusterClient.LogMessage(message), cursor.advance(over: news) {
+            hasBegun = true
             switch news {
             case .source(let source): format.addSource(source)
             case .chunk(let chunk): format.pieces(of: chunk).forEach(stream.write)
@@ -75,7 +77,7 @@ final class LogFeed {
             if failure.code != .notFound || !cursor.isResumed { stream.write(format.piece(of: failure)) }
             return endFeed()
         }
-        cursor.resumeStream()
+        if hasBegun { cursor.resumeStream() }
         link.loop.after(DaemonLink.retryPause) { self.openLogs() }
     }
 

@@ -11,8 +11,8 @@ final class ViewKeeper {
         var waiters: [(Operation, Done)] = []
         /// The last copy answers meanwhile.
         var isLate = false
-        /// The cluster has changed since the reading began.
-        var isOvertaken = false
+        /// The number of waiters when the cluster changed under the reading: later ones need the next.
+        var overtakenAt: Int?
     }
 
     private let link: DaemonLink
@@ -29,7 +29,7 @@ final class ViewKeeper {
 
     func expireView() {
         view.expireParts()
-        for reading in readings.values { reading.isOvertaken = true }
+        for reading in readings.values { reading.overtakenAt = reading.overtakenAt ?? reading.waiters.count }
     }
 
     func askView(_ operation: Operation, done: @escaping (Result<Reply, Failure>) -> Void) {
@@ -60,8 +60,11 @@ final class ViewKeeper {
         guard let next = part.operations.dropFirst(replies.count).first else {
             readings[part] = nil
             view.replacePart(part, with: replies, at: link.loop.now)
+            let later = reading.waiters.dropFirst(reading.overtakenAt ?? reading.waiters.count)
+            reading.waiters.removeLast(later.count)
             answerWaiters(of: reading, failure: nil)
-            if reading.isOvertaken { view.expireParts() }
+            if reading.overtakenAt != nil { view.expireParts() }
+            for (operation, done) in later { askView(operation, done: done) }
             return
         }
         link.askDaemon(next) { [self] result in

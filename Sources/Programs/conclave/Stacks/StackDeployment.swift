@@ -191,7 +191,7 @@ struct StackDeployment {
 
     private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
         guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
-        let name = "\(stack)_\(RegistrySecret.secretName(registry))"
+        let name = RegistrySecret.secretName(registry, stack: stack)
         var put = PutSecret()
         var spec = RegistrySecret.spec(registry, name)
         spec.labels[StackLabel.namespace] = stack
