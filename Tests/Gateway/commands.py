@@ -83,6 +83,17 @@ class Commands(Case):
         )
         self.assertEqual(self.docker("secret rm my-secret.v2"), "my-secret.v2")
 
+    def test_a_stack_is_removed_with_its_secrets_and_configs(self):
+        service = {"image": "centos", "command": "sleep 9999", "stop_grace_period": "2s"}
+        files = {kind: {"own": {"file": str(self.hosts.write("own", "value"))}} for kind in ("secrets", "configs")}
+        stack = {"version": "3.8", "services": {"app": service | {kind: ["own"] for kind in files}}} | files
+        self.docker("stack deploy -c - whole", json.dumps(stack))
+        self.api.running("whole_app")
+        self.assert_rows("stack services whole", r"\w{12} whole_app replicated 1/1 centos:latest")
+        self.docker("stack rm whole")
+        for kind in ("service", "secret", "config", "network"):
+            self.assertEqual(self.docker(f"{kind} ls -qf name=whole"), "")
+
     def test_version_and_info(self):
         self.assertEqual(self.docker("version -f '{{.Server.APIVersion}} {{.Server.MinAPIVersion}}'"), "1.47 1.24")
         self.assertRegex(self.docker("info"), r"(?s)Swarm: active.*Is Manager: true.*Managers: 1\s+Nodes: 2")

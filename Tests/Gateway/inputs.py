@@ -2,9 +2,10 @@
 
 import base64
 import json
+import resource
 import socket
 import urllib.parse
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 
 from support import Case, eventually
 
@@ -112,6 +113,24 @@ class Inputs(Case):
                 channel.sendall(bytes([byte]))
                 self.assertTrue(self.api.answers())
             self.assertEqual(channel.recv(12), b"HTTP/1.1 200")
+
+    def test_more_idle_connections_than_the_limit_lock_nobody_out(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+        oldest, *_, newest = (self.enterContext(self.api.connect()) for _ in range(1100))
+        self.assertTrue(self.api.answers("/nodes"))
+        self.assertEqual(oldest.recv(1), b"")
+        # It would be closed, had the answer waited for the idle ones to time out.
+        newest.sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
+        self.assertEqual(newest.recv(12), b"HTTP/1.1 200")
+
+    def test_too_many_streams_are_told_the_limit(self):
+        with ExitStack() as stack:
+            for _ in range(257):
+                response = stack.enter_context(closing(self.api.send("GET", "/events"))).getresponse()
+            self.assertEqual(response.status, 503)
+            self.assertIn(b"256", response.read())
+            self.assertTrue(self.api.answers("/nodes"))
+        eventually(lambda: self.api.answers("/events?until=1"), "a free stream")
 
     def test_clients_that_hang_up_leave_nothing_behind(self):
         def descriptors():

@@ -20,7 +20,7 @@ class Libraries(Case):
         self.assertIn("changed=0 ", self.play())
         self.assertEqual(self.docker(f"exec {container} cat /run/secrets/db /etc/settings"), "from-ansiblea = 1")
 
-        self.conclave("service update -q --on-change signal:HUP --secret-add source=password@1,env=PASSWORD web")
+        self.conclave("service update -q --on-change signal:HUP --secret-add source=password,env=PASSWORD web")
         self.assertIn("changed=0 ", self.play("--tags", "web"))
         self.assertIn("changed=1 ", self.play("--tags", "web", "-e", "edition=2"))
         self.api.await_update("web")

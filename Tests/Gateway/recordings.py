@@ -9,7 +9,6 @@ from support import LOGIN, REGISTRY, ROOT, eventually, filters
 
 FOLDER = ROOT / (os.environ.get("CONCLAVE_TEST_DATA") or "../shared/data") / "docker-api"
 ID = re.compile(r"\b(?:[0-9a-f]{64}|[0-9a-z]{25}|[0-9a-f]{12})\b")
-REGISTRY_AUTH = {"X-Registry-Auth": base64.urlsafe_b64encode(json.dumps(LOGIN).encode()).decode()}
 NAMED_KINDS = ("secrets", "configs", "networks", "services")
 NEVER_RUN = ("noimg", "regf")
 
@@ -22,6 +21,12 @@ def load():
 
 def bytes_of(data):
     return base64.b64decode(data["b64"]) if isinstance(data, dict) else data.encode()
+
+
+def login_for(request):
+    """Our registry wants a login, unlike the recorded one."""
+    login = base64.urlsafe_b64encode(json.dumps(LOGIN).encode()).decode()
+    return {"X-Registry-Auth": login} if REGISTRY in json.dumps(request) else {}
 
 
 def id_of(item):
@@ -76,6 +81,12 @@ class Counterparts:
             elif kind == "tasks":
                 self.provide(item["ServiceID"])
                 self.ids[name] = self.api.get("/tasks?" + filters(service=self.ids[item["ServiceID"]]))[0]["ID"]
+            elif "PreviousSpec" in item:
+                self.ids[name] = self.create(
+                    kind, item["PreviousSpec"] | {"Labels": item["Spec"]["Labels"] | {"old": ""}}
+                )
+                self.provide(item["Spec"])
+                self.api.update(f"/services/{self.ids[name]}", self.translate(item["Spec"]))
             elif kind != "networks":
                 self.ids[name] = self.create(kind, item["Spec"])
             elif item["Scope"] == "swarm" and not item["Ingress"]:
@@ -87,7 +98,7 @@ class Counterparts:
             return id_of(held.json)
         self.provide(spec)
         spec = self.translate(spec) | ({"Data": "dmFsdWU="} if kind == "secrets" else {})
-        made = id_of(self.api.call("POST", f"/{kind}/create", spec, REGISTRY_AUTH))
+        made = id_of(self.api.call("POST", f"/{kind}/create", spec, login_for(spec)))
         self.settle()
         return made
 
@@ -96,7 +107,10 @@ class Counterparts:
         self.provide(labels["com.docker.swarm.service.id"])
         own = {key: value for key, value in labels.items() if not key.startswith("com.docker.swarm.")}
         program = {"Image": "centos", "Args": ["sleep", "9999"], "Labels": own, "StopGracePeriod": 0}
-        spec = {"Name": labels["com.docker.swarm.service.name"], "TaskTemplate": {"ContainerSpec": program}}
+        names = sorted(set(item["NetworkSettings"]["Networks"]) - {"bridge"})
+        networks = [{"Target": self.create("networks", {"Name": name, "Driver": "overlay"})} for name in names]
+        template = {"ContainerSpec": program, "Networks": networks}
+        spec = {"Name": labels["com.docker.swarm.service.name"], "TaskTemplate": template}
         task = self.api.running(self.create("services", spec))[0]
         container = task["Status"]["ContainerStatus"]["ContainerID"]
         self.ids[labels["com.docker.swarm.task.id"]] = task["ID"]

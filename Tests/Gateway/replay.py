@@ -12,7 +12,7 @@ from contextlib import closing
 
 import recordings
 from deliberate import DIFFERENCES
-from recordings import NAMED_KINDS, REGISTRY_AUTH, bytes_of, id_of, name_of
+from recordings import NAMED_KINDS, bytes_of, id_of, login_for, name_of
 from shapes import differences, nearest, split_frames
 from support import Hosts, eventually
 
@@ -90,7 +90,8 @@ class Replay(unittest.TestCase):
             case "230":
                 self.remove_services("noimg", "cli20")
             case "244":
-                self.api.update("/services/prog", {"Labels": {"again": ""}})
+                template = self.api.get("/services/prog")["Spec"]["TaskTemplate"]
+                self.api.update("/services/prog", {"TaskTemplate": template | {"ForceUpdate": 1}})
             case "300":
                 self.remove_services("many", "prog", "glob", "quiet", "job", "reg", "reg2")
             case "314":
@@ -120,7 +121,7 @@ class Replay(unittest.TestCase):
     def await_role(self, name, is_manager):
         def has_role():
             is_listed = self.node(name).get("ManagerStatus", {}).get("Reachability") == "reachable"
-            return is_listed == self.hosts.api(name).answers("/nodes") == is_manager
+            return is_listed == self.hosts.api(name).get("/info")["Swarm"]["ControlAvailable"] == is_manager
 
         eventually(has_role, f"the role of {name}")
 
@@ -168,8 +169,7 @@ class Replay(unittest.TestCase):
             if path.startswith(("/services/", "/tasks", "/containers")):
                 self.ours.settle()
         headers = {key: value for key, value in request["headers"].items() if key != "Content-Length"}
-        if "10.77.0.1:5000" in json.dumps(request):
-            headers |= REGISTRY_AUTH
+        headers |= login_for(self.ours.translate(request))
         target = self.target_of(request, recorded)
         connection = self.enterContext(closing(api.send(method, target, self.body_of(request, recorded), headers)))
         channel = self.enterContext(connection.sock.dup())

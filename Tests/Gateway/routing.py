@@ -27,7 +27,7 @@ def site(name, edition):
 
 def stack(traefik, edition):
     proxy = {
-        "image": "centos",
+        "image": "loader",
         "user": "1000:1000",
         "command": [
             "/traefik",
@@ -81,6 +81,9 @@ class Routing(Case):
         )
         pair = {"certFile": "/run/secrets/certificate", "keyFile": "/run/secrets/key"}
         self.hosts.write("tls.yml", {"tls": {"certificates": [pair]}})
+        # Traefik needs the dynamic loader, which comes with any program of this machine.
+        (folder / "empty").mkdir()
+        self.hosts.rig("image", "loader", folder / "empty", "/usr/bin/true")
         self.deploy(1)
         self.assertEqual(len({task["NodeID"] for task in self.api.running("web_shop", 3)}), 3)
         proxy = self.api.container("web_proxy")

@@ -27,6 +27,8 @@ def differences(recorded, answered, path=""):
         for key, value in recorded.items():
             if key in answered:
                 yield from differences(value, answered[key], f"{path}.{key}")
+            elif re.fullmatch("[0-9a-f]{64}", key):
+                yield from nearest(value, answered.values(), path + ".ID")
             elif value is not None:
                 yield f"{path}.{key} is missing"
     elif isinstance(recorded, list):

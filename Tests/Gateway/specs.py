@@ -87,3 +87,11 @@ class Specs(Case):
     def test_a_wrong_label_is_refused_by_name(self):
         for key in ("conclave.onchange", "conclave.docker-api", "conclave.secret.nosuch.version"):
             self.assertIn(key, self.deploy("wrong", {key: "1"}, code=1))
+
+    def test_other_data_becomes_a_version_only_with_the_label(self):
+        self.docker("secret create changing -", "old")
+        with self.assertRaisesRegex(AssertionError, "only updates to Labels are allowed"):
+            self.api.update("/secrets/changing", {"Data": "bmV3"})
+        for _ in range(2):
+            self.api.update("/secrets/changing", {"Data": "bmV3", "Labels": {"conclave.rotate": "true"}})
+            self.assertEqual(self.conclave("secret inspect -f '{{len .Versions}}' changing"), "2")
