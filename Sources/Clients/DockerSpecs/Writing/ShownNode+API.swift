@@ -4,6 +4,8 @@ import Text
 import Wire
 
 extension ShownNode {
+    /// Nodes use no TLS, so the members are empty.
+    package static let apiTLSInfo: JSON = ["TrustRoot": "", "CertIssuerSubject": "", "CertIssuerPublicKey": ""]
     private static let plugins: JSON = [
         ["Type": "Network", "Name": "bridge"], ["Type": "Network", "Name": "overlay"],
     ]
@@ -30,7 +32,7 @@ extension ShownNode {
                 $0.add("Labels", facts.attributes)
                 $0.append("Plugins", Self.plugins)
             }
-            description.append("TLSInfo", [:])
+            description.append("TLSInfo", Self.apiTLSInfo)
         }
         object.add("Status") {
             $0.add("State", node.pending ? "unknown" : node.stateWord.lowercased())
