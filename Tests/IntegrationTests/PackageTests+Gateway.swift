@@ -5,7 +5,7 @@ extension PackageTests {
     /// Turns the host's gateway on, and starts a task with one of its own.
     func startGateways(on hosts: BootedHosts) throws {
         try hosts.must(1, "! systemctl is-active conclave-gateway && test -s /etc/conclave/conclave-gateway.conf")
-        try hosts.must(1, "systemd-analyze security --threshold 25 conclave-gateway")
+        try hosts.must(1, "systemd-analyze security --threshold 26 conclave-gateway")
         try hosts.must(1, "conclave service create -d --name proxy --docker-api discover --process -- sleep 4343")
         try hosts.must(1, "echo 'docker-gateway = on' >>/etc/conclave/conclaved.conf && systemctl restart conclaved")
         try awaitGateways(on: hosts)

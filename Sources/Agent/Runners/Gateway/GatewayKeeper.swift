@@ -1,3 +1,4 @@
+import DockerJSON
 import Glibc
 import Model
 import Platform
@@ -12,6 +13,8 @@ final class GatewayKeeper {
 
     /// The gateway's own memory; many times what the view of the largest cluster needs.
     private static let dataBytes = 2 << 30
+    /// Bounds the file with its standard error, which is in memory.
+    private static let errorBytes = 64 << 10
 
     /// The paths that a dynamically linked program needs. The daemon's libraries show where a toolchain's are.
     private static let systemPaths: [String] = {
@@ -36,6 +39,10 @@ final class GatewayKeeper {
     private var hasEndedWithTask: Bool { HostPath.facts(of: "\(folder)/ended") != nil }
     var socketPath: String { "\(folder)/docker.sock" }
     var isLost: Bool { process == nil && !hasEndedWithTask }
+    /// The last line that the gateway has written to its standard error.
+    var lastError: String? {
+        SmallFile.text("\(folder)/errors")?.split(separator: "\n").last.map { String($0).asReason }
+    }
 
     /// - Parameter done: gets the reason of a failure; `nil`: the socket listens, and the gateway is known to run.
     func startKeeper(engine: String?, done: @escaping (String?) -> Void) {
@@ -87,6 +94,7 @@ final class GatewayKeeper {
     private func arguments(_ program: String, user: UInt32, engine: String?) -> [String] {
         var words = ["conclave-keeper", "keep", "uid=\(user)", "gid=\(user)", "program=\(program)"]
         words.append("limit=\(RLIMIT_DATA.rawValue):\(Self.dataBytes):\(Self.dataBytes)")
+        words.append("limit=\(RLIMIT_FSIZE.rawValue):\(Self.errorBytes):\(Self.errorBytes)")
         words.append("discovery=\(options.discoverySocket)")
         words += Self.systemPaths.map { "show=\($0)" }
         if let engine { words.append("engine=\(engine)") }

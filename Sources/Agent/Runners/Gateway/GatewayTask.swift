@@ -76,6 +76,7 @@ final class GatewayTask {
         case .tieKeeper(let pid): if runner.programRuns(launch.task) { keeper.tieKeeper(to: pid) }
         case .removeKeeper: keeper.removeKeeper()
         case .stopTask:
+            if let line = keeper.lastError { carryOut(.warn(line)) }
             let program = launch.spec.program ?? ProgramSpec()
             runner.stopTask(launch.task, grace: .milliseconds(program.graceMilliseconds))
         case .report(let event): events(event)

@@ -7,7 +7,8 @@
 // while it starts the gateway again, and looks up the two other sockets, which only root may use, for each connection.
 //
 // The keeper works in its working directory. It writes `ready` or a reason to standard error, and closes that. At SIGUSR1
-// it reads the task's PID from the file `task`; when that process ends, it makes the file `ended` and exits.
+// it reads the task's PID from the file `task`; when that process ends, it makes the file `ended` and exits. The
+// gateway's standard error is the file `errors`.
 
 enum { TASK_LISTENER = 3, MOST_RELAYS = 1024, MOST_EARLY_ENDS = 5, EARLY_SECONDS = 5 };
 enum { WISH_DISCOVERY, WISH_ENGINE, WISH_SIGNALS, WISH_TASK, WISH_COUNT };
@@ -162,7 +163,8 @@ __attribute__((noreturn)) static void keep_main(char **words) {
     try_gateway(&keeper);
     // A daemon that has died by now may have left no record of this process.
     if (CALL3(write, 2, "ready\n", 6) != 6) leave(125);
-    CALL3(dup3, 1, 2, 0);
+    long errors = CALL4(openat, AT_FDCWD, "errors", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    CALL3(dup3, errors < 0 ? 1 : errors, 2, 0);
     start_gateway(&keeper);
     for (;;) {
         if (CALL5(ppoll, keeper.wishes, WISH_COUNT, 0, 0, 0) < 1) continue;
