@@ -49,3 +49,11 @@ struct GatewayDiscoveryTests {
     @Test(.enabled(if: FetchedProgram.traefik != nil, "Traefik comes by micromamba"))
     func `Traefik loses no request`() throws { try expectGatewayCases("routing") }
 }
+
+/// The process behind the socket in a task.
+@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+struct TaskSocketTests {
+    @Test func `a task's gateway is confined and lives as long as the task`() throws {
+        try expectGatewayCases("task_socket")
+    }
+}
