@@ -40,6 +40,7 @@ import Wire
         program.mounts = [Mount { ($0.type, $0.source, $0.target) = (.bind, "/HIDDEN", "/mnt") }]
         var spec = ServiceSpec { ($0.name, $0.replicated) = (name, ReplicatedMode()) }
         spec.labels["traefik.enable"] = "true"
+        spec.labels["conclave.verify"] = "HIDDEN"
         spec.task = TaskSpec { $0.program = program }
         return spec
     }

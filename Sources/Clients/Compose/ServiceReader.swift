@@ -43,11 +43,21 @@ struct ServiceReader {
         readDeploy(&spec, &task)
         task.dockerAPI = readDockerAPI(label: spec.labels[DockerAPILevel.label])
         spec.labels[StackLabel.namespace] = context.stack
+        warnOfGatewayLabels(spec.labels)
         spec.task = task
         noteIgnoredKeys()
         reportUnsupportedKeys()
         section.reportUnknownKeys()
         return spec
+    }
+
+    private func warnOfGatewayLabels(_ labels: StringMap) {
+        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain"]
+        for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
+            report.warning(
+                section.mark(of: "deploy"),
+                "the label \(pair.key) takes effect only through docker stack deploy; use this command's own key")
+        }
     }
 
     // MARK: The program

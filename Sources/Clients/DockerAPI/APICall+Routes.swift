@@ -15,8 +15,10 @@ extension APICall {
         }
         let (kind, name) = (request.parts.first ?? "", request.parts.dropFirst().first ?? "")
         let verb = request.parts.dropFirst(2).joined(separator: "/")
+        if hasEngine, kind == "networks", !request.isReading, try isEngineNetwork(name) {
+            return try amendEngineAnswer { _ in }
+        }
         if scope != .host { try checkTaskMayAsk(kind, verb) }
-        let object = DeleteObject { $0.reference = name }
         switch (request.isReading ? "GET" : request.method, kind, name, verb) {
         case ("GET", "_ping", "", ""): return .bytes(200, type: Self.plainText, Array("OK".utf8))
         case ("GET", "version", "", ""): return try showVersion()
@@ -44,20 +46,20 @@ extension APICall {
         case ("GET", "secrets", _, ""): return .json(200, try find(name, in: secrets).apiJSON)
         case ("POST", "secrets", "create", ""): return try createSecret()
         case ("POST", "secrets", _, "update"): return try updateSecret(name)
-        case ("DELETE", "secrets", _, ""): return try change(.deleteSecret(object), 204)
+        case ("DELETE", "secrets", _, ""): return try removeSecret(name)
 
         case ("GET", "configs", "", ""): return try listConfigs()
         case ("GET", "configs", _, ""): return .json(200, try find(name, in: configs).apiJSON)
         case ("POST", "configs", "create", ""): return try createConfig()
         case ("POST", "configs", _, "update"): return try updateConfig(name)
-        case ("DELETE", "configs", _, ""): return try change(.deleteConfig(object), 204)
+        case ("DELETE", "configs", _, ""): return try removeConfig(name)
 
         case ("GET", "services", "", ""): return try listServices()
         case ("GET", "services", _, ""): return try showService(name)
         case ("GET", "services", _, "logs"): return try readServiceLogs(name)
         case ("POST", "services", "create", ""): return try createService()
         case ("POST", "services", _, "update"): return try updateService(name)
-        case ("DELETE", "services", _, ""): return try change(.deleteService(object), 200)
+        case ("DELETE", "services", _, ""): return try change(.deleteService(DeleteObject { $0.reference = name }), 200)
 
         case ("GET", "tasks", "", ""): return try listTasks()
         case ("GET", "tasks", _, ""): return .json(200, try describeTasks([findTask(name)])[0])
@@ -108,7 +110,8 @@ extension APICall {
         // `docker inspect` tries every kind, and gives up at any other status than 404.
         let inspects = request.isReading && request.parts.last == "json" && !inner.isEmpty
         switch kind {
-        case "images" where inspects: return APIError(404, "No such image: \(inner)")
+        case "images" where inspects:
+            return APIError(404, "no such image: \(inner): No such image: \(ImageName(inner).reference)")
         case "plugins" where inspects: return APIError(404, "plugin \"\(inner)\" not found")
         case "volumes" where request.isReading && !name.isEmpty: return APIError(404, "get \(name): no such volume")
         case "auth", "build", "commit", "containers", "grpc", "images", "networks", "plugins", "session", "system",

@@ -48,6 +48,8 @@ package final class APICall {
     }
 
     package static let pause = Duration.milliseconds(250)
+    /// How long a removal waits for the tasks of services that are gone.
+    static let removalLimit = Duration.seconds(120)
 
     let request: APIRequest
     let scope: Scope
@@ -80,6 +82,9 @@ package final class APICall {
             return .answer(.json(refusal.status, refusal.json))
         }
     }
+
+    /// Whether the status is 200 whatever comes, and the client wants that before it waits.
+    package var hasEarlyHead: Bool { awaitedContainer != nil }
 
     /// Answers the question that `advance` returned last.
     package func supplyFinding(_ finding: Result<Finding, Failure>) { findings.append(finding) }

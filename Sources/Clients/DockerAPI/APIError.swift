@@ -62,7 +62,8 @@ extension APIError {
         }
         self =
             switch failure.code {
-            case _ where message.hasPrefix("A valid join token"): .invalid(message)
+            case _ where message.hasPrefix("A valid join token") || message == "invalid join token":
+                .invalid("A valid join token is necessary to join this cluster")
             case .notFound where message.hasPrefix("plugin "): .rpc(500, "Unknown", message)
             case .notFound: APIError(404, message.hasSuffix("not found") ? message : explained)
             case .invalid: .invalid(message.hasPrefix("invalid name") ? message : explained)

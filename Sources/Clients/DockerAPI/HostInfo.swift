@@ -29,7 +29,7 @@ package struct HostInfo: Sendable {
         var object: JSONObject = [
             "ApiVersion": "\(APIRequest.version)", "MinAPIVersion": "\(APIRequest.oldestVersion)", "Os": "linux",
             "Arch": .string(["x86_64": "amd64", "aarch64": "arm64"][machine] ?? machine),
-            "KernelVersion": .string(kernel), "GitCommit": "", "GoVersion": "", "BuildTime": "",
+            "KernelVersion": .string(kernel), "GitCommit": "", "GoVersion": "", "BuildTime": "1970-01-01T00:00:00Z",
         ]
         var details = object
         details["Experimental"] = "false"
@@ -46,9 +46,12 @@ package struct HostInfo: Sendable {
             "OperatingSystem": "Linux", "Architecture": .string(machine), "NCPU": JSON(processors),
             "MemTotal": JSON(memoryBytes), "IndexServerAddress": "https://index.docker.io/v1/",
             "Plugins": [
-                "Volume": nil, "Network": ["bridge", "host", "null", "overlay"], "Authorization": nil, "Log": nil,
+                "Volume": [], "Network": ["bridge", "host", "null", "overlay"], "Authorization": nil, "Log": [],
             ],
-            "RegistryConfig": ["InsecureRegistryCIDRs": [], "IndexConfigs": [:], "Mirrors": []], "Runtimes": [:],
+            "RegistryConfig": [
+                "InsecureRegistryCIDRs": [], "IndexConfigs": [:], "Mirrors": [],
+                "AllowNondistributableArtifactsCIDRs": [], "AllowNondistributableArtifactsHostnames": [],
+            ], "Runtimes": [:],
         ]
         object.fill("Containers ContainersRunning ContainersPaused ContainersStopped Images", with: 0)
         object.fill("NFd NGoroutines NEventsListener", with: 0)

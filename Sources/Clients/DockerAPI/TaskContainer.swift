@@ -91,7 +91,7 @@ struct TaskContainer {
             "Id": .string(id), "Created": created.apiJSON, "Path": .string(words.first ?? ""),
             "Args": Array(words.dropFirst()).dockerJSON, "State": stateDetails, "Image": .string(imageID),
             "Name": "/\(name)", "RestartCount": 0, "Platform": "linux", "ExecIDs": nil, "HostConfig": hostConfig,
-            "GraphDriver": ["Data": nil, "Name": ""], "Mounts": mounts, "Config": config,
+            "GraphDriver": ["Data": [:], "Name": ""], "Mounts": mounts, "Config": config,
             "NetworkSettings": networkSettings,
         ]
         object.fill(
@@ -188,7 +188,8 @@ struct TaskContainer {
                 "IPPrefixLen": JSON(network.prefix), "GlobalIPv6PrefixLen": 0,
             ]
             endpoint.fill(Self.unknownOfEndpoint, with: "")
-            endpoint.fill("IPAMConfig Links Aliases DriverOpts", with: .null)
+            endpoint["IPAMConfig"] = ["IPv4Address": endpoint["IPAddress"] ?? ""]
+            endpoint.fill("Links Aliases DriverOpts", with: .null)
             object[network.name] = .object(endpoint)
         }
         return .object(object)

@@ -10,12 +10,14 @@ final class DiscoveryDriver {
     private var relay = DiscoveryRelay()
     private var clients: [ChannelID: ChannelEnd] = [:]
     private var session: ChannelEnd?
+    /// The latest streams of the session that were given up.
+    private var cancelled: [UInt32] = []
 
     init(_ time: any Time) { self.time = time }
 
     func followSession(to channel: ChannelEnd?) {
         stepRelay(.sessionLost)
-        session = channel
+        (session, cancelled) = (channel, [])
     }
 
     func relayRequest(_ request: Request, on stream: UInt32, from client: ChannelEnd) {
@@ -28,7 +30,11 @@ final class DiscoveryDriver {
     /// `false`: the frame answers no task's request.
     func takeReply(_ frame: FramedMessage, from channel: ChannelEnd) -> Bool {
         let stream = channel.streamAddress(frame.stream)
-        guard let client = relay.client(awaiting: stream) else { return false }
+        guard let client = relay.client(awaiting: stream) else {
+            // A cancellation can overtake its request, and the leader then begins a watch that nobody reads.
+            if channel === session, !frame.isLast, cancelled.contains(frame.stream) { cancelStream(frame.stream) }
+            return false
+        }
         let reply =
             (try? Reply.decode(frame.body, elements: .max))
             ?? Reply(failure: Failure(.integrity, "the leader's answer is malformed"))
@@ -54,8 +60,13 @@ final class DiscoveryDriver {
                 session.sendFrame(.request, stream: stream, flags: .end, request.encoded())
             case .cancel(let stream):
                 guard let session, session.isOpen, session.number == stream.channel else { continue }
-                session.failStream(Failure(.unavailable, "the task no longer waits"), stream: stream.stream)
+                cancelled = cancelled.suffix(255) + [stream.stream]
+                cancelStream(stream.stream)
             }
         }
+    }
+
+    private func cancelStream(_ stream: UInt32) {
+        session?.failStream(Failure(.unavailable, "the task no longer waits"), stream: stream)
     }
 }

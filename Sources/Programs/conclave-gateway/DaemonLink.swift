@@ -49,13 +49,15 @@ final class DaemonLink {
         if requests % Self.connectionRequests == 0, let used = shared.take() {
             loop.after(Self.slowLimit) { used.closeConnection() }
         }
-        let connection = shared.flatMap { $0.isOpen ? $0 : nil } ?? openConnection()
-        shared = connection
+        // A manager that leaves or is demoted closes the connections that it has served.
+        let connection = shared.flatMap { $0.isOpen && !request.actsOnDaemon ? $0 : nil } ?? openConnection()
+        if !request.actsOnDaemon { shared = connection }
         let timer = loop.after(request.actsOnDaemon ? Self.slowLimit : Self.timeout + .seconds(10)) {
             connection.closeConnection(Failure(.timedOut, "conclaved does not answer", try: "conclave status"))
         }
         connection.sendRequest(request) { [self] result in
             timer.cancel()
+            defer { if request.actsOnDaemon { connection.closeConnection() } }
             guard case .failure(let failure) = result else { return done(result) }
             let isLost = !connection.isOpen || failure == .managerStops
             let mayBeDone = mayBeDone || request.isChange && isLost && connection.receivedBytes > 0

@@ -26,6 +26,8 @@ final class Gateway {
     static let host = HostInfo.ofThisHost()
     /// Longer than the pause between the rounds of a proxy.
     private static let idleSeconds: UInt32 = 40
+    /// Enough for an engine's network, the only body of a task that is read.
+    private static let taskBodyBytes = 16 << 10
     /// The daemon's limit for one task.
     private static let maxWatches = 16
 
@@ -40,10 +42,11 @@ final class Gateway {
 
     func startServer(on socket: Descriptor) throws(SystemError) {
         let server = try HTTPServer(
-            loop, socket: engine == nil ? socket : nil, bodyBytes: scope == .host ? APIRequest.bodyBytes : 1,
+            loop, socket: engine == nil ? socket : nil,
+            bodyBytes: scope == .host ? APIRequest.bodyBytes : Self.taskBodyBytes,
             idleSeconds: Self.idleSeconds, handler: serve)
         self.server = server
-        // No answer to a task depends on a body, so none is kept.
+        // A task's write gets its own refusal, whatever its size.
         server.refuseOversized = { [self] exchange, reason in
             if scope == .host || ["GET", "HEAD"].contains(exchange.method) {
                 exchange.refuse(APIError(413, reason))
@@ -65,10 +68,11 @@ final class Gateway {
         advance(APICall(request, scope: scope, host: Self.host), exchange)
     }
 
-    private func advance(_ call: APICall, _ exchange: HTTPExchange) {
+    /// - Parameter begun: the answer, if its head was sent early.
+    private func advance(_ call: APICall, _ exchange: HTTPExchange, begun: HTTPStream? = nil) {
         func supply(_ finding: Result<APICall.Finding, Failure>) {
             call.supplyFinding(finding)
-            advance(call, exchange)
+            advance(call, exchange, begun: begun)
         }
         switch call.advance() {
         case .ask(.daemon(let operation)):
@@ -80,6 +84,13 @@ final class Gateway {
             }
         case .ask(.engine): EngineQuery.fetchAnswer(to: exchange, from: engine ?? "", loop, done: supply)
         case .ask(.registry(let configuration)): runCurl(configuration, done: supply)
+        case .ask(.later) where call.hasEarlyHead:
+            let stream = begun ?? HTTPStream()
+            if begun == nil { exchange.respond(type: HTTPExchange.jsonType, stream: stream) }
+            if !stream.isClosed { loop.after(APICall.pause) { self.advance(call, exchange, begun: stream) } }
+        case .answer(.json(_, let json)) where begun != nil:
+            begun?.write(json.utf8)
+            begun?.end()
         case .ask(.later):
             guard !exchange.isAbandoned else { return exchange.refuse(APIError(408, "the client has gone")) }
             loop.after(APICall.pause) { self.advance(call, exchange) }

@@ -132,7 +132,7 @@ final class ContainerExec: Execution {
 
     func resize(_ size: WindowSize) {
         guard isHandedOver else { return self.size = size }
-        resizeTerminal(size, tries: 1)
+        resizeTerminal(size, tries: Self.maxTries)
     }
 
     private func resizeTerminal(_ size: WindowSize, tries: Int) {
@@ -141,7 +141,7 @@ final class ContainerExec: Execution {
         engine.resizeExec(id, size) { result in
             // The engine refuses until the program has started; a newer size has its own attempt.
             guard case .failure(.refused) = result, self.size == size else { return }
-            self.host.time.after(Self.pause) { self.resizeTerminal(size, tries: tries - 1) }
+            self.host.time.after(Self.pause) { if self.size == size { self.resizeTerminal(size, tries: tries - 1) } }
         }
     }
 

@@ -42,7 +42,14 @@ extension APICall {
     }
 
     func awaitContainer(_ reference: String) throws -> Answer {
-        let container = TaskContainer(try findContainer(awaitedContainer ?? reference))
+        let container: TaskContainer
+        do {
+            container = TaskContainer(try awaitedContainer.map(findTask) ?? findContainer(reference))
+        } catch let failure as Failure where hasEarlyHead {
+            // The tasks of a removed service are forgotten as they end, with their exit codes.
+            let error: JSON = failure.code == .notFound ? .null : ["Message": .string(failure.explanation)]
+            return .json(200, ["StatusCode": -1, "Error": error])
+        }
         awaitedContainer = container.name
         guard !container.isRunning else { throw Question.later }
         return .json(200, ["StatusCode": JSON(container.exitCode), "Error": nil])

@@ -30,7 +30,7 @@ extension APICall {
         info["SystemTime"] = request.time.apiJSON
         for key in ["Containers", "ContainersRunning"] { info[key] = JSON(status.tasksRunning) }
         info["Swarm"] = status.swarmInfo(error: error)
-        info["Warnings"] = status.warnings.isEmpty ? nil as JSON : status.warnings.map { "WARNING: \($0)" }.dockerJSON
+        info["Warnings"] = status.warnings.map { "WARNING: \($0)" }.dockerJSON
         return .json(200, .object(info))
     }
 
@@ -77,7 +77,7 @@ extension ClusterStatus {
         for (name, section) in settings.fixedSections { spec[name] = .object(section) }
         var object = JSONObject(apiID: clusterID.description, meta: meta)
         object["Spec"] = .object(spec)
-        object["TLSInfo"] = ["TrustRoot": "", "CertIssuerSubject": "", "CertIssuerPublicKey": ""]
+        object["TLSInfo"] = ShownNode.apiTLSInfo
         object["RootRotationInProgress"] = .bool(keys.map { $0.nodesOnRoot < $0.nodes } ?? false)
         object["DefaultAddrPool"] = JSON.null
         object.fill("SubnetSize DataPathPort", with: 0)

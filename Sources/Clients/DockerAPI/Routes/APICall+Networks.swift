@@ -6,9 +6,6 @@ import Text
 import Wire
 
 extension APICall {
-    /// How long a network's removal waits for the tasks of services that are gone.
-    private static let removalLimit = Duration.seconds(120)
-
     func listNetworks() throws -> Answer {
         let filters = try filters("dangling", "driver", "id", "label", "name", "scope", "type")
         guard hasEngine else {
@@ -31,11 +28,36 @@ extension APICall {
     }
 
     func showNetwork(_ reference: String) throws -> Answer {
-        guard hasEngine else { return .json(200, try findNetwork(reference).apiJSON) }
+        guard hasEngine else { return .json(200, try describeNetwork(findNetwork(reference))) }
         if let found = try tolerating(nil, { try findNetwork(reference) }), found.network?.isLocal == false {
             return .json(200, found.apiJSON)
         }
         return try amendEngineAnswer { _ in }
+    }
+
+    private func describeNetwork(_ shown: ShownNetwork) throws -> JSON {
+        guard scope == .host, shown.tasks > 0, var object = shown.apiJSON.object else { return shown.apiJSON }
+        var containers = JSONObject()
+        for user in try tolerating(.notFound, { try tasks(ListTasks { $0.services = shown.services }) }) ?? [] {
+            guard let task = user.task, task.state == .running else { continue }
+            for attached in task.networks where attached.address != 0 && attached.network?.id == shown.network?.id {
+                let address = "\(IPv4Address(attached.address))/\(attached.network?.prefix ?? 32)"
+                var endpoint: JSONObject = ["Name": .string(task.containerName), "IPv4Address": .string(address)]
+                endpoint.fill("EndpointID MacAddress IPv6Address", with: "")
+                containers.append(user.containerID, .object(endpoint))
+            }
+        }
+        object["Containers"] = .object(containers)
+        return .object(object)
+    }
+
+    /// Whether a task's creation or removal of a network concerns only its engine.
+    func isEngineNetwork(_ reference: String) throws -> Bool {
+        guard request.method == "POST" else {
+            return try tolerating(nil) { try findNetwork(reference) }?.network?.isLocal != false
+        }
+        var fields = try bodyFields()
+        return try fields.string("Driver") != "overlay" && fields.string("Scope") != "swarm"
     }
 
     func createNetwork() throws -> Answer {

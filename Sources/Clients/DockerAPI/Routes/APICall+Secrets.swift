@@ -98,3 +98,33 @@ extension APICall {
         return labels == held.labels && wish.data.isEmpty ? .empty(200) : try change(.replaceConfig(wish), 200)
     }
 }
+
+// MARK: - Removal
+
+extension APICall {
+    func removeSecret(_ reference: String) throws -> Answer {
+        let shown = try find(reference, in: secrets)
+        let id = shown.secret?.id ?? .none
+        try awaitOldTasks(of: shown.services) { $0.secretIDs.contains(id) }
+        return try change(.deleteSecret(DeleteObject { $0.reference = id.description }), 204)
+    }
+
+    func removeConfig(_ reference: String) throws -> Answer {
+        let shown = try find(reference, in: configs)
+        let id = shown.config?.id ?? .none
+        try awaitOldTasks(of: shown.services) { $0.configIDs.contains(id) }
+        return try change(.deleteConfig(DeleteObject { $0.reference = reference }), 204)
+    }
+
+    /// For Swarm only services use a file. The daemon also counts the tasks of a service that is gone or has changed.
+    private func awaitOldTasks(of users: [String], isUsedBy: (TaskSpec?) -> Bool) throws {
+        guard !users.isEmpty, waited < Self.removalLimit, !users.contains(where: { $0.grantName != nil }) else {
+            return
+        }
+        let named = try services(ListObjects { $0.filters = [Filter { ($0.key, $0.values) = ("name", users) }] })
+        for shown in named {
+            if let spec = shown.service?.spec, isUsedBy(spec.task) { return }
+        }
+        throw Question.later
+    }
+}

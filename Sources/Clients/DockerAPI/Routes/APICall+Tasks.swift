@@ -48,16 +48,7 @@ extension APICall {
     private static let noService = "no such service: "
 
     func describeTasks(_ tasks: [ShownTask]) throws -> [JSON] {
-        var known: [Network]?
-        return try tasks.map { shown in
-            // A task that has a node carries its networks, which saves a request.
-            let task = shown.task ?? StoredTask()
-            let own = task.networks.compactMap(\.network)
-            if (task.spec?.networks ?? []).allSatisfy({ named in own.contains { $0.name == named.network } }) {
-                return shown.apiJSON(networks: own)
-            }
-            known = try known ?? knownNetworks()
-            return shown.apiJSON(networks: known ?? [])
-        }
+        let networks = tasks.isEmpty ? [] : try knownNetworks()
+        return tasks.map { $0.apiJSON(networks: networks) }
     }
 }

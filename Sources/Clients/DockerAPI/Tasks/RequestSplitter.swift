@@ -55,6 +55,7 @@ package struct RequestSplitter {
         let request = APIRequest(words[0], words[1])
         switch request.parts.first {
         case "swarm", "nodes", "services", "tasks", "secrets", "configs": return .gateway
+        case "networks" where request.method == "DELETE" || request.path == "/networks/create": return .gateway
         // The gateway adds the cluster's part to these answers of the engine.
         case "info", "events", "networks", "version": return request.isReading ? .gateway : .engine
         case "containers": return request.isReading && request.parts.dropFirst(2) == ["json"] ? .gateway : .engine

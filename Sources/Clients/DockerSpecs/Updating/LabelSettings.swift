@@ -91,7 +91,9 @@ struct LabelSettings {
         case .service(.onChange), .service(.verify), .service(.timeout):
             try Self.perform(action, label, on: &program.reaction)
         case .service(.dockerAPI):
-            task.dockerAPI = try choice(["discover": DockerAPILevel.discover, "engine": .engine]) ?? .unspecified
+            task.dockerAPI =
+                try choice(["discover": DockerAPILevel.discover, "engine": .engine, "default": .unspecified])
+                ?? .unspecified
         case .service(.onPartition):
             task.onPartition = try choice(["keep": OnPartition.keep, "stop": .stop]) ?? .unspecified
         case .service(.secretMemory):

@@ -42,7 +42,8 @@ extension Merge<TaskSpec> {
         if given.container == nil {
             result.container = nil
         } else {
-            part(\.container) { $0.mergeContainer(digest: digest) }
+            let isForced = given.forceUpdate != 0 && given.forceUpdate != shown.forceUpdate
+            part(\.container) { $0.mergeContainer(digest: digest, isForced: isForced) }
         }
         part(\.program) { $0.mergeProgram() }
         for resources in [\TaskSpec.limits, \.reservations] {
@@ -79,10 +80,16 @@ extension Merge<TaskSpec> {
 }
 
 extension Merge<ContainerSpec> {
-    fileprivate mutating func mergeContainer(digest: String) {
+    fileprivate mutating func mergeContainer(digest: String, isForced: Bool) {
         takeLabels(\.labels)
         let image = ImageName(given.image)
-        if given.image == shown.image || image.means(result.image, resolvedTo: digest) { return }
+        if given.image == shown.image || image.means(result.image, resolvedTo: digest) {
+            // Swarm's nodes pull a bare tag again for each new task.
+            if isForced, image.digest == nil, ImageName(shown.image).digest != nil {
+                (result.image, result.lookup) = (given.image, result.lookup &+ 1)
+            }
+            return
+        }
         let held = result
         (result.image, result.lookup, result.unpinned) = (given.image, 0, false)
         RegistrySecret.carryOverLogin(held, in: &result)

@@ -85,7 +85,7 @@ extension TaskNetwork {
             members.add("IPAMOptions") { $0.append("Driver", Self.allocator) }
             members.add("Scope", network.apiScope)
         }
-        object.append("DriverState", driver)
+        object.append("DriverState", ["Name": .string(network.apiDriver), "Options": [:]])
         object.add("IPAMOptions") {
             $0.append("Driver", Self.allocator)
             $0.add("Configs", list: network.pools)

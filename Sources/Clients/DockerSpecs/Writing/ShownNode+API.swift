@@ -36,7 +36,8 @@ extension ShownNode {
         }
         object.add("Status") {
             $0.add("State", node.pending ? "unknown" : node.stateWord.lowercased())
-            $0.add("Message", node.status?.message ?? "")
+            let message = node.status?.message ?? ""
+            $0.add("Message", message.isEmpty && node.status?.state == .down ? "heartbeat failure" : message)
             $0.add("Addr", node.apiAddress)
         }
         if node.role == .manager {

@@ -84,6 +84,8 @@ package struct DiscoveryRelay {
         let hasRoom =
             open.count < DiscoveryLimits.requestsOfNode && own.count < DiscoveryLimits.requestsOfTask
             && (!request.isWatch || own.count(where: \.request.isWatch) < DiscoveryLimits.watchesOfTask)
+            // Watches last, and must leave room for lists.
+            && (!request.isWatch || open.count(where: \.request.isWatch) < DiscoveryLimits.requestsOfNode / 2)
         return hasRoom ? nil : .discoveryIsBusy
     }
 

@@ -172,7 +172,10 @@ extension ServiceSpec {
     fileprivate var discovered: ServiceSpec {
         var cut = ServiceSpec()
         cut.name = name
-        cut.labels = labels
+        // Conclave's own labels hold commands, and the names of variables and files.
+        for pair in labels.pairs where !pair.key.hasPrefix("conclave.") || pair.key == StackLabel.namespace {
+            cut.labels[pair.key] = pair.value
+        }
         cut.replicated = replicated
         cut.global = global
         cut.usesDNSRoundRobin = usesDNSRoundRobin

@@ -6,7 +6,7 @@ import Linux
 import Model
 import Platform
 
-/// Puts a client's GET to the node's engine, for an answer that the gateway adds to.
+/// Puts a client's request to the node's engine, for an answer that the gateway adds to.
 final class EngineQuery {
     enum Event {
         case status(UInt32)
@@ -28,7 +28,9 @@ final class EngineQuery {
         self.report = report
         let path = exchange.path.split(separator: "/").map { HTTPRequest(.get, String($0)).target }.joined()
         let query = exchange.arguments.filter { $0.name.allSatisfy(\.isLetter) }
-        let (head, rest) = HTTPRequest(.get, query: query).pieces(host: "docker", prefix: path)
+        let (method, body) = (HTTPRequest.Method(rawValue: exchange.method) ?? .get, Bytes(exchange.body))
+        let (head, rest) = HTTPRequest(method, query: query, body: body.isEmpty ? nil : body).pieces(
+            host: "docker", prefix: path)
         loop.connect(.unix(path: engine), timeout: Self.dialTimeout) { [self] result in
             guard case .success(let connection) = result, self.report != nil else { return endQuery(Self.unreachable) }
             self.connection = connection
