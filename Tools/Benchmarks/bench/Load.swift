@@ -24,6 +24,8 @@ final class Load {
     private var underWay = 0
     /// The number of requests so far.
     private(set) var asked = 0
+    /// The number of requests after which the clients stop.
+    fileprivate var limit = Int.max
     private var result = Result()
 
     /// - Parameter operation: makes each request from its number, counted from 1.
@@ -66,7 +68,7 @@ final class Load {
     }
 
     private func next(_ connection: ControlConnection) {
-        guard !isOver, connection.isOpen else { return }
+        guard !isOver, asked < limit, connection.isOpen else { return }
         asked += 1
         underWay += 1
         let begin = Clock.nanoseconds
@@ -80,5 +82,21 @@ final class Load {
             }
             next(connection)
         }
+    }
+}
+
+extension Cluster {
+    /// Sends `count` requests, and waits until all have succeeded.
+    func fill(
+        _ node: Node, _ count: Int, clients: Int = 64, asking operation: @escaping (Int) -> Operation
+    ) throws(Failure) {
+        let load = try Load(self, node, clients: clients, asking: operation)
+        load.limit = count
+        let result = try load.measure { () throws(Failure) in
+            load.begin()
+            try eventually(within: .seconds(600), "\(count) objects take too long") { load.asked == count }
+            try load.end()
+        }
+        if result.failures > 0 { throw Failure(.unavailable, "\(result.failures) requests failed", why: result.why) }
     }
 }

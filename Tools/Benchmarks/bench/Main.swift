@@ -25,13 +25,21 @@ struct Bench {
           failover    from the loss of the leader, killed, stopped or cut off, to the next write
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
+          scale       100000 secrets, 10000 services and 10000 tasks, beside a tenth of each; only when it is named
+          idle        what idle workers cost their leader; only when it is named
+          updates     one round of --beside etcd, as JSON; only when it is named. So is creations
           codec       the codec alone against libprotobuf; has options of its own
           limits      CPU and memory of each input that has a limit, at three sizes; has options of its own
           consumers   the volume plugin, and a rollout to its containers beside tasks; has options of its own
           network     ports, names and networks beside Docker and Swarm; has options of its own
 
-          --seconds N     of each row of secrets (default 3)
-          --clients N     in each row of secrets (default 1, 16 and 64 in turn)
+          --beside etcd   writes and failover beside etcd; comes first, and has its own options, such as --rounds
+          --beside swarm  an idle manager and failover beside Docker Swarm; likewise
+
+          --seconds N     of each row of secrets, updates and creations (default 3)
+          --bytes N       of a value in updates and creations (default 1024)
+          --keys N        secrets that updates changes (default 1000)
+          --clients N     in each row of secrets, updates and creations (default 1, 16 and 64 in turn)
           --rotations N   updates of rotate's processes, and at most 20 of its light workers (default 100)
           --tasks N       process tasks of rotate (default 100; 0 skips them)
           --daemons N     workers that run those tasks (default 10)
@@ -41,10 +49,10 @@ struct Bench {
           --entries N     of raft (default 500000)
           --losses N      of each kind in failover (default 20)
           --megabytes N   of state in size (default 1000)
-          --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them);
+          --workers N     light workers of rotate, idle and reconnect (default 10000, at most 16384; 0 skips them);
                           rotate takes no more than 1500 for each processor
           --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
-          --divide N      age and schedules do an Nth of each of their operations (default 1)
+          --divide N      age, scale and schedules do an Nth of each of their operations (default 1)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
@@ -54,7 +62,10 @@ struct Bench {
         "secrets", "rotate", "services", "starter", "burst", "schedules", "raft", "log", "size", "planner", "failover",
         "reconnect",
     ]
+    private static let onlyByName = ["age", "updates", "creations", "scale", "idle"]
     private(set) var seconds = 3
+    private(set) var valueBytes = 1024
+    private(set) var keys = 1000
     private(set) var clients = [1, 16, 64]
     private(set) var rotations = 100
     private(set) var tasks = 100
@@ -108,14 +119,16 @@ struct Bench {
         var rest = words[...]
         while let word = rest.popFirst() {
             switch word {
-            case let name where Self.all.contains(name) || name == "age": wanted.append(word)
+            case let name where Self.all.contains(name) || Self.onlyByName.contains(name): wanted.append(word)
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide":
+                "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide", "--bytes", "--keys":
                 let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
                 guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
                     return nil
                 }
                 if word == "--seconds" { seconds = number }
+                if word == "--bytes" { valueBytes = number }
+                if word == "--keys" { keys = number }
                 if word == "--clients" { clients = [number] }
                 if word == "--rotations" { rotations = number }
                 if word == "--tasks" { tasks = number }
@@ -155,6 +168,9 @@ struct Bench {
         for name in wanted {
             switch name {
             case "secrets": try Secrets(bench: self).run()
+            case "updates", "creations": try Writes(bench: self).run(isUpdate: name == "updates")
+            case "scale": try Scale(bench: self).run()
+            case "idle": try Scale(bench: self).runIdle()
             case "rotate": try Rotate(bench: self).run()
             case "services": try Services(bench: self).run()
             case "starter": try StarterCost(bench: self).run()

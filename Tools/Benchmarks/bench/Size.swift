@@ -26,7 +26,7 @@ struct Size {
     private func largeState(_ cluster: Cluster) throws(Failure) {
         try cluster.form(managers: 3)
         let leader = try cluster.leader()
-        try fill(cluster, leader, bench.megabytes, clients: 4, asking: config())
+        try cluster.fill(leader, bench.megabytes, clients: 4, asking: config())
         let writing = try Load(cluster, leader, clients: 4, asking: Secrets.secret(200))
         let asking = try Load(cluster, leader, clients: 1) { _ in .getStatus(GetStatus()) }
         writing.begin()
@@ -67,7 +67,7 @@ struct Size {
         let count = 100_000
         try cluster.form(managers: 1)
         let node = cluster.nodes[0]
-        try fill(cluster, node, count, clients: 64, asking: Secrets.secret(200))
+        try cluster.fill(node, count, asking: Secrets.secret(200))
         var times = Sample()
         for _ in 0..<5 {
             try cluster.stop(node)
@@ -83,17 +83,6 @@ struct Size {
         Show.print(
             "a manager with \(count) secrets answers \(Show.milliseconds(times.quantile(0.5), 0)) ms after its start"
                 + " (of 5 the median; at most \(Show.milliseconds(times.quantile(1), 0)))")
-    }
-
-    /// Sends `count` requests, and waits until all are answered.
-    private func fill(
-        _ cluster: Cluster, _ node: Cluster.Node, _ count: Int, clients: Int,
-        asking operation: @escaping (Int) -> Operation
-    ) throws(Failure) {
-        let load = try Load(cluster, node, clients: clients, asking: operation)
-        load.begin()
-        try cluster.eventually(within: .seconds(600), "\(count) objects take too long") { load.asked > count }
-        try load.end()
     }
 
     /// Requests for configs of 1 MB.
