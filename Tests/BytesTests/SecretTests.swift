@@ -73,6 +73,15 @@ private func hostLocksMemory() -> Bool {
         #expect(SecretBox(Self.secret(40)).lend { $0.count } == 40)
     }
 
+    @Test func `a large secret begins as zeros, also in the memory of an earlier one`() {
+        for count in [100_000, 99_000, 2_000_000, 100_000] {
+            _ = Self.secret(count)
+            let fresh = unsafe SecretBytes(count: count) { _ in }
+            let isZero = unsafe fresh.borrow { unsafe Bytes($0) } == Bytes([UInt8](repeating: 0, count: count))
+            #expect(isZero)
+        }
+    }
+
     @Test func `a secret may be empty`() {
         let nothing = SecretBytes(copying: Bytes())
         let isSame = nothing.equals(SecretBytes(copying: Bytes()))

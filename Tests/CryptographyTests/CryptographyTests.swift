@@ -14,6 +14,17 @@ private func shown(_ secret: borrowing SecretBytes) -> Bytes { unsafe secret.bor
     #expect(pieces.value == 0xe306_9283)
 }
 
+@Test func `CRC-32C by the processor and by the tables agree at every length and alignment`() {
+    let input = Bytes((0..<80).map { UInt8(truncatingIfNeeded: $0 * 167 + 13) })
+    for start in 0..<8 {
+        for end in start...input.count {
+            var portable = CRC32C(portable: true)
+            unsafe input.slice(start..<end).withUnsafeBytes { unsafe portable.update($0) }
+            #expect(portable.value == CRC32C.of(input.slice(start..<end)))
+        }
+    }
+}
+
 @Test func `BLAKE2b in one call and in pieces agree, and a personal string changes it`() {
     let input = Bytes([UInt8](repeating: 7, count: 1000))
     var stream = HashStream()

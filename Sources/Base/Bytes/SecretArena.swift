@@ -4,8 +4,8 @@ import Synchronization
 /// The allocator of `SecretBytes`: its memory is locked, excluded from core files and zeroed before reuse.
 ///
 /// Slots of up to 4 KiB (keys and most values) are cut from 64 KiB regions that stay mapped, one slot size per region.
-/// Each larger value has its own mapping, which is unmapped on release. One mapping per key or request would cost two
-/// system calls, a memory area and a flush of every processor's page tables.
+/// Each larger value has its own mapping, and only the last few are kept for reuse. One mapping per key or request would
+/// cost several system calls, a memory area and a flush of every processor's page tables.
 public final class SecretArena: Sendable {
     public static let shared = SecretArena()
 
@@ -27,13 +27,17 @@ public final class SecretArena: Sendable {
     private static let regionBytes = 65_536
     /// The free slots of each size.
     private let free = Mutex([[Slot]](repeating: [], count: sizes.count))
+    /// Released mappings of larger values, oldest first.
+    private let kept = Mutex([Slot]())
+    /// Room for the copies that one request makes of a value, and a small part of the usual limit of locked memory.
+    private static let keptBytes = 1 << 20
     private let marks = Mutex(Marks())
 
     /// Whether every piece so far could be locked (`RLIMIT_MEMLOCK`) and left out of core files.
     public var isLocked: Bool { marks.withLock { $0.isLocked && $0.isExcludedFromCore } }
 
     func allocateSlot(_ count: Int) -> Slot {
-        guard let kind = Self.sizes.firstIndex(where: { count <= $0 }) else { return mapLockedPages(count) }
+        guard let kind = Self.sizes.firstIndex(where: { count <= $0 }) else { return allocateLarge(count) }
         return free.withLock { free in
             if let slot = free[kind].popLast() { return slot }
             let region = mapLockedPages(Self.regionBytes)
@@ -47,11 +51,25 @@ public final class SecretArena: Sendable {
 
     func releaseSlot(_ slot: Slot) {
         unsafe explicit_bzero(slot.base, slot.capacity)
-        guard let kind = Self.sizes.firstIndex(of: slot.capacity) else {
-            unsafe munmap(slot.base, slot.capacity)
-            return
-        }
+        guard let kind = Self.sizes.firstIndex(of: slot.capacity) else { return releaseLarge(slot) }
         free.withLock { $0[kind].append(slot) }
+    }
+
+    private func allocateLarge(_ count: Int) -> Slot {
+        let reused = kept.withLock { kept in
+            kept.lastIndex { (count...count + count / 4 + 4096).contains($0.capacity) }.map { kept.remove(at: $0) }
+        }
+        return reused ?? mapLockedPages(count)
+    }
+
+    private func releaseLarge(_ slot: Slot) {
+        kept.withLock { kept in
+            kept.append(slot)
+            while kept.count > 16 || kept.reduce(0, { $0 + $1.capacity }) > Self.keptBytes {
+                let oldest = kept.removeFirst()
+                unsafe munmap(oldest.base, oldest.capacity)
+            }
+        }
     }
 
     private func mapLockedPages(_ count: Int) -> Slot {

@@ -1,1 +1,3 @@
 #include <sodium.h>
+
+#include "crc32c.h"

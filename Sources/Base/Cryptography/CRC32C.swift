@@ -1,6 +1,7 @@
 import Bytes
+import CSodium
 
-/// CRC-32C (Castagnoli), which detects damage but not forgery. Table-driven, eight bytes per step.
+/// CRC-32C (Castagnoli), which detects damage but not forgery. Eight bytes per step, by the processor or by tables.
 package struct CRC32C: Sendable {
     private static let tables: [UInt32] = {
         var tables = [UInt32](repeating: 0, count: 8 * 256)
@@ -20,16 +21,24 @@ package struct CRC32C: Sendable {
 
     private var state: UInt32 = 0xffff_ffff
 
-    package init() {}
+    private static let hasInstruction = crc32c_has_instruction()
+    private let usesInstruction: Bool
+
+    /// - Parameter portable: use the tables on any processor.
+    package init(portable: Bool = false) { usesInstruction = !portable && Self.hasInstruction }
 
     /// The checksum of all bytes so far.
     package var value: UInt32 { ~state }
 
     package mutating func update(_ input: UnsafeRawBufferPointer) {
         var crc = state
+        let wide = input.count & ~7
+        let done = usesInstruction ? wide : 0
+        for offset in stride(from: 0, to: done, by: 8) {
+            crc = crc32c_add_word(crc, unsafe input.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+        }
         unsafe Self.tables.withUnsafeBufferPointer { table in
-            var offset = 0
-            let wide = input.count & ~7
+            var offset = done
             while offset < wide {
                 let word = unsafe UInt64(littleEndian: input.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
                 let low = UInt32(truncatingIfNeeded: word) ^ crc
