@@ -178,8 +178,14 @@ public struct Encoder: Coder, OneOfCoder {
     static func longVarint(
         _ value: UInt64, at start: UnsafeMutableRawPointer, _ end: UnsafeMutableRawPointer
     ) -> UnsafeMutableRawPointer {
-        let count = Varint.size(value)
         let left = unsafe end - start
+        if value < 1 << 21, left >= 3 {
+            let low = UInt16(truncatingIfNeeded: value & 0x7f | value << 1 & 0x7f00 | 0x8080)
+            unsafe start.storeBytes(of: low.littleEndian, as: UInt16.self)
+            unsafe start.storeBytes(of: UInt8(truncatingIfNeeded: value >> 14), toByteOffset: 2, as: UInt8.self)
+            return unsafe start + 3
+        }
+        let count = Varint.size(value)
         precondition(count <= left, "a message grew while it was encoded: \(count) bytes, room for \(left)")
         if value < 1 << 56, left >= 8 {
             // Eight bytes at once: spread the seven-bit groups, and set the high bit on all but the last. The bytes
@@ -187,7 +193,7 @@ public struct Encoder: Coder, OneOfCoder {
             var groups = value & 0x0fff_ffff | value << 4 & 0x0fff_ffff_0000_0000
             groups = groups & 0x0000_3fff_0000_3fff | groups << 2 & 0x3fff_0000_3fff_0000
             groups = groups & 0x007f_007f_007f_007f | groups << 1 & 0x7f00_7f00_7f00_7f00
-            groups |= 0x8080_8080_8080_8080 & (1 << UInt64(8 * (count - 1)) - 1)
+            groups |= 0x8080_8080_8080_8080 & (1 &<< UInt64(truncatingIfNeeded: 8 &* (count &- 1)) &- 1)
             unsafe start.storeBytes(of: groups.littleEndian, as: UInt64.self)
             return unsafe start + count
         }

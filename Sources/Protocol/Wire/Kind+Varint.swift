@@ -102,6 +102,13 @@ public enum UInt64Kind: VarintKind {
     @inline(__always)
     public static func value(_ bits: UInt64) -> UInt64 { bits }
 
+    /// Not left to the default, which the optimiser calls through the witness table for this kind.
+    @inlinable
+    @inline(__always)
+    public static func read(_ decoder: inout Decoder, into value: inout UInt64) throws(WireError) {
+        value = try decoder.varint()
+    }
+
     public static var type: FieldType { .uint64 }
 }
 

@@ -23,7 +23,8 @@ extension String: MapKey {
     /// `<` of `String` takes canonical equivalents as equal; keys are bytes.
     @inlinable
     public static func precedes(_ left: String, _ right: String) -> Bool {
-        left.utf8.lexicographicallyPrecedes(right.utf8)
+        var (left, right) = (left, right)
+        return left.withUTF8 { left in right.withUTF8 { unsafe left.lexicographicallyPrecedes($0) } }
     }
 }
 
