@@ -48,6 +48,21 @@ struct Page {
         return rows
     }
 
+    /// The same for tasks, of which only the selection's candidates are examined.
+    mutating func rows<Row: Message>(of selection: TaskSelection, in store: ReplicatedStore, row: (StoredTask) -> Row)
+        -> [Row]
+    {
+        guard let ids = selection.candidates(in: store, from: TaskID(high: start.high, low: start.low)) else {
+            return rows(of: store.tasks, accept: selection.includes, row: row)
+        }
+        var rows: [Row] = []
+        for id in ids {
+            guard let task = store.task(id), selection.includes(task) else { continue }
+            guard addRow(row(task), at: PageID(high: id.high, low: id.low), to: &rows) else { break }
+        }
+        return rows
+    }
+
     /// `false`: the row begins the next page.
     private mutating func addRow<Row: Message>(_ row: Row, at place: PageID, to rows: inout [Row]) -> Bool {
         room -= row.fieldBytes

@@ -232,7 +232,7 @@ extension RequestPlanner {
     {
         let selection = try TaskSelection(list, store)
         var answer = TaskList()
-        answer.tasks = page.rows(of: store.tasks, accept: selection.includes) { task in
+        answer.tasks = page.rows(of: selection, in: store) { task in
             ShownTask {
                 $0.task = task
                 $0.task?.status = observed.status(of: task)

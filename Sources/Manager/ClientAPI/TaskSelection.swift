@@ -44,6 +44,13 @@ struct TaskSelection {
         for reference in list.references { tasks.insert(try store.findTask(reference).id) }
     }
 
+    /// The tasks from `first` on that may be included, by ID; `nil`: any task may be.
+    func candidates(in store: ReplicatedStore, from first: TaskID) -> [TaskID]? {
+        if !tasks.isEmpty { return tasks.filter { $0 >= first }.sorted() }
+        if !services.isEmpty { return services.flatMap { store.taskIDs(of: $0, from: first) }.sorted() }
+        return nodes.isEmpty ? nil : nodes.flatMap { store.taskIDs(on: $0, from: first) }.sorted()
+    }
+
     func includes(_ task: StoredTask) -> Bool {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
             tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false

@@ -136,7 +136,7 @@ extension Planner {
             }
         }
         guard isGlobalDue else { return }
-        for service in store.allServices where service.spec?.global != nil { due.insert(service.id) }
+        due.formUnion(store.globalServiceIDs)
     }
 
     /// Whether a task may have to leave a node that has changed, or be replaced because of it.

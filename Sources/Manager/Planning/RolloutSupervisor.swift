@@ -13,6 +13,13 @@ struct RolloutSupervisor {
         var tasks: [StoredTask] = []
         /// The position's tasks of other specs, which follow none of them.
         var others: [StoredTask] = []
+        /// Whether one of `tasks` has ended by itself. Most positions have none, and each search copies their tasks.
+        var hasOwnEnd = false
+
+        mutating func add(_ task: StoredTask, isFollower: Bool) {
+            if isFollower { tasks.append(task) } else { others.append(task) }
+            if isFollower, RestartSupervisor.endedByItself(task) { hasOwnEnd = true }
+        }
 
         /// All tasks, oldest first.
         var history: [StoredTask] { (others + tasks).byAge }
@@ -63,21 +70,23 @@ struct RolloutSupervisor {
             $0.state = rollout.state
         }
         services = view.store.followingServices(of: rollout)
-        var slots: [RolloutSlot] = []
-        for service in services {
-            var byPosition: [Position: RolloutSlot] = [:]
-            var follows: [Revision: Bool] = [:]
-            for task in view.store.tasks(of: service) + created.filter({ $0.serviceID == service }) {
-                if follows[task.serviceRevision] == nil {
-                    follows[task.serviceRevision] = !task.spec.references(following: sources).isEmpty
-                }
-                let path = follows[task.serviceRevision] == true ? \RolloutSlot.tasks : \RolloutSlot.others
-                byPosition[Position(task), default: RolloutSlot(position: RolloutPosition(task))][keyPath: path].append(
-                    task)
-            }
-            slots += byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
+        slots = services.flatMap { Self.slots(of: $0, following: sources, view.store, created: created) }
+    }
+
+    private static func slots(
+        of service: ServiceID, following sources: Set<Source>, _ store: ReplicatedStore, created: [StoredTask]
+    ) -> [RolloutSlot] {
+        var byPosition: [Position: RolloutSlot] = [:]
+        var follows: [Revision: Bool] = [:]
+        func add(_ task: StoredTask) {
+            let isFollower = follows[task.serviceRevision] ?? !task.spec.references(following: sources).isEmpty
+            follows[task.serviceRevision] = isFollower
+            byPosition[Position(task), default: RolloutSlot(position: RolloutPosition(task))].add(
+                task, isFollower: isFollower)
         }
-        self.slots = slots
+        for id in store.taskIDs(of: service) { if let task = store.task(id) { add(task) } }
+        for task in created where task.serviceID == service { add(task) }
+        return byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
     }
 
     /// The progress to commit; `nil`: there is none now.
@@ -143,8 +152,8 @@ struct RolloutSupervisor {
         let stages =
             zip(reached, verdicts).map { one, verdict -> Batches.Stage in
                 if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                let starts = one.slot.tasks.filter(\.isPlaced).map {
-                    monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen)
+                let starts = one.slot.tasks.compactMap {
+                    $0.isPlaced ? monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen) : nil
                 }
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
@@ -228,13 +237,17 @@ struct RolloutSupervisor {
             ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 
-    private mutating func evaluateSlot(_ slot: RolloutSlot, in batch: RolloutBatch) -> Verdict {
-        let ends = TaskEnds(rollout: rollout, batch: batch, view: view).evaluate(slot) { task in
+    private func evaluateEnds(of slot: RolloutSlot, in batch: RolloutBatch) -> TaskEnds.Verdict {
+        TaskEnds(rollout: rollout, batch: batch, view: view).evaluate(slot) { task in
             let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
             return batch.settled == .zero || view.status(task).since <= end
         } first: {
             slots.first { $0.position.serviceID == slot.position.serviceID }
         }
+    }
+
+    private mutating func evaluateSlot(_ slot: RolloutSlot, in batch: RolloutBatch) -> Verdict {
+        let ends = slot.hasOwnEnd ? evaluateEnds(of: slot, in: batch) : .none
         var verdict = evaluateLiveTasks(of: slot, since: ends.isOpen ? nil : max(batch.index, rollout.attempt))
         verdict.ends = ends
         switch ends {
@@ -265,7 +278,7 @@ struct RolloutSupervisor {
     ///   waited for. Tasks that keep restarting would otherwise hold the rollout for ever.
     private mutating func evaluateLiveTasks(of slot: RolloutSlot, since index: Index?) -> Verdict {
         var verdict = Verdict()
-        let firstTry = index.flatMap { index in
+        let firstTry = (slot.hasOwnEnd ? index : nil).flatMap { index in
             slot.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
         }
         for task in slot.tasks where task.isAlive && view.loss(task) != .gone {

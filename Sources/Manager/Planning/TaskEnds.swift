@@ -14,8 +14,8 @@ struct TaskEnds {
         /// `hasTried`: the task started with the versions.
         case passed(hasTried: Bool)
         /// The replacement of this task will tell, unless its restart delay is longer than the timeout.
-        case open(StoredTask, timeoutMilliseconds: UInt64)
-        case failed(StoredTask, String)
+        indirect case open(StoredTask, timeoutMilliseconds: UInt64)
+        indirect case failed(StoredTask, String)
 
         var isOpen: Bool { if case .open = self { true } else { false } }
     }

@@ -37,9 +37,8 @@ enum SavedKind: UInt32, CaseIterable {
 }
 
 /// Lookups by name and by reference that avoid a scan of all objects. Derived from the objects alone.
-@usableFromInline
 struct Indexes: Sendable {
-    @usableFromInline var nodes = NodeIndexes()
+    var nodes = NodeIndexes()
     var secrets = SecretIndexes()
     var configs = ConfigIndexes()
     var services = ServiceIndexes()

@@ -61,6 +61,7 @@ enum Names {
 extension StringProtocol {
     /// For comparison without regard to case; names are ASCII.
     var folded: String {
-        String(decoding: utf8.map { $0 >= 0x41 && $0 <= 0x5a ? $0 | 0x20 : $0 }, as: UTF8.self)
+        guard utf8.contains(where: { $0 >= 0x41 && $0 <= 0x5a }) else { return String(self) }
+        return String(decoding: utf8.map { $0 >= 0x41 && $0 <= 0x5a ? $0 | 0x20 : $0 }, as: UTF8.self)
     }
 }

@@ -1,7 +1,7 @@
 /// An ordered map whose copies share their unchanged parts.
 ///
 /// Sorted leaves of at most `leafCapacity` pairs; values are boxed. After a copy is taken, the first change copies the
-/// list of leaves (one pointer per leaf), and each change copies the leaf that it touches. So a snapshot of millions of
+/// list of leaves (a pointer and a key each), and each change copies the leaf that it touches. So a snapshot of millions of
 /// objects costs nothing to take, and little to keep while the store changes. Ordered by key.
 package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     final class Box: Sendable {
@@ -18,6 +18,8 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
 
     /// No leaf is empty; keys ascend within and across leaves.
     private(set) var leaves: [[Pair]] = []
+    /// The lowest key that belongs into each leaf but the first, side by side: a search touches only one leaf.
+    private var bounds: [Key] = []
     package private(set) var count = 0
 
     package init() {}
@@ -26,21 +28,21 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
 
     /// The leaf that holds or would hold `key`, and the position in that leaf.
     private func place(of key: Key) -> (leaf: Int, at: Int, found: Bool) {
-        var low = 0
-        var high = leaves.count
+        guard !leaves.isEmpty else { return (0, 0, false) }
+        var low = 1
+        var high = bounds.count
         while low < high {
             let middle = (low + high) / 2
-            if leaves[middle][0].key <= key { low = middle + 1 } else { high = middle }
+            if key < bounds[middle] { high = middle } else { low = middle + 1 }
         }
-        let leaf = Swift.max(0, low - 1)
-        guard leaf < leaves.count else { return (0, 0, false) }
+        let (leaf, pairs) = (low - 1, leaves[low - 1])
         low = 0
-        high = leaves[leaf].count
+        high = pairs.count
         while low < high {
             let middle = (low + high) / 2
-            if leaves[leaf][middle].key < key { low = middle + 1 } else { high = middle }
+            if pairs[middle].key < key { low = middle + 1 } else { high = middle }
         }
-        return (leaf, low, low < leaves[leaf].count && leaves[leaf][low].key == key)
+        return (leaf, low, low < pairs.count && pairs[low].key == key)
     }
 
     package subscript(key: Key) -> Value? {
@@ -57,7 +59,10 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
                 insert(Pair(key: key, box: Box(value)), leaf: place.leaf, at: place.at)
             case (nil, true):
                 leaves[place.leaf].remove(at: place.at)
-                if leaves[place.leaf].isEmpty { leaves.remove(at: place.leaf) }
+                if leaves[place.leaf].isEmpty {
+                    leaves.remove(at: place.leaf)
+                    bounds.remove(at: place.leaf)
+                }
                 count -= 1
             case (nil, false):
                 break
@@ -71,10 +76,22 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         return place.found ? part(leaves[place.leaf][place.at].box.value) : nil
     }
 
+    /// The values of those `keys` that have one, in the same order.
+    func values(of keys: [Key]) -> [Value] {
+        var values: [Value] = []
+        values.reserveCapacity(keys.count)
+        for key in keys {
+            let place = place(of: key)
+            if place.found { values.append(leaves[place.leaf][place.at].box.value) }
+        }
+        return values
+    }
+
     private mutating func insert(_ pair: Pair, leaf: Int, at: Int) {
         count += 1
         guard leaf < leaves.count else {
             leaves.append([pair])
+            bounds.append(pair.key)
             return
         }
         leaves[leaf].insert(pair, at: at)
@@ -84,6 +101,7 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         let upper = Array(leaves[leaf][cut...])
         leaves[leaf].removeSubrange(cut...)
         leaves.insert(upper, at: leaf + 1)
+        bounds.insert(upper[0].key, at: leaf + 1)
     }
 
     /// The first pair whose key is at least `key`.

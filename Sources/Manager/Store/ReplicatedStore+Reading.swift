@@ -12,14 +12,21 @@ extension ReplicatedStore {
     package func task(_ id: TaskID) -> StoredTask? { tasks[id] }
     package func node(of member: MemberID) -> Node? { nodeID(of: member).flatMap { nodes[$0] } }
 
-    /// Inlinable, because every Raft message asks: for an opaque call, a class that holds the store copies all of it.
-    @inlinable
     package func nodeID(of member: MemberID) -> NodeID? { indexes.nodes.byMember[member] }
 
     /// Whether a node can keep its tasks; much cheaper than its row. `nil`: it was removed.
     package func condition(of node: NodeID) -> (isDown: Bool, isDrained: Bool)? {
-        nodes.read(node) { ($0.status?.state == .down, $0.isDrained) }
+        indexes.nodes.conditions[node]
     }
+
+    /// Whether a node was ever promoted or demoted; much cheaper than its row.
+    package func hasChangedRole(_ node: NodeID) -> Bool { nodes.read(node) { $0.roleSince != .zero } ?? false }
+
+    /// The nodes that report warnings or problems of their networks, by ID.
+    var troubledNodes: some Sequence<Node> { indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] } }
+
+    /// The global services and grants, by ID.
+    package var globalServiceIDs: [ServiceID] { indexes.services.global.map(\.key) }
 
     /// All nodes, ordered by ID.
     package var allNodes: [Node] { nodes.values }
@@ -71,12 +78,20 @@ extension ReplicatedStore {
 
     /// Every task that is assigned to the node, including ended ones, by ID.
     package func tasks(on node: NodeID) -> [StoredTask] {
-        indexes.tasks.byNode.secondKeys(of: node, from: TaskID.none).compactMap { tasks[$0] }
+        tasks.values(of: taskIDs(on: node))
     }
 
     /// Every task of the service, even if the service was removed, by ID.
     package func tasks(of service: ServiceID) -> [StoredTask] {
-        indexes.tasks.byService.secondKeys(of: service, from: TaskID.none).compactMap { tasks[$0] }
+        tasks.values(of: taskIDs(of: service))
+    }
+
+    package func taskIDs(of service: ServiceID, from first: TaskID = .none) -> [TaskID] {
+        indexes.tasks.byService.secondKeys(of: service, from: first)
+    }
+
+    package func taskIDs(on node: NodeID, from first: TaskID = .none) -> [TaskID] {
+        indexes.tasks.byNode.secondKeys(of: node, from: first)
     }
 
     /// The tasks that name the secret or config, have not ended and are assigned, by ID.

@@ -8,7 +8,6 @@ import Wire
 /// share their unchanged parts. Time, randomness and sealed bytes come from the entries; values are never opened.
 ///
 /// Objects by ID and the request memory are saved; the indexes are derived from them and rebuilt by `StoreLoader`.
-@usableFromInline
 package struct ReplicatedStore: Sendable {
     /// The index of the last applied entry.
     package internal(set) var index = Index.zero
@@ -20,7 +19,11 @@ package struct ReplicatedStore: Sendable {
     /// The last configuration of consensus that was applied.
     package internal(set) var configuration = Configuration()
     /// `nil` before the cluster's first command.
-    package internal(set) var cluster: Cluster?
+    package internal(set) var cluster: Cluster? {
+        _read { yield storedCluster.value }
+        _modify { yield &storedCluster.value }
+    }
+    private var storedCluster = Indirect<Cluster?>(nil)
     package internal(set) var nodes = OrderedMap<NodeID, Node>()
     package internal(set) var secrets = OrderedMap<SecretID, Secret>()
     package internal(set) var configs = OrderedMap<ConfigID, Config>()
@@ -33,13 +36,21 @@ package struct ReplicatedStore: Sendable {
     /// Stacks whose pieces wait to be published.
     var deployments = OrderedMap<DeploymentID, Deployment>()
     var requests: RequestMemory
-    var audit = AuditTrail()
+    var audit: AuditTrail {
+        _read { yield storedAudit.value }
+        _modify { yield &storedAudit.value }
+    }
+    private var storedAudit = Indirect(AuditTrail())
     /// Where the search for a new service's user ordinal begins.
     var nextOrdinal: UInt32 = 0
 
     // MARK: Derived
 
-    @usableFromInline var indexes = Indexes()
+    var indexes: Indexes {
+        _read { yield storedIndexes.value }
+        _modify { yield &storedIndexes.value }
+    }
+    private var storedIndexes = Indirect(Indexes())
     /// The changes of the most recent entries, for watchers; not saved.
     var watched = ChangeRing()
     /// The changes made so far by the entry that is being applied.

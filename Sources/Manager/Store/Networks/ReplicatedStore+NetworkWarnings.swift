@@ -10,7 +10,7 @@ extension ReplicatedStore {
         guard level >= FeatureLevel.networks else { return [] }
         let local = (networks.values.filter { $0.isLocal && isNamedByServices($0.name) } + unstoredNetworks).lazy
         let movable = local.filter { reasonToStayLocal($0.spec ?? NetworkSpec()) == nil }.map(Self.moveAdvice)
-        let problems = nodes.values.lazy.filter { $0.status?.state == .ready }.flatMap { node in
+        let problems = troubledNodes.lazy.filter { $0.status?.state == .ready }.flatMap { node in
             (node.description?.network?.problems ?? []).lazy.map {
                 "node \(shownName(node)): \($0.prefix(bytes: 400).printable)"
             }

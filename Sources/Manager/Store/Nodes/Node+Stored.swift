@@ -25,7 +25,6 @@ extension Node: StoredObject {
 
 // MARK: - Indexes
 
-@usableFromInline
 struct NodeIndexes: Sendable {
     /// By folded name, which several rows may have.
     var byName = OrderedMap<CompositeKey<String, NodeID>, Present>()
@@ -38,7 +37,10 @@ struct NodeIndexes: Sendable {
     var numbers: Set<UInt32> = []
     /// The number of rows for each `NodeDescription.userIDs`.
     var userWidths: [UInt32: Int] = [:]
-    @usableFromInline var byMember: [MemberID: NodeID] = [:]
+    var byMember: [MemberID: NodeID] = [:]
+    var conditions: [NodeID: (isDown: Bool, isDrained: Bool)] = [:]
+    /// The nodes whose descriptions have warnings, or problems of their networks.
+    var troubled = OrderedMap<NodeID, Present>()
 }
 
 extension Indexes {
@@ -54,14 +56,24 @@ extension Indexes {
             let others = nodes.byKey[old.key]?.filter { $0 != old.id } ?? []
             nodes.byKey[old.key] = others.isEmpty ? nil : others
             if old.role == .worker { nodes.workerRows -= 1 }
+            nodes.conditions[old.id] = nil
+            nodes.troubled[old.id] = nil
             nodes.categories.addCount(-1, of: NodeCategory(old))
             nodes.userWidths.addCount(-1, of: old.description?.userIDs ?? 0)
         }
         if let new {
             nodes.byKey[new.key] = (nodes.byKey[new.key, default: []] + [new.id]).sorted()
             if new.role == .worker { nodes.workerRows += 1 }
+            nodes.conditions[new.id] = (new.status?.state == .down, new.isDrained)
+            if new.isTroubled { nodes.troubled[new.id] = Present() }
             nodes.categories.addCount(1, of: NodeCategory(new))
             nodes.userWidths.addCount(1, of: new.description?.userIDs ?? 0)
         }
+    }
+}
+
+extension Node {
+    fileprivate var isTroubled: Bool {
+        description?.warnings.isEmpty == false || description?.network?.problems.isEmpty == false
     }
 }

@@ -7,8 +7,7 @@ import Wire
 extension ReplicatedStore {
     /// The first of the warnings that nodes give about themselves. A worker chooses its own words, so they are cut.
     package var nodeWarnings: [String] {
-        let warned = nodes.values.lazy.filter { $0.description?.warnings.isEmpty == false }
-        let all = warned.flatMap { node in (node.description?.warnings ?? []).lazy.map { (node, $0) } }
+        let all = troubledNodes.lazy.flatMap { node in (node.description?.warnings ?? []).lazy.map { (node, $0) } }
         let first = Array(all.prefix(11))
         return first.prefix(10).map { "node \(shownName($0)): \($1.prefix(bytes: 400).printable)" }
             + (first.count > 10 ? ["nodes have more warnings: conclave status --local on each"] : [])
@@ -16,9 +15,11 @@ extension ReplicatedStore {
 
     /// Versions that expire, rollouts that are paused, tasks that are behind, and credentials that are not retired; one
     /// sentence each, and at most ten of a kind.
-    package func versionWarnings(at time: Timestamp, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]])
-        -> [String]
-    {
+    ///
+    /// - Parameter mayBeBehind: `false` spares the search of the ledger for tasks that are behind.
+    package func versionWarnings(
+        at time: Timestamp, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]], mayBeBehind: Bool = true
+    ) -> [String] {
         let expiring = expiringSources(at: time).lazy.compactMap(versioned).map { object in
             let end = object[version: object.completed]?.expires ?? .zero
             return "\(object.source.kind) \(object.name) expire\(end <= time ? "d" : "s") on \(end.wholeSecondsText)"
@@ -49,8 +50,9 @@ extension ReplicatedStore {
             return
                 "the old versions of \(object.name) are kept because task \(task.name) is behind, or has not reported"
         }
+        let behind = mayBeBehind ? behindWarnings(ledger) : []
         let others = rotationWarnings(at: time) + grantWarnings()
-        return Array(expiring.prefix(10)) + Array(paused.prefix(10)) + behindWarnings(ledger)
+        return Array(expiring.prefix(10)) + Array(paused.prefix(10)) + behind
             + Array(unretired.prefix(10)) + Array(held.prefix(10)) + others
     }
 

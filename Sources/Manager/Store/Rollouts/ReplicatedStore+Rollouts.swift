@@ -17,7 +17,8 @@ extension ReplicatedStore {
     package func followingServices(of rollout: Rollout) -> [ServiceID] {
         let sources = rollout.steps.map(\.source)
         return Set(
-            sources.flatMap(serviceIDs(using:)) + sources.flatMap(taskIDs(using:)).compactMap { tasks[$0]?.serviceID }
+            sources.flatMap(serviceIDs(using:))
+                + sources.flatMap(taskIDs(using:)).compactMap { tasks.read($0) { $0.serviceID } }
         ).sorted()
     }
 
@@ -317,26 +318,40 @@ extension ReplicatedStore {
     private mutating func completeVersion(
         _ number: UInt64, of source: Source, _ rollout: Rollout?, isOfSet: Bool = false, _ at: ApplyContext
     ) {
-        guard var object = versioned(source) else { return }
+        switch source {
+        case .secret(let id): completeVersion(number, ofRow: secrets[id], rollout, isOfSet: isOfSet, at)
+        case .config(let id): completeVersion(number, ofRow: configs[id], rollout, isOfSet: isOfSet, at)
+        }
+    }
+
+    /// Writes to a version only if that changes it, since the first write copies all versions.
+    private mutating func completeVersion(
+        _ number: UInt64, ofRow row: (some Versioned & StoredKind)?, _ rollout: Rollout?, isOfSet: Bool,
+        _ at: ApplyContext
+    ) {
+        guard var object = row else { return }
+        let hasHooks = object.versions.haveHooks
         var standing = object.standing ?? Standing()
         if number != object.completed {
             let overlap = rollout?.spec?.overlapMilliseconds ?? 0
             standing.previous = object.completed
             standing.completed = number
             standing.overlapEnd = overlap == 0 ? .zero : at.time.adding(milliseconds: overlap)
-            object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd
+            if hasHooks { object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd }
             if at.level >= FeatureLevel.sets {
-                object[version: number]?.rolledBack = false
+                if let place = object.versions.place(of: number), object.versions[place].rolledBack {
+                    object.versions[place].rolledBack = false
+                }
                 if isOfSet { object[version: number]?.joinSet(replacing: standing.previous, at) }
-                object.keepCredential(of: standing.previous, rollout?.spec, at)
+                if hasHooks { object.keepCredential(of: standing.previous, rollout?.spec, at) }
             }
         }
         standing.rolloutID = rollout?.id ?? .none
         object.standing = standing
         // Tasks that refused the version still show the old one.
         pruneVersions(&object, sparing: rollout?.troubles.isEmpty == false ? standing.previous : 0)
-        putVersioned(object, nil)
-        noticeNewSeed(source, at)
+        putSilently(object)
+        noticeNewSeed(object.source, at)
     }
 
     /// Stores a rollout, and notes the versions that it entitles nodes to.

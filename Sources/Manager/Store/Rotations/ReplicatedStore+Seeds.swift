@@ -66,7 +66,7 @@ extension ReplicatedStore {
     /// A seed has a new completed version. What has failed is tried again, and leases are taken anew, since they may
     /// end with the old login.
     mutating func noticeNewSeed(_ source: Source, _ at: ApplyContext) {
-        guard case .secret(let id) = source, let seed = secrets[id] else { return }
+        guard !indexes.secrets.bySeed.isEmpty, case .secret(let id) = source, let seed = secrets[id] else { return }
         for var user in seededSecrets(of: seed) {
             guard var status = user.rotation else { continue }
             status.retry = .zero

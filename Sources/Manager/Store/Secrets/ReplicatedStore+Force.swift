@@ -40,7 +40,7 @@ extension ReplicatedStore {
                 try Self.checkUnexposed(version, of: member)
                 try checkCertificate(version, of: member, at)
             }
-        } else if let content, object.versions.contains(where: { $0.exposed || $0.expires != .zero }) {
+        } else if let content, object.versions.areAnyExposedOrExpiring {
             let version = Self.makeVersion(0, content, nil, at)
             let same = object.versions.filter(version.hasSameContent)
             guard !same.contains(where: { $0.number == object.completed }) else { return }
@@ -77,4 +77,8 @@ extension ReplicatedStore {
     private static func certificateEnd(of version: StoredVersion, _ at: ApplyContext) -> Timestamp {
         makeVersion(0, version.sealed.isEmpty ? .data(version.data) : .envelope(version.sealed), nil, at).expires
     }
+}
+
+extension [StoredVersion] {
+    fileprivate var areAnyExposedOrExpiring: Bool { indices.contains { self[$0].exposed || self[$0].expires != .zero } }
 }

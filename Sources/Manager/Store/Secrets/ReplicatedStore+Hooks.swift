@@ -158,7 +158,7 @@ extension ReplicatedStore {
 }
 
 extension Secret {
-    var hasDueHook: Bool { versions.contains(where: \.hasDueHook) }
+    var hasDueHook: Bool { versions.haveHooks && versions.contains(where: \.hasDueHook) }
 
     /// With its first hooks the version in use counts as prepared; without hooks nothing is left to prepare or retire.
     mutating func replaceSpec(by new: SecretSpec) {
@@ -181,7 +181,8 @@ extension StoredVersion {
 extension Versioned {
     /// The earliest time at which an old version may be released; `nil`: there is none.
     package var releaseTime: Timestamp? {
-        (oldCredentials.map { $0.hook?.retireAfter ?? .zero } + [overlapEnd].compactMap(\.self)).min()
+        guard versions.haveHooks else { return overlapEnd }
+        return (oldCredentials.map { $0.hook?.retireAfter ?? .zero } + [overlapEnd].compactMap(\.self)).min()
     }
 
     fileprivate var overlapEnd: Timestamp? { standing.flatMap { $0.overlapEnd == .zero ? nil : $0.overlapEnd } }

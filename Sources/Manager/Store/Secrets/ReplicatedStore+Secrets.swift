@@ -90,7 +90,7 @@ extension ReplicatedStore {
         removeObject(secret, at)
         for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
         cluster?.keyState?.purge = at.index
-        markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
+        markPreviousUnusable(naming: secret.source, at)
     }
 
     mutating func create(_ command: CreateConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
@@ -142,7 +142,7 @@ extension ReplicatedStore {
         try checkUnused(config, at)
         leaveRollout(config, at)
         removeObject(config, at)
-        markPreviousUnusable(at) { $0.task.configIDs.contains(config.id) }
+        markPreviousUnusable(naming: config.source, at)
         return Self.successOutcome(config.id, at)
     }
 }
@@ -252,11 +252,9 @@ extension ReplicatedStore {
     }
 
     /// Marks the previous specs that name the object just removed: a rollback to them would destroy the service.
-    private mutating func markPreviousUnusable(_ at: ApplyContext, where names: (ServiceSpec) -> Bool) {
-        let spoilt = services.filter { pair in
-            !pair.value.previousUnusable && pair.value.previousSpec.map(names) ?? false
-        }
-        for var service in spoilt.map(\.value) {
+    private mutating func markPreviousUnusable(naming source: Source, _ at: ApplyContext) {
+        let ids = indexes.services.byPreviousSource.secondKeys(of: source, from: ServiceID.none)
+        for var service in services.values(of: ids) where !service.previousUnusable {
             service.previousUnusable = true
             put(service, at)
         }

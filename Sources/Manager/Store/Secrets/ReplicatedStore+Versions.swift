@@ -13,6 +13,37 @@ extension ReplicatedStore {
         }
     }
 
+    /// `nil`: the secret or config is gone.
+    package func completedVersion(of source: Source) -> UInt64? { standing(of: source)?.completed }
+
+    private func standing(of source: Source) -> (completed: UInt64, standing: Standing?)? {
+        switch source {
+        case .secret(let id): secrets.read(id) { ($0.completed, $0.standing) }
+        case .config(let id): configs.read(id) { ($0.completed, $0.standing) }
+        }
+    }
+
+    /// The bytes of the versions that a task needs.
+    package func contentBytes(of given: SourceVersion) -> Int {
+        let versions = keptVersions(of: given.source)
+        return Set(given.needed).compactMap(versions.place).reduce(0) {
+            $0 + versions[$1].sealed.count + versions[$1].data.count
+        }
+    }
+
+    /// A version's `ValueEnvelope`; `nil`: the version is not kept.
+    package func envelope(of secret: SecretID, version: UInt64) -> Bytes? {
+        let versions = keptVersions(of: .secret(secret))
+        return versions.place(of: version).map { versions[$0].sealed }
+    }
+
+    func keptVersions(of source: Source) -> [StoredVersion] {
+        switch source {
+        case .secret(let id): secrets.read(id) { $0.versions } ?? []
+        case .config(let id): configs.read(id) { $0.versions } ?? []
+        }
+    }
+
     /// The version that a task has, or is on its way to; `nil`: the secret or config is gone.
     ///
     /// That is the pinned version; else the one that the task keeps for life; else the one that is due at its position.
@@ -44,9 +75,9 @@ extension ReplicatedStore {
 
     /// The version for a task that starts at this task's position now.
     func dueVersion(of source: Source, for task: StoredTask) -> SourceVersion? {
-        guard let object = versioned(source) else { return nil }
-        var due = SourceVersion(source, object.completed)
-        guard let standing = object.standing else { return due }
+        guard let (completed, standing) = standing(of: source) else { return nil }
+        var due = SourceVersion(source, completed)
+        guard let standing else { return due }
         if standing.overlapEnd != .zero { due.previous = standing.previous }
         guard let rollout = rollouts[standing.rolloutID] else { return due }
         if !rollout.state.isForward {
@@ -57,6 +88,7 @@ extension ReplicatedStore {
             due.attempt = rollout.attempt
             guard step.to != step.from else { return due }
             due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
+            guard task.mayVerify else { return due }
             due.trial = reactingFiles(of: task.spec).contains {
                 $0.source == source && $0.reaction?.verify.isEmpty == false
                     || $0.reaction?.verify == [Reaction.certificateCheck]
@@ -69,7 +101,9 @@ extension ReplicatedStore {
 
     /// The version that every task will have if all goes well: the completed one, unless a rollout is on its way.
     package func currentVersion(of object: some Versioned) -> UInt64 {
-        guard let rollout = activeRollout(of: object), rollout.state.isForward, rollout.state != .staged else {
+        guard !indexes.rollouts.active.isEmpty, let rollout = activeRollout(of: object), rollout.state.isForward,
+            rollout.state != .staged
+        else {
             return object.completed
         }
         return rollout.steps[object.source]?.to ?? object.completed
@@ -88,6 +122,16 @@ extension ReplicatedStore {
         for source in followed.map(\.source) where fixed.contains(source) && task.frozen[source] == nil {
             task.frozen[source] = dueVersion(of: source, for: task).map { SourceVersion(source, $0.version) }
         }
+    }
+}
+
+extension StoredTask {
+    /// `false`: none of the task's files has a `verify`. Much cheaper than a list of the files.
+    fileprivate var mayVerify: Bool {
+        if spec?.program?.reaction?.verify.isEmpty == false { return true }
+        let (secrets, configs) = (spec?.program?.secrets ?? [], spec?.program?.configs ?? [])
+        return secrets.indices.contains { secrets[$0].reaction?.verify.isEmpty == false }
+            || configs.indices.contains { configs[$0].reaction?.verify.isEmpty == false }
     }
 }
 
@@ -152,7 +196,7 @@ extension ReplicatedStore {
         if !at.defersCrossChecks, along.isEmpty, ![object.completed, currentVersion(of: object)].contains(number) {
             try checkFollowers(of: object.source, taking: object[version: number]?.template)
         }
-        object[version: number]?.annotate(change)
+        if let place = object.versions.place(of: number) { object.versions[place].annotate(change) }
         let previous = firstLevelUsers(of: object.source, at).flatMap { ($0.previousSpec?.task).references }
         pruneVersions(&object, sparing: number, and: previous.filter { $0.source == object.source }.map(\.pin))
         guard at.footprintBytes == nil || object.versions.count <= StoreLimits.maxVersionsPinned else {
@@ -170,7 +214,7 @@ extension ReplicatedStore {
     private func addVersion(
         _ content: VersionContent, to object: inout some Versioned, _ change: VersionChange?, _ at: ApplyContext
     ) throws(Failure) -> UInt64 {
-        let (number, isOver) = (object.newest?.number ?? 0).addingReportingOverflow(1)
+        let (number, isOver) = (object.versions.lastNumber ?? 0).addingReportingOverflow(1)
         let version = Self.makeVersion(number, content, change, at)
         let alike = repeatableVersions(of: object).filter { $0.template == version.template }
         if change != nil, let same = alike.last(where: version.hasSameContent) {
@@ -186,6 +230,7 @@ extension ReplicatedStore {
             standing.completed = object.completed
             object.standing = standing
         }
+        object.versions.reserveCapacity(object.versions.count + 1)
         object.versions.append(version)
         return number
     }
@@ -193,9 +238,12 @@ extension ReplicatedStore {
     /// The versions whose content, given again, makes no new version.
     ///
     /// With hooks that is all of them: retiring one of two equal versions would remove the other's credential.
-    package func repeatableVersions(of object: some Versioned) -> [StoredVersion] {
-        let numbers = [object.completed, currentVersion(of: object), object.newest?.number]
-        return object.versions.filter { !object.hook.isEmpty || numbers.contains($0.number) }
+    @specialized(where Object == Secret)
+    package func repeatableVersions<Object: Versioned>(of object: Object) -> [StoredVersion] {
+        let versions = object.versions
+        guard object.hook.isEmpty else { return versions }
+        let numbers = [object.completed, currentVersion(of: object), versions.lastNumber]
+        return versions.indices.filter { numbers.contains(versions[$0].number) }.map { versions[$0] }
     }
 
     /// Keeps the newest `keep` versions, and every version that is in use or whose credential may exist.
@@ -207,11 +255,11 @@ extension ReplicatedStore {
             needed.formUnion([step.to] + step.deployed.map(\.version))
         }
         if let standing = object.standing, keep > 1 || standing.overlapEnd != .zero { needed.insert(standing.previous) }
-        let surplus = object.versions.count - keep
-        object.versions = object.versions.enumerated().filter { place, version in
-            place >= surplus || needed.contains(version.number)
-                || ![.unspecified, .retired].contains(version.credential)
-        }.map(\.element)
+        for place in (0..<object.versions.count - keep).reversed() where !needed.contains(object.versions[place].number)
+        {
+            let credential = object.versions[place].credential
+            if credential == .unspecified || credential == .retired { object.versions.remove(at: place) }
+        }
     }
 
     /// The versions that a service pins, or that a live task pins or keeps for life.

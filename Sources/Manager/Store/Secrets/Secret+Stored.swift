@@ -55,6 +55,16 @@ struct SecretIndexes: Sendable {
     /// By the folded name of each seed.
     var bySeed = OrderedMap<CompositeKey<String, SecretID>, Present>()
 
+    fileprivate mutating func countEpochs(of versions: [StoredVersion], _ sign: Int) {
+        var run: (epoch: UInt32, count: Int) = (0, 0)
+        for place in versions.indices {
+            let epoch = ValueEnvelope.epoch(of: versions[place].sealed)
+            if epoch != run.epoch, run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
+            run = (epoch, epoch == run.epoch ? run.count + sign : sign)
+        }
+        if run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
+    }
+
     fileprivate mutating func markRotation(of secret: Secret, _ mark: Present?) {
         for name in secret.spec?.rotation?.seedNames ?? [] { bySeed[CompositeKey(name.folded, secret.id)] = mark }
         guard let status = secret.rotation else { return }
@@ -68,18 +78,16 @@ struct SecretIndexes: Sendable {
 extension Indexes {
     fileprivate mutating func replace(_ old: Secret?, _ new: Secret?) {
         footprint.replace(spec: old?.spec, new?.spec)
-        if let old { secrets.byName[old.name.folded] = nil }
-        if let new { secrets.byName[new.name.folded] = new.id }
+        if old?.name != new?.name {
+            if let old { secrets.byName[old.name.folded] = nil }
+            if let new { secrets.byName[new.name.folded] = new.id }
+        }
         replaceVersioned(old, new)
         if let old { secrets.markRotation(of: old, nil) }
         if let new { secrets.markRotation(of: new, Present()) }
         if let old, old.hasDueHook { secrets.withDueHooks[old.id] = nil }
         if let new, new.hasDueHook { secrets.withDueHooks[new.id] = Present() }
-        for version in new?.versions ?? [] {
-            secrets.payloadEpochs.addCount(1, of: ValueEnvelope.epoch(of: version.sealed))
-        }
-        for version in old?.versions ?? [] {
-            secrets.payloadEpochs.addCount(-1, of: ValueEnvelope.epoch(of: version.sealed))
-        }
+        secrets.countEpochs(of: new?.versions ?? [], 1)
+        secrets.countEpochs(of: old?.versions ?? [], -1)
     }
 }

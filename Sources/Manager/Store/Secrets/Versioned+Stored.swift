@@ -5,9 +5,25 @@ import Model
 
 extension Versioned {
     /// The object's share of `ReplicatedStore.weight`.
-    var weight: Int { versions.reduce(1024) { $0 + $1.sealed.count + $1.data.count + $1.note.utf8.count + 128 } }
+    var weight: Int {
+        let versions = versions
+        return versions.indices.reduce(1024) {
+            $0 + versions[$1].sealed.count + versions[$1].data.count + versions[$1].note.utf8.count + 128
+        }
+    }
 
-    var newestVersionText: String { newest.map { "version \($0.number)" } ?? "" }
+    var newestVersionText: String { versions.lastNumber.map { "version \($0)" } ?? "" }
+}
+
+/// These go by position, as does other code that every update runs: a loop over the elements copies each version, with
+/// its twenty references.
+extension [StoredVersion] {
+    var lastNumber: UInt64? { isEmpty ? nil : self[count - 1].number }
+
+    /// Whether any version has a status of its hooks.
+    var haveHooks: Bool { indices.contains { self[$0].hook?.state != nil } }
+
+    func place(of number: UInt64) -> Int? { indices.reversed().first { self[$0].number == number } }
 }
 
 struct SourceIndexes: Sendable {
@@ -21,12 +37,15 @@ struct SourceIndexes: Sendable {
 
 extension Indexes {
     mutating func replaceVersioned<Object: Versioned>(_ old: Object?, _ new: Object?) {
-        for (object, mark) in [(old, nil), (new, Present())] {
-            guard let object else { continue }
-            if object.releaseTime != nil { sources.releasable[object.source] = mark }
-            guard let completed = object[version: object.completed] else { continue }
-            if let time = completed.warnsFrom { sources.expiring[CompositeKey(time, object.source)] = mark }
-            if completed.set != .zero { sources.sets[CompositeKey(completed.set, object.source)] = mark }
-        }
+        if let old { markVersioned(old, nil) }
+        if let new { markVersioned(new, Present()) }
+    }
+
+    private mutating func markVersioned(_ object: some Versioned, _ mark: Present?) {
+        if object.releaseTime != nil { sources.releasable[object.source] = mark }
+        let versions = object.versions
+        guard let place = versions.place(of: object.completed) else { return }
+        if let time = versions[place].warnsFrom { sources.expiring[CompositeKey(time, object.source)] = mark }
+        if versions[place].set != .zero { sources.sets[CompositeKey(versions[place].set, object.source)] = mark }
     }
 }

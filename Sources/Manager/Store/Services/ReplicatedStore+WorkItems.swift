@@ -3,13 +3,15 @@ import Model
 extension ReplicatedStore {
     /// The work item for a service at its current revision, or for the remaining tasks of a removed service.
     package func workItem(_ kind: WorkItem.Kind, for service: ServiceID) -> WorkItem {
-        WorkItem(kind, service, services[service]?.meta?.specRevision)
+        WorkItem(kind, service, services.read(service) { $0.meta?.specRevision } ?? nil)
     }
 
     /// The work item of sending a node its assignment. The work item changes when a spec arrives on the node or leaves it.
     package func workItem(sendingTo node: NodeID) -> WorkItem {
         let specs = Set(
-            tasks(on: node).filter { $0.desired <= .running }.map { $0.serviceID.low ^ $0.serviceRevision.rawValue })
+            taskIDs(on: node).compactMap { id in
+                tasks.read(id) { $0.desired <= .running ? $0.serviceID.low ^ $0.serviceRevision.rawValue : nil } ?? nil
+            })
         return WorkItem(.sending, node, Revision(specs.reduce(0, &+)))
     }
 

@@ -39,6 +39,9 @@ extension Service: StoredObject {
 struct ServiceIndexes: Sendable {
     var byName: [String: ServiceID] = [:]
     var grants = OrderedMap<ServiceID, Present>()
+    var global = OrderedMap<ServiceID, Present>()
+    /// Covers previous specs.
+    var byPreviousSource = OrderedMap<CompositeKey<Source, ServiceID>, Present>()
     /// Covers current specs, and the specs that a running update may roll back to.
     var bySecret = OrderedMap<CompositeKey<SecretID, ServiceID>, Present>()
     var byConfig = OrderedMap<CompositeKey<ConfigID, ServiceID>, Present>()
@@ -52,6 +55,8 @@ extension Indexes {
             if old.isGrant { services.grants[old.id] = nil }
             for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
             for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
+            services.global[old.id] = nil
+            for source in old.previousSources { services.byPreviousSource[CompositeKey(source, old.id)] = nil }
             ordinals.addCount(-1, of: old.userOrdinal)
         }
         if let new {
@@ -59,7 +64,16 @@ extension Indexes {
             if new.isGrant { services.grants[new.id] = Present() }
             for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
             for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
+            if new.spec?.global != nil { services.global[new.id] = Present() }
+            for source in new.previousSources { services.byPreviousSource[CompositeKey(source, new.id)] = Present() }
             ordinals.addCount(1, of: new.userOrdinal)
         }
+    }
+}
+
+extension Service {
+    fileprivate var previousSources: [Source] {
+        guard let previousSpec else { return [] }
+        return previousSpec.task.secretIDs.map(Source.secret) + previousSpec.task.configIDs.map(Source.config)
     }
 }

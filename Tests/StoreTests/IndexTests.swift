@@ -1,0 +1,50 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Store
+
+@Suite struct IndexTests {
+    private let at = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
+
+    @Test func `a node's condition and warnings follow its row, and a copy of the store keeps its own`() {
+        var store = ReplicatedStore()
+        var node = Node { ($0.id, $0.name) = (NodeID(high: 1, low: 1), "w1") }
+        node.description = NodeDescription { $0.warnings = ["swap is on"] }
+        store.put(node, at)
+        let before = store
+        node.description = NodeDescription()
+        node.status = NodeStatus { $0.state = .down }
+        store.put(node, at)
+        #expect(store.nodeWarnings.isEmpty && store.condition(of: node.id)?.isDown == true)
+        store.removeObject(node, at)
+        #expect(store.condition(of: node.id)?.isDown == nil)
+        #expect(before.nodeWarnings == ["node w1: swap is on"])
+        #expect(before.condition(of: node.id)?.isDown == false)
+    }
+
+    @Test func `versions are counted by their payload keys`() {
+        var store = ReplicatedStore()
+        var secret = Secret { $0.id = SecretID(high: 1, low: 1) }
+        for (number, epoch) in zip(UInt64(1)..., [1, 1, 2, 1] as [UInt8]) {
+            let envelope = Bytes([8, 1, 16, epoch, 0, 0, 0, 0, 0])
+            secret.versions.append(StoredVersion { ($0.number, $0.sealed) = (number, envelope) })
+        }
+        store.put(secret, at)
+        #expect(store.indexes.secrets.payloadEpochs == [1: 3, 2: 1])
+        secret.versions.removeFirst(3)
+        store.put(secret, at)
+        #expect(store.indexes.secrets.payloadEpochs == [1: 1])
+    }
+
+    @Test func `an ordered map finds keys in the ranges of leaves that it has dropped`() {
+        var map = OrderedMap<Int, Int>()
+        for key in 0..<400 { map[key] = key }
+        for key in Array(0..<70) + Array(128..<260) { map[key] = nil }
+        #expect(map.first(from: 3)?.key == 70 && map.first(from: 200)?.key == 260)
+        for key in (-100..<260).reversed() { map[key] = key }
+        #expect(map.values == Array(-100..<400))
+        #expect(map.values(of: Array(-200..<500)) == map.values)
+    }
+}
