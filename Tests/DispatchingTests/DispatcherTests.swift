@@ -172,6 +172,21 @@ import Wire
         #expect(bench.dispatcher.observed[theirs] == nil)
     }
 
+    @Test func `the counts for status follow the reports`() {
+        var bench = Bench()
+        let task = bench.addTask(1, on: bench.one)
+        let (session, _) = bench.register(bench.one, 1)
+        var report = Bench.report(task, .running, session: session)
+        report.held = [HeldVersion()]
+        (report.held[0].taskID, report.held[0].secretID, report.held[0].shown) = (task, bench.secret, 1)
+        for _ in 0..<2 { _ = bench.step(.reported(bench.one, 1, report)) }
+        #expect(bench.dispatcher.runningCount == 1 && !bench.dispatcher.mayHaveTasksBehind(bench.store))
+        bench.updateSecret()
+        #expect(bench.dispatcher.mayHaveTasksBehind(bench.store))
+        _ = bench.step(.reported(bench.one, 1, Bench.report(task, .failed, session: session)))
+        #expect(bench.dispatcher.runningCount == 0 && bench.dispatcher.holdings.isEmpty)
+    }
+
     @Test func `a worker can't fill the leader's tables with oversized reports`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one)

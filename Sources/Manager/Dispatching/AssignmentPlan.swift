@@ -10,8 +10,8 @@ struct AssignmentPlan {
         /// A value that is yet to be sealed.
         case value(Dispatcher.SealRequest)
         /// A task; its desired state is read again when it is sent.
-        case task(StoredTask)
-        case ready(AssignmentChange)
+        indirect case task(StoredTask)
+        indirect case ready(AssignmentChange)
     }
 
     private let node: NodeID
@@ -50,7 +50,8 @@ struct AssignmentPlan {
         self.node = node
         self.session = session
         self.store = store
-        let live = store.tasks(on: node).filter { !$0.hasEnded }
+        var live = store.tasks(on: node)
+        live.removeAll { $0.hasEnded }
         for task in live { networks.formUnion(task.addresses.map(\.networkID)) }
         func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
         let memory = store.node(node)?.description?.memoryBytes ?? 0
@@ -159,10 +160,10 @@ struct AssignmentPlan {
 
     private mutating func addValue(_ key: WorkerSession.ValueKey) {
         guard content.values.insert(key).inserted, !session.sent.values.contains(key),
-            let version = store.secret(key.secret)?[version: key.version]
+            let envelope = store.envelope(of: key.secret, version: key.version)
         else { return }
         let request = Dispatcher.SealRequest(
-            node: node, task: key.task, secret: key.secret, version: key.version, envelope: version.sealed,
+            node: node, task: key.task, secret: key.secret, version: key.version, envelope: envelope,
             sealKey: session.sealKey)
         things.append(.value(request))
     }
@@ -234,10 +235,7 @@ extension ReplicatedStore {
         TaskID
     > {
         let needs = due.map { task, versions in
-            let bytes = versions.reduce(0) { sum, given in
-                let kept = versioned(given.source)?.versions.filter { given.needed.contains($0.number) }
-                return (kept ?? []).reduce(sum) { $0 + $1.sealed.count + $1.data.count }
-            }
+            let bytes = versions.reduce(0) { $0 + contentBytes(of: $1) }
             return (rank: isThere(task) ? 0 : 1, bytes: bytes, task: task)
         }
         var left = room

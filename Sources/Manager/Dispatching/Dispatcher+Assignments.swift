@@ -28,6 +28,7 @@ extension Dispatcher {
             markDirty(node)
             flushDue(node)
         }
+        guard !unsettled.isEmpty else { return }
         let ranked = unsettled.compactMap { node in sessions[node].map { (rank: $0.rank, node: node) } }
         for (_, node) in ranked.sorted(by: { $0.rank < $1.rank }) { flushDue(node) }
         returning.subtract(unsettled)

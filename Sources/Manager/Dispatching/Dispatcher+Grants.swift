@@ -37,7 +37,7 @@ extension Dispatcher {
     mutating func dropRemovedFiles(of folders: [StoredTask]) {
         for folder in folders {
             let sources = Set(folder.spec.files.map(\.source))
-            held[folder.id]?.removeAll { !sources.contains($0.source) }
+            setHeld(held[folder.id]?.filter { sources.contains($0.source) }, of: folder.id)
         }
     }
 }

@@ -9,7 +9,7 @@ extension Dispatcher {
         _ node: NodeID, _ channel: ChannelID, _ report: ReportTasks, _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
-        guard requireSession(node, channel, report.session, &effects) != nil else { return }
+        guard requireSession(node, channel, report.session, &effects) else { return }
         if let stated = report.demands { recordDemands(stated, of: node) }
         recordHeldVersions(report.held, of: node, store)
         recordTaskReports(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
@@ -37,8 +37,8 @@ extension Dispatcher {
             stampStatus(&status, task, known, isNew: number != 0, time)
             directory.noticeTask(task)
             if status.state.hasEnded || task.hasEnded {
-                observed[task.id] = nil
-                held[task.id] = nil
+                setObserved(nil, of: task.id)
+                setHeld(nil, of: task.id)
                 guard !task.hasEnded else { continue }
                 let change = TaskChange {
                     $0.id = task.id
@@ -47,7 +47,7 @@ extension Dispatcher {
                 changes.append(change)
                 ended.insert(task.id)
             } else {
-                observed[task.id] = status
+                setObserved(status, of: task.id)
                 if known?.state != status.state || known?.folder != status.folder { news.insert(task.id) }
             }
         }
@@ -115,7 +115,7 @@ extension Dispatcher {
             var version = version
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
             version.output = version.output.prefix(bytes: Limits.sentenceBytes / 2)
-            held[task.id, default: []][version.source] = version
+            replaceHeldLine(version, of: task.id)
             let allowsRestart = version.stage == .verified && task.frozen[version.source] != nil
             if version.isVerdict || allowsRestart { news.insert(task.id) }
         }

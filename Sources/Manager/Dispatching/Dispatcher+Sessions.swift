@@ -101,7 +101,7 @@ extension Dispatcher {
         _ node: NodeID, _ channel: ChannelID, _ heartbeat: Heartbeat, _ store: ReplicatedStore, _ now: Moment,
         _ effects: inout [Effect]
     ) {
-        guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
+        guard requireSession(node, channel, heartbeat.session, &effects) else { return }
         let lapse = lapse(of: node, store, heardAt: now)
         sessions[node]?.lapse = lapse
         excused.remove(node)
@@ -121,7 +121,8 @@ extension Dispatcher {
     }
 
     private func lapse(of node: NodeID, _ store: ReplicatedStore, heardAt now: Moment) -> Moment {
-        now + lease + (store.node(node)?.isChangingRole == true ? Self.roleChangeTime : Self.leaseMargin)
+        let isChangingRole = store.hasChangedRole(node) && store.node(node)?.isChangingRole == true
+        return now + lease + (isChangingRole ? Self.roleChangeTime : Self.leaseMargin)
     }
 
     /// Only once: a node that can never store its new certificate gets no assignments, and must count as down.
@@ -133,13 +134,13 @@ extension Dispatcher {
         awaited[node] = awaited[node].map { max($0, end) }
     }
 
-    /// The session that the message claims; if there is none, `nil`, and the agent is told to register again.
+    /// Whether the session that a message claims exists; if not, the agent is told to register again.
     func requireSession(
         _ node: NodeID, _ channel: ChannelID, _ id: SessionID, _ effects: inout [Effect]
-    ) -> WorkerSession? {
-        if let session = sessions[node], session.id == id, session.channel == channel { return session }
+    ) -> Bool {
+        if sessions[node]?.id == id, sessions[node]?.channel == channel { return true }
         effects.append(.send(channel, .unregistered(Unregistered { $0.session = id })))
-        return nil
+        return false
     }
 
     /// The longest gap between two calls of `excusePause` on a machine that is merely busy.
@@ -194,8 +195,8 @@ extension Dispatcher {
     mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             directory.noticeTask(task)
-            if !told.contains(task.id), observed.removeValue(forKey: task.id) != nil { news.insert(task.id) }
-            if held.removeValue(forKey: task.id) != nil { news.insert(task.id) }
+            if !told.contains(task.id), setObserved(nil, of: task.id) { news.insert(task.id) }
+            if setHeld(nil, of: task.id) { news.insert(task.id) }
         }
     }
 
@@ -205,7 +206,7 @@ extension Dispatcher {
         return news
     }
 
-    func nextWake() -> Moment? { [firstLapse, pacing.nextWake].compactMap(\.self).min() }
+    func nextWake() -> Moment? { pacing.nextWake.map { min($0, firstLapse ?? $0) } ?? firstLapse }
 
     /// The work item under which a node's latest assignment is sent.
     package func workItem(sendingTo node: NodeID) -> WorkItem? { sessions[node]?.workItem }

@@ -119,6 +119,10 @@ package struct Dispatcher {
     var news: Set<TaskID> = []
     /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
+    /// The running tasks in `observed`.
+    package internal(set) var runningCount = 0
+    /// The ledger's lines, counted.
+    var holdings: [Holding: Int] = [:]
     /// The folders that the nodes with a session ask for; a node that has not said is missing.
     package internal(set) var demands: [NodeID: GrantDemands] = [:]
     var directory: NetworkDirectory
@@ -173,7 +177,7 @@ package struct Dispatcher {
             // A heartbeat leaves nothing to send and shortens no lease.
             return effects
         case .applied(let node, let channel, let applied):
-            guard requireSession(node, channel, applied.session, &effects) != nil else { break }
+            guard requireSession(node, channel, applied.session, &effects) else { break }
             recordHeldVersions(applied.held, of: node, store)
             if applied.held.contains(where: { $0.isVerdict || news.contains($0.taskID) }) { effects.append(.replan) }
         case .reported(let node, let channel, let report):

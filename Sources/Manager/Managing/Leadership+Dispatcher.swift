@@ -101,8 +101,7 @@ extension Leadership {
         // An assignment may be older than the last rotation of the payload key.
         let requests = requests.map { request in
             var request = request
-            let current = store.secret(request.secret)?.versions.last { $0.number == request.version }
-            request.envelope = current?.sealed ?? request.envelope
+            request.envelope = store.envelope(of: request.secret, version: request.version) ?? request.envelope
             return request
         }
         var (values, left) = ([AssignedValue](), requests.count)

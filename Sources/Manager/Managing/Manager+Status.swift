@@ -46,16 +46,18 @@ extension Manager {
         status.nodesReady = store.countNodes(where: \.isReady)
         status.services = UInt64(store.serviceCount)
         status.secrets = UInt64(store.secrets.count)
-        let folders = Set(store.grantIDs.flatMap(store.tasks(of:)).map(\.id))
-        status.tasksRunning = UInt64(
-            leadership?.dispatcher.observed.count { $1.state == .running && !folders.contains($0) } ?? 0)
+        let folders = store.grantIDs.flatMap { store.taskIDs(of: $0) }.count {
+            observedStatus(of: $0)?.state == .running
+        }
+        status.tasksRunning = UInt64((leadership?.dispatcher.runningCount ?? 0) - folders)
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.warnings =
             clusterWarnings + store.nodeWarnings + store.networkWarnings
             + store.versionWarnings(
                 at: wallClock, observed: leadership?.dispatcher.observed ?? [:],
-                ledger: leadership?.dispatcher.held ?? [:])
+                ledger: leadership?.dispatcher.held ?? [:],
+                mayBeBehind: leadership?.dispatcher.mayHaveTasksBehind(store) == true)
         return status
     }
 

@@ -1,0 +1,49 @@
+import Model
+import Store
+
+// MARK: - Counts for status
+
+// `observed` and `held` change only here, so that `status` need not look at every task.
+
+extension Dispatcher {
+    /// The part of a ledger's line that tells whether its task is behind.
+    struct Holding: Hashable {
+        let source: Source
+        let shown: UInt64
+        let hasFailed: Bool
+    }
+
+    /// Whether a line of the ledger has failed, or shows another version than the completed one.
+    package func mayHaveTasksBehind(_ store: ReplicatedStore) -> Bool {
+        holdings.keys.contains { $0.hasFailed || $0.shown != 0 && $0.shown != store.completedVersion(of: $0.source) }
+    }
+
+    /// - Returns: whether the task had a status.
+    @discardableResult
+    mutating func setObserved(_ status: TaskStatus?, of task: TaskID) -> Bool {
+        let old = observed[task]?.state
+        runningCount += (status?.state == .running ? 1 : 0) - (old == .running ? 1 : 0)
+        observed[task] = status
+        return old != nil
+    }
+
+    /// - Returns: whether the task was in the ledger.
+    @discardableResult
+    mutating func setHeld(_ lines: [HeldVersion]?, of task: TaskID) -> Bool {
+        let old = exchange(&held[task], with: lines)
+        for line in old ?? [] { countLine(line, -1) }
+        for line in lines ?? [] { countLine(line, 1) }
+        return old != nil
+    }
+
+    mutating func replaceHeldLine(_ line: HeldVersion, of task: TaskID) {
+        if let old = exchange(&held[task, default: []][line.source], with: line) { countLine(old, -1) }
+        countLine(line, 1)
+    }
+
+    private mutating func countLine(_ line: HeldVersion, _ change: Int) {
+        let key = Holding(source: line.source, shown: line.shown, hasFailed: line.stage == .failed)
+        let count = holdings[key, default: 0] + change
+        holdings[key] = count == 0 ? nil : count
+    }
+}
