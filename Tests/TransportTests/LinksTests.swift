@@ -179,6 +179,23 @@ private struct World {
         #expect(late.count == 1 && late[0] == nil)
     }
 
+    @Test func `an unhurried frame keeps its place before the next one, and also leaves alone`() throws {
+        let world = try World()
+        let (links, table, node) = try world.worker()
+        let listener = try world.listen()
+        defer { listener.close() }
+        defer { for links in [links, world.links] { links.closeAllLinks() } }
+        links.dialNode(world.identity.nodeID, "\(listener.address)")
+        must(world.wait { world.links.peers[node] != nil })
+        let peer = try #require(world.links.peers[node])
+        peer.sendFrameUnhurried(.heartbeatAnswer, Bytes([1]))
+        peer.sendFrame(.heartbeatAnswer, Bytes([2]))
+        must(world.wait { table.messages.count == 2 })
+        peer.sendFrameUnhurried(.heartbeatAnswer, Bytes([3]))
+        must(world.wait { table.messages.count == 3 })
+        #expect(table.messages.map(\.message.body.array) == [[1], [2], [3]])
+    }
+
     @Test func `closing a link closes its bulk connection and notifies that connection's users`() throws {
         let world = try World()
         let (links, table, node) = try world.worker()

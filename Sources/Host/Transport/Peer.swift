@@ -50,6 +50,8 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     }
     var inbox: [Bytes] = []
     private var isFlushing = false
+    /// The queued bytes that may wait for another frame, and the timer that ends their wait.
+    private var unhurried: (bytes: Int, timer: any Timer)?
     private(set) var isClosed = false
     var keepalive: (any Timer)?
     /// The bytes that the channel held when it was last weighed.
@@ -199,6 +201,14 @@ package final class Peer: ChannelEnd, ConnectionEvents {
         flushSoon()
     }
 
+    /// Sends a frame together with the next one, or after a millisecond. Frames keep their order.
+    package func sendFrameUnhurried(_ type: FrameType, _ body: Bytes) {
+        guard isOpen, !isClosed, multiplexer.queuedBytes == 0 else { return sendFrame(type, body) }
+        multiplexer.queueMessage(type, stream: 0, body)
+        let timer = environment.time.after(.milliseconds(1)) { [weak self] in self?.flushFrames() }
+        unhurried = (multiplexer.queuedBytes, timer)
+    }
+
     package override func returnCredit(_ bytes: Int, of stream: UInt32) {
         guard isOpen, !isClosed else { return }
         multiplexer.returnCredit(bytes, of: stream)
@@ -244,7 +254,7 @@ extension Peer {
                 }
             }
             // A pong or a credit may have been queued.
-            if multiplexer.queuedBytes > 0 { flushSoon() }
+            if multiplexer.queuedBytes > unhurried?.bytes ?? 0 { flushSoon() }
         } catch {
             failChannel(error)
         }
@@ -269,6 +279,7 @@ extension Peer {
     }
 
     private func flushFrames() {
+        unhurried.take()?.timer.cancel()
         guard !isClosed else { return }
         do throws(LinkError) {
             if let failure = multiplexer.failure { throw failure }

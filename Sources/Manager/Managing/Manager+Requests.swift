@@ -132,12 +132,26 @@ extension Manager {
     /// The size of the values in one job: about 50 µs of work, so that larger values share the pool.
     private static let sealedTogetherBytes = 32 * 1024
 
-    /// Seals this turn's values off the loop, several in one job: a job for each would cost more than the sealing, and
-    /// the commands of one job reach the log together.
+    /// The values that the loop seals itself in one turn: about a millisecond of work. Waking another thread and being
+    /// woken by it costs more than sealing a small value.
+    private static let sealedOnLoop = (count: 64, bytesEach: 4096)
+
+    /// Seals this turn's values: a few small ones at once, and the others off the loop, several in one job. The
+    /// commands of one job reach the log together.
     func sealValues() {
         var rest = unsealed[...]
         unsealed = []
         let sealer = keys.sealer(for: store.cluster)
+        let quick = rest.prefix(Self.sealedOnLoop.count).prefix { _, plan in
+            plan.value?.count ?? .max <= Self.sealedOnLoop.bytesEach && !plan.isTemplate && plan.current == nil
+                && plan.older.isEmpty && plan.repeatable.count <= 3
+                && plan.repeatable.allSatisfy { $0.sealed.count <= 2 * Self.sealedOnLoop.bytesEach }
+        }
+        rest = rest.dropFirst(quick.count)
+        for order in quick {
+            var generator = environment.makeGenerator()
+            stepRequests(.sealed(order.number, sealer?.sealPlanned(order.plan, from: &generator) ?? .noKeys))
+        }
         while !rest.isEmpty {
             var bytes = 0
             let part = rest.prefix { order in

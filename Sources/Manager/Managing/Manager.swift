@@ -100,6 +100,8 @@ package final class Manager {
 
     /// How often the leader's work is checked against the state, and waiting requests are retried.
     private static let tickInterval = Duration.milliseconds(100)
+    /// The time that a new leader usually needs to commit its first entry; waiting requests are retried after it.
+    private static let openingTime = Duration.milliseconds(10)
     /// Short enough to leave the node most of its lease for the restart.
     private static let handoverLimit = Duration.seconds(1)
 
@@ -226,6 +228,7 @@ package final class Manager {
         knownAlone = store.cluster.map { (store.time, $0.lastMember) }
         leadership = Leadership(self)
         leadership?.startLeading()
+        requestAlarm.wakeAt(now)
     }
 
     private func stopLeading() {
@@ -285,6 +288,10 @@ extension Manager {
 extension Manager: MemberEvents {
     package func sendRaftMessage(_ message: RaftMessage) {
         guard let peer = peer(of: message.to) else { return member.memberUnreachable(message.to) }
+        // An append that only tells the commit would wake the follower, and its answer the leader, between two writes.
+        if message.kind == .append, message.entries.isEmpty, message.commit >= message.index {
+            return peer.sendFrameUnhurried(.raft, message.encoded())
+        }
         peer.sendFrame(.raft, message.encoded())
     }
 
@@ -334,6 +341,7 @@ extension Manager: MemberEvents {
         }
         reportedFull = []
         stepRequests(.leaderChanged)
+        if leader != .none { requestAlarm.wakeAt(now + Self.openingTime) }
         leadIfReady()
     }
 
