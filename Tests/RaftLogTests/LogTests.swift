@@ -89,6 +89,35 @@ struct LogTests {
         }
     }
 
+    @Test func `a busy log keeps its freed segments until it is told to remove them`() throws {
+        let bench = Bench()
+        let (writer, _) = try bench.open()
+        for index in 1...800 as ClosedRange<UInt64> { try writer.append(Bench.batch(index...index, bytes: 500)) }
+        try writer.append(LogBatch(snapshot: try bench.snapshot(800)))
+        try writer.recycleSegments(keeping: LogLimits.busySpares)
+        #expect(try bench.disk.list().filter { $0.hasPrefix("spare-") }.count > LogLimits.spares)
+        try writer.removeBusySpares()
+        #expect(try bench.disk.list().filter { $0.hasPrefix("spare-") }.count == LogLimits.spares)
+    }
+
+    @Test(arguments: [[98_304, 65_536], [65_536, 98_304]])
+    func `a log goes on with another size of segments, and reuses the old ones`(_ sizes: [Int]) throws {
+        var (bench, last) = (Bench(), UInt64(0))
+        for size in sizes {
+            (bench.segmentBytes, bench.seed) = (size, UInt64(size))
+            let (writer, _) = try bench.open()
+            for index in last + 1...last + 1200 {
+                try writer.append(Bench.batch(index...index))
+                guard index == last + 1 else { continue }
+                try writer.append(LogBatch(snapshot: try bench.snapshot(index)))
+                try writer.recycleSegments(keeping: LogLimits.busySpares)
+            }
+            last += 1200
+        }
+        let log = try bench.open().log
+        #expect(log.lastIndex == Index(last) && log.entries.count == 1199 && log.damage == nil)
+    }
+
     @Test func `after a snapshot segments are recycled, and their old records are not mistaken for new ones`() throws {
         let bench = Bench()
         var (writer, _) = try bench.open()

@@ -171,6 +171,16 @@ private struct LogBatchView: Equatable {
 
     // MARK: - Local snapshots
 
+    @Test func `a heavy state waits for four times the entries`() {
+        var bench = Bench()
+        let weight = Persistence.heavyBytes
+        bench.core.snapshotEntries = 10
+        _ = bench.step(.issued(bench.batch(1...40)))
+        _ = bench.step(.written)
+        #expect(!bench.step(.applied(Index(39), bytes: weight, weight: weight)).contains(.take))
+        #expect(bench.step(.applied(Index(40), bytes: 100, weight: weight)).contains(.take))
+    }
+
     @Test func `there is never a second snapshot before the log on disk names the first`() {
         var bench = Bench()
         bench.core.snapshotEntries = 10

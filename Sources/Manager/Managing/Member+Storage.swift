@@ -41,11 +41,12 @@ extension Member {
 
     private func writeBatch(_ batch: LogBatch) {
         let (writer, begun) = (writer, environment.time.now)
+        let spares = batch.snapshot != nil && keepBusySpares() ? LogLimits.busySpares : LogLimits.spares
         writing.submit(
             { () -> (error: LogError?, bytes: UInt64, wantsSpare: Bool) in
                 do throws(LogError) {
                     try writer.append(batch)
-                    if batch.snapshot != nil { try writer.recycleSegments() }
+                    if batch.snapshot != nil { try writer.recycleSegments(keeping: spares) }
                     return (nil, UInt64(writer.segmentCount * LogLimits.segmentBytes), writer.wantsSpare)
                 } catch {
                     return (error, 0, false)
@@ -64,6 +65,17 @@ extension Member {
                 case let error?: events?.haltProcess(Failure(logError: error, stateDirectory: stateDirectory))
                 }
             })
+    }
+
+    /// Whether a snapshot frees enough segments to keep them for reuse; those still unused after a while are removed.
+    private func keepBusySpares() -> Bool {
+        guard logBytes >= 8 * LogLimits.segmentBytes, !persistence.isFull, turnDone == nil else { return false }
+        busySparesTimer?.cancel()
+        busySparesTimer = environment.time.after(.seconds(15)) { [weak self] in
+            guard let self, !isStopped else { return }
+            runOnLogThread { [writer] () throws(LogError) in try writer.removeBusySpares() }
+        }
+        return true
     }
 
     private func growSpare() {

@@ -73,6 +73,8 @@ package final class Member {
     var hashes: [(index: Index, hash: UInt64)] = []
     /// The log's size on disk after the last write, in whole segments.
     var logBytes: UInt64 = 0
+    /// Runs while the log keeps more spare segments than it must.
+    var busySparesTimer: (any Timer)?
     /// The batches that were written to the log, and the time that they took.
     var writes: (count: UInt64, time: Duration) = (0, .zero)
 

@@ -4,8 +4,10 @@ package enum LogLimits {
     static let numbers: UInt64 = 1 << 62
     /// The unit that a disk writes atomically, and the offset at which a segment's records begin.
     package static let pageBytes = 4096
-    /// A segment: large enough that rolling is rare, small enough that two spare ones cost nothing.
-    package static let segmentBytes = 16 << 20
+    /// A segment: large enough that rolling is rare, small enough that an empty log with its spares takes 12 MiB.
+    package static let segmentBytes = 4 << 20
+    /// The segments that releases up to 0.6.0 wrote, which are still read.
+    package static let maxSegmentBytes = 16 << 20
     /// A record's plaintext, so that opening one takes bounded memory.
     package static let recordBytes = 2 << 20
     /// An entry's body before compression, with `sealed`; `proto/README.md`'s limit of an entry.
@@ -14,6 +16,8 @@ package enum LogLimits {
     package static let recordEntries = 8192
     /// Spare segments that are kept; one of them is for hard states when the disk is full.
     package static let spares = 2
+    /// Spare segments that a busy log keeps: it would otherwise write zeros for each segment, and then its entries.
+    package static let busySpares = 40
     /// Space that entries leave free in the last segment of a full disk: enough for hundreds of votes.
     package static let votesBytes = 64 << 10
     /// Members whose positions the tail keeps: all that a cluster can have.

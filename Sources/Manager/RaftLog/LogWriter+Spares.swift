@@ -16,9 +16,14 @@ extension LogWriter {
         try unlessBroken { () throws(LogError) in try writeSparePiece() }
     }
 
+    /// Frees the space of the spare segments that a busy log has kept.
+    package func removeBusySpares() throws(LogError) {
+        try unlessBroken { () throws(LogError) in try removeSurplusSpares() }
+    }
+
     /// Removes surplus spare segments.
-    func removeSurplusSpares() throws(LogError) {
-        while spares.count > LogLimits.spares {
+    func removeSurplusSpares(keeping kept: Int = LogLimits.spares) throws(LogError) {
+        while spares.count > kept {
             let name = spares.removeLast()
             try withFileErrors(name) { () throws(FileError) in try files.remove(name) }
         }

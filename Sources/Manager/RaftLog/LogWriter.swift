@@ -114,8 +114,9 @@ package final class LogWriter: @unchecked Sendable {
         }
     }
 
-    /// Turns segments that the last snapshot mark fully covers into spares, oldest first.
-    package func recycleSegments() throws(LogError) {
+    /// Turns segments that the last snapshot mark fully covers into spares, oldest first, and removes the spares beyond
+    /// `kept`.
+    package func recycleSegments(keeping kept: Int = LogLimits.spares) throws(LogError) {
         try unlessBroken { () throws(LogError) in
             let covered = mark?.index ?? .zero
             // After a truncation a segment may begin at a lower index than the segments before it.
@@ -128,7 +129,7 @@ package final class LogWriter: @unchecked Sendable {
                 segments.removeFirst()
             }
             if count > 0 { try withFileErrors("log") { () throws(FileError) in try files.syncFolder() } }
-            try removeSurplusSpares()
+            try removeSurplusSpares(keeping: kept)
         }
     }
 

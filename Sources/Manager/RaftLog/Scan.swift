@@ -13,6 +13,8 @@ struct Scan {
     }
 
     private let writer: LogWriter
+    /// The most that a segment without a header may have held: an earlier release may have written it.
+    private let lostSegmentBytes: Int
     /// The tail's account of what was durable.
     private let tail: Tail
     /// Whether the tail could be read, or the log needs none: it is new, or older than tails.
@@ -28,6 +30,8 @@ struct Scan {
     private(set) var newest: (file: String, offset: Int, bytes: Bytes)?
 
     init(writer: LogWriter, tail: Tail?, needsTail: Bool) {
+        lostSegmentBytes =
+            writer.segmentBytes < LogLimits.segmentBytes ? writer.segmentBytes : LogLimits.maxSegmentBytes
         self.writer = writer
         self.tail = tail ?? Tail()
         isTailSound = tail != nil || !needsTail
@@ -42,12 +46,12 @@ struct Scan {
                 recordDamage(segment.name, 0)
                 let end =
                     if let follower = next?.header { follower.previousOrdinal } else { try lastOrdinal(of: segment) }
-                remains?.skipUnreadable(writer.segmentBytes, end: end)
+                remains?.skipUnreadable(lostSegmentBytes, end: end)
                 continue
             }
             if number > 0, header.predecessor != segments[number - 1].seq {
                 recordDamage("seg-\(SegmentHeader.hex(segments[number - 1].seq + 1))", 0)
-                remains?.skipUnreadable(writer.segmentBytes, end: header.previousOrdinal)
+                remains?.skipUnreadable(lostSegmentBytes, end: header.previousOrdinal)
             }
             // A damaged or missing successor can't say where this one ends.
             let follower = next?.header.flatMap { $0.predecessor == segment.seq ? $0 : nil }
@@ -70,7 +74,7 @@ struct Scan {
     /// The last ordinal of a segment without a header. After a power cut its records may go further than the tail.
     private func lastOrdinal(of segment: Segment) throws(LogError) -> UInt64 {
         let (bytes, _) = try withFileErrors(segment.name) { () throws(FileError) in
-            try writer.files.readZeroingBadPages(segment.name, at: 0, count: LogLimits.segmentBytes)
+            try writer.files.readZeroingBadPages(segment.name, at: 0, count: LogLimits.maxSegmentBytes)
         }
         return RecordHead.greatestOrdinal(in: bytes, seq: segment.seq, incarnation: writer.identity.incarnation)
     }
@@ -190,13 +194,13 @@ struct Scan {
         }
         if lacksBeginning {
             recordDamage(writer.segments[0].name, 0)
-            if replay.entries.isEmpty { remains?.skipUnreadable(writer.segmentBytes, end: writer.ordinal) }
+            if replay.entries.isEmpty { remains?.skipUnreadable(lostSegmentBytes, end: writer.ordinal) }
             isWhole = false
         }
         if !isTailSound, damage == nil {
             // Without the tail there is no way to tell whether more records followed.
             recordDamage(TailFile.name, 0)
-            remains?.skipUnreadable(writer.segmentBytes, end: writer.bounds.ordinal)
+            remains?.skipUnreadable(lostSegmentBytes, end: writer.bounds.ordinal)
         }
         if let damage, let remains {
             let configuration = remains.configuration ?? initialConfiguration

@@ -82,7 +82,7 @@ struct SegmentHeader: Equatable {
             bytes: Int(clamping: page.number(at: 176, as: UInt64.self)), voidFrom: page.number(at: 184))
         guard header.name == file else { throw .forged(file: file, offset: 0) }
         let numbers = [header.seq, header.firstIndex.rawValue, header.firstOrdinal]
-        guard (LogLimits.pageBytes...LogLimits.segmentBytes).contains(header.bytes),
+        guard (LogLimits.pageBytes...LogLimits.maxSegmentBytes).contains(header.bytes),
             numbers.allSatisfy({ (1..<LogLimits.numbers).contains($0) }),
             header.firstOrdinal > header.previousOrdinal, header.voidFrom < header.seq, header.page == page.array
         else {

@@ -34,6 +34,8 @@ extension Persistence {
 
     /// This many bytes of entries call for a snapshot, however few the entries, so that the log does not fill the disk.
     static let largeBytes = 128 << 20
+    /// A state of this size waits for four times the entries: its snapshot costs more than applying them at a start.
+    static let heavyBytes = 16 << 20
 
     /// Whether a snapshot is due: there are enough new entries and they weigh at least half as much as the state, or
     /// they are large.
@@ -47,7 +49,8 @@ extension Persistence {
         let news = applied - (named?.index ?? .zero)
         if isSpoilt { return true }
         guard news > 0 else { return false }
-        return isFull || failures > 0 || news >= snapshotEntries && appliedBytes >= weight / 2
+        let stretch: UInt64 = weight < Self.heavyBytes ? 1 : 4
+        return isFull || failures > 0 || news / stretch >= snapshotEntries && appliedBytes >= weight / 2
             || appliedBytes >= max(Self.largeBytes, weight)
     }
 

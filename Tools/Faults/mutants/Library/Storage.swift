@@ -75,8 +75,8 @@ extension Mutant {
             "state.commit = PLANTED ? state.commit : replay.hardState.commit"),
         Mutant(
             "headless-records-ignored", "after a damaged header only the tail says how far the log went",
-            in: "Manager/RaftLog/Scan.swift", "remains?.skipUnreadable(writer.segmentBytes, end: end)",
-            "remains?.skipUnreadable(writer.segmentBytes, end: PLANTED && next == nil ? 0 : end)"),
+            in: "Manager/RaftLog/Scan.swift", "remains?.skipUnreadable(lostSegmentBytes, end: end)",
+            "remains?.skipUnreadable(lostSegmentBytes, end: PLANTED && next == nil ? 0 : end)"),
     ]
 
     static let snapshots = [
