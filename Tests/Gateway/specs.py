@@ -2,7 +2,7 @@
 
 import json
 
-from support import Case
+from support import Case, eventually
 
 SETTINGS = (
     "--on-change signal:HUP --verify /bin/check --reaction-timeout 7s --on-partition stop --secret-memory required"
@@ -87,6 +87,13 @@ class Specs(Case):
     def test_a_wrong_label_is_refused_by_name(self):
         for key in ("conclave.onchange", "conclave.docker-api", "conclave.secret.nosuch.version"):
             self.assertIn(key, self.deploy("wrong", {key: "1"}, code=1))
+
+    def test_reading_the_unlock_key_outdates_no_spec(self):
+        self.api.update("/swarm", {"EncryptionConfig": {"AutoLockManagers": True}})
+        version = self.api.get("/swarm")["Version"]
+        self.assertTrue(self.api.get("/swarm/unlockkey")["UnlockKey"])
+        eventually(lambda: "unlock key shown" in self.conclave("audit"), "the audit record")
+        self.assertEqual(self.api.get("/swarm")["Version"], version)
 
     def test_other_data_becomes_a_version_only_with_the_label(self):
         self.docker("secret create changing -", "old")

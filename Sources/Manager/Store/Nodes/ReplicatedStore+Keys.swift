@@ -189,7 +189,9 @@ extension ReplicatedStore {
         cluster.spec = spec
         cluster.keyState = state
         cluster.recommitKeys()
-        put(cluster, at, spec: true)
+        // Docker's clients read the unlock key between reading the spec and updating it at that revision.
+        let receipt = ChangeCluster { $0.seenUnlockEpoch = command.seenUnlockEpoch }
+        put(cluster, at, spec: command != receipt || at.level < FeatureLevel.gateway)
         return Self.successOutcome(cluster.id, at)
     }
 
