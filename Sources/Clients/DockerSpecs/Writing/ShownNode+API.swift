@@ -28,7 +28,7 @@ extension ShownNode {
                 $0.append("MemoryBytes", .clamped(node.description?.memoryBytes ?? 0))
             }
             description.add("Engine") {
-                $0.add("EngineVersion", node.shownEngineVersion)
+                $0.append("EngineVersion", .string(node.shownEngineVersion))
                 $0.add("Labels", facts.attributes)
                 $0.append("Plugins", Self.plugins)
             }
