@@ -1,11 +1,12 @@
 """Every deliberate difference from the recordings. The manual lists the same ones, in DockerClients.md.
 
-A row is a reason, and the patterns of the findings that it explains. A pattern that explains nothing fails the replay.
+A row is a reason, and the patterns of the findings that it explains. A pattern that ends with "in NUMBER" holds only for
+that recording. One that explains nothing fails the replay.
 """
 
 DIFFERENCES = {
     "Later versions of the API are accepted, and none before 1.24.": [
-        r"GET /version: status 200, not 400",
+        r"GET /version: status 200, not 400 in 010",
         r"GET /secrets: says .*Minimum supported API version is 1\.24,.*",
     ],
     "Commands for one node's engine are refused by name.": [
@@ -23,6 +24,15 @@ DIFFERENCES = {
         r"GET /info: \.(Runtimes|RegistryConfig\.IndexConfigs)\.\S+ is missing",
     ],
     "Swarm's warning about two managers is not given.": [r"GET /info: \.Swarm\.Warnings is missing"],
+    "A worker lists no managers.": [r"GET /info: \.Swarm\.RemoteManagers\[\] is missing in 0(26|39)"],
+    "An update that changes nothing, or only repeats defaults, is not stored.": [
+        r"GET /services\S* \S*\.PreviousSpec is missing in 30[456]",
+        r"GET /services/ID: \.(Spec\.RollbackConfig|Spec\.UpdateConfig\.Monitor|UpdateStatus) is missing in 505",
+    ],
+    "A task's spec lacks platforms, and a restart window of 0.": [
+        r"GET /tasks: \[\]\.Spec\.Placement\.Platforms is missing",
+        r"GET /tasks: \[\]\.Spec\.RestartPolicy\.Window is missing in 505",
+    ],
     "Events have the scope swarm, and no old values.": [
         r"GET /events: local \w+ \w+ is missing",
         r"GET /events: swarm .*\.old is missing",
@@ -32,7 +42,8 @@ DIFFERENCES = {
         r"GET /networks/ID: \.(Peers|Containers\.lb-rec-net) is missing",
         r"GET /networks: (\[docker_gwbridge\]|\[\]\.IPAM\.Config\[\]) is missing",
     ],
-    "The ingress network is conclave_ingress, and only for a service that has a port and no other network.": [
+    "The ingress network is conclave_ingress: without virtual addresses, and only for tasks with no other network.": [
+        r"GET /services/ID: \.Endpoint\.VirtualIPs is missing in 254",
         r"GET /networks: \[ingress\] is missing",
         r"GET /tasks: \S+\.Network\.Spec\.(Name is \w+, not ingress|Ingress is missing)",
     ],

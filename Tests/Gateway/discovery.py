@@ -28,7 +28,7 @@ class Discovery(Case):
             " centos sh -c 'echo private-command; sleep 100000'"
         )
         # The previous spec must be cut down too.
-        cls.conclave("service update -q --label-add updated=yes app")
+        cls.conclave("service update -q --label-add 'conclave.verify=echo private-label' app")
         create = "service create -d --network net --constraint node.role==worker"
         cls.conclave(f"{create} --name proxy --docker-api discover --user 1000 {IDLE}")
         cls.docker(f"{create} --name agent {MOUNT} {IDLE}")

@@ -126,7 +126,8 @@ class Inputs(Case):
     def test_too_many_streams_are_told_the_limit(self):
         with ExitStack() as stack:
             for _ in range(257):
-                response = stack.enter_context(closing(self.api.send("GET", "/events"))).getresponse()
+                connection = stack.enter_context(closing(self.api.send("GET", "/events")))
+                response = stack.enter_context(connection.getresponse())
             self.assertEqual(response.status, 503)
             self.assertIn(b"256", response.read())
             self.assertTrue(self.api.answers("/nodes"))

@@ -7,14 +7,13 @@ import socket
 import time
 import unittest
 import urllib.parse
-from collections import defaultdict
 from contextlib import closing
 
 import recordings
 from deliberate import DIFFERENCES
 from recordings import NAMED_KINDS, bytes_of, id_of, login_for, name_of
 from shapes import differences, nearest, split_frames
-from support import Hosts, eventually
+from support import PATIENCE, Hosts, eventually
 
 # The recordings that were not made on the first manager, by their numbers.
 ASKED = {"025": "w1", "026": "w1", "027": "m2", "037": "w1", "039": "w1", "072": "w1"}
@@ -44,7 +43,7 @@ class Replay(unittest.TestCase):
         self.session = None
 
     def test_the_recordings_differ_only_where_that_is_deliberate(self):
-        findings = defaultdict(set)
+        findings = set()
         for name, exchanges in self.recordings.items():
             number = name.partition("-")[0]
             with self.subTest(name):
@@ -53,14 +52,14 @@ class Replay(unittest.TestCase):
                     request = exchange["req"]
                     route = re.sub(r"^(/(?!swarm)\w+)/(?!create|json|prune)[^/]+", r"\1/ID", request["path"])
                     for finding in self.replay(self.hosts.api(ASKED.get(number, "m1")), exchange):
-                        findings[f"{request['method']} {route}: {finding}"].add(number)
-        patterns = [pattern for row in DIFFERENCES.values() for pattern in row]
-        faults = [
-            f"{finding}  ({' '.join(sorted(numbers)[:4])})"
-            for finding, numbers in sorted(findings.items())
-            if not any(re.fullmatch(pattern, finding) for pattern in patterns)
-        ]
-        faults += [f"no longer differs: {p}" for p in patterns if not any(re.fullmatch(p, f) for f in findings)]
+                        findings.add(f"{request['method']} {route}: {finding} in {number}")
+        explained = {
+            pattern: {finding for finding in findings if re.fullmatch(pattern + r"( in \w+)?", finding)}
+            for row in DIFFERENCES.values()
+            for pattern in row
+        }
+        faults = sorted(findings.difference(*explained.values()))
+        faults += [f"no longer differs: {pattern}" for pattern, found in explained.items() if not found]
         if faults:
             self.fail("\n" + "\n".join(faults))
 
@@ -84,7 +83,9 @@ class Replay(unittest.TestCase):
                 self.await_role("m2", is_manager=False)
             case "074":
                 self.hosts.api("m2").call("POST", "/swarm/leave")
-                eventually(lambda: all(self.node(n)["Status"]["State"] == "down" for n in ("w1", "m2")), "nodes down")
+                # A node that has just changed its role may be silent for 50 seconds.
+                left = ("w1", "m2")
+                eventually(lambda: all(self.node(n)["Status"]["State"] == "down" for n in left), left, 50 + PATIENCE)
             case "216":
                 self.remove_services("regf")
             case "230":
@@ -254,6 +255,10 @@ class Replay(unittest.TestCase):
     def finish_session(self):
         """Plays the client's side of an exec, once its terminal has been resized."""
         (exchange, channel, response), self.session = self.session, None
+        if exchange["req"]["body"]["Tty"]:
+            # As in Docker, input can overtake a resize. The recorded user typed seconds after the prompt.
+            response.fp.peek()
+            time.sleep(PATIENCE / 20)
         for _, direction, data in exchange["stream"]:
             if direction == ">":
                 channel.sendall(bytes_of(data))
