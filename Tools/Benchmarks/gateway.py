@@ -3,22 +3,21 @@
 import argparse
 import http.client
 import json
-import os
 import socket
 import subprocess
 import sys
 import time
 import urllib.parse
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from network import FIRST, Rig, compare
+from network import FIRST, Rig, booted, compare
 
 # Longer than a gateway reuses a view: a proxy that polls every 15 seconds never finds one.
-PAUSE_SECONDS = 1.5
+PAUSE_SECONDS = 1.1
 PROXY = "--name proxy --constraint node.role==worker --stop-signal SIGKILL centos sleep 1000000"
 
 
@@ -37,16 +36,6 @@ class Client(http.client.HTTPConnection):
         if response.status >= 300:
             sys.exit(f"bench: {path}: {response.read().decode()}")
         return json.load(response)
-
-
-@contextmanager
-def booted(kind: str) -> Iterator[Rig]:
-    rig = Rig(f"/var/tmp/conclave-bench-{os.getpid()}-{kind}")
-    rig.control("start", f"m1={kind}", f"w1={kind}")
-    try:
-        yield rig
-    finally:
-        rig.control("stop")
 
 
 def create_sites(path: str, count: int) -> None:
@@ -135,8 +124,8 @@ def main() -> None:
     options = parser.parse_args()
     with booted("docker") as rig, booted("swarm") as other:
         (host, task), swarm = start_conclave(rig), start_swarm(other)
-        for path in (host, swarm):
-            create_sites(path, options.services - 1)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(partial(create_sites, count=options.services - 1), (host, swarm)))
         managers = {"the host's gateway": host, "Swarm": swarm}
         everyone = {"a task's, on a worker": task} | managers
         compare(
