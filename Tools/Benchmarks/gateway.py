@@ -122,7 +122,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5, help="of each measurement (default 5)")
     parser.add_argument("--services", type=int, default=100, help="with a container each (default 100)")
     options = parser.parse_args()
-    with booted("docker") as rig, booted("swarm") as other:
+    with booted("docker", has_iperf=False) as rig, booted("swarm", has_iperf=False) as other:
         (host, task), swarm = start_conclave(rig), start_swarm(other)
         with ThreadPoolExecutor() as pool:
             list(pool.map(partial(create_sites, count=options.services - 1), (host, swarm)))

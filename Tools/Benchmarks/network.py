@@ -53,12 +53,13 @@ class Rig:
 
 
 @contextmanager
-def booted(kind: str) -> Iterator[Rig]:
+def booted(kind: str, has_iperf: bool = True) -> Iterator[Rig]:
     with tempfile.TemporaryDirectory() as empty:
         rig = Rig(f"/var/tmp/conclave-bench-{os.getpid()}-{kind}")
         rig.control("start", f"m1={kind}", f"w1={kind}")
         try:
-            rig.control("image", "iperf", empty, "/usr/bin/iperf3")
+            if has_iperf:
+                rig.control("image", "iperf", empty, "/usr/bin/iperf3")
             yield rig
         finally:
             rig.control("stop")
