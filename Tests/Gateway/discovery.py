@@ -133,6 +133,9 @@ class Discovery(Case):
             ],
         )
         for role in ("tasks", "services", "nodes"):
+            for labels in found[f"host {role}"]:
+                # A task sees no label that holds a command.
+                labels.pop("__meta_dockerswarm_service_label_conclave_verify", None)
             self.assertCountEqual(found[f"task {role}"], found[f"host {role}"])
 
     def test_the_socket_outlives_the_daemon(self):
