@@ -72,6 +72,16 @@ import Wire
         #expect(outcome.status == status && outcome.asked.count == 2 + changes)
     }
 
+    @Test func `a body may have a byte order mark, and one in UTF-16 is named`() throws {
+        var request = APIRequest("POST", "/configs/create")
+        request.body = Array("\u{feff}{}\r\n".utf8)
+        #expect(try request.readBody() == [:])
+        request.body = [0xff, 0xfe, 0x7b, 0, 0x7d, 0]
+        #expect(throws: APIError(400, "invalid JSON: the body is in UTF-16; save it as UTF-8")) {
+            try request.readBody()
+        }
+    }
+
     @Test func `base64 may have line ends, and its refusal shows none of it`() {
         #expect(call("POST", "/secrets/create", body: ["Name": "a", "Data": "aGVs\r\nbG8K\n"]).status == 201)
         for (data, place) in [("hunter2!", 7), ("eA==eA==", 2), ("abc", 3)] {

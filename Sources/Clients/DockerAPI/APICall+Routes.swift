@@ -123,7 +123,8 @@ extension APICall {
                 )
             }
             return .unsupported(
-                "\(asked), which is for one node's container engine", try: "the same command without DOCKER_HOST")
+                "\(asked), which is for one node's container engine",
+                try: "docker -H unix:///var/run/docker.sock, on that node")
         default: return APIError(404, "page not found")
         }
     }

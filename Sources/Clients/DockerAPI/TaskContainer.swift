@@ -197,8 +197,11 @@ struct TaskContainer {
 }
 
 extension StoredTask {
-    /// Docker's name for the task and its container.
-    var containerName: String { "\(name).\(id)" }
+    /// Docker's name for the task and its container. Swarm counts a job's slots from 0, and names the first by its node.
+    var containerName: String {
+        guard jobIteration > 0, slot > 0 else { return "\(name).\(id)" }
+        return "\(serviceName).\(slot > 1 ? String(slot - 1) : nodeID.description).\(id)"
+    }
 }
 
 extension PortConfig {

@@ -43,7 +43,14 @@ extension APICall {
         wish.managers = try fields.strings("RemoteAddrs")
         wish.token = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("JoinToken"))))
         try fields.finish()
-        if case .joined(let joined)? = try askDaemon(.joinCluster(wish)).result, joined.pending {
+        let reply: Reply
+        do { reply = try askDaemon(.joinCluster(wish)) } catch var failure as Failure {
+            if failure.code == .unavailable, wish.managers.contains(where: { $0.hasSuffix(":2377") }) {
+                failure.advice = "Conclave's port 7377, or the address without a port"
+            }
+            throw failure
+        }
+        if case .joined(let joined)? = reply.result, joined.pending {
             throw APIError(
                 503, "This node waits for approval; try: conclave node approve \(joined.nodeID), on a manager")
         }

@@ -38,7 +38,8 @@ extension ShownTask {
     }
 
     private func statusJSON(_ status: TaskStatus, of task: StoredTask) -> JSON {
-        let state = status.state.dockerWord.lowercased()
+        // A task that was given up before it had a node reports no end.
+        let state = (task.hasEnded || task.isAlive ? status.state : .shutdown).dockerWord.lowercased()
         var object = JSONObject()
         object.append("Timestamp", (status.since == .zero ? task.meta?.created ?? .zero : status.since).apiJSON)
         object.add("State", state)
