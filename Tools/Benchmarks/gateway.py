@@ -149,6 +149,8 @@ def main() -> None:
         sizes = rig.run("w1", f"awk '/VmHWM|RssFile/ {{print $2}}' /proc/{pid}/status")
         peak, code = (int(size) * 1024 / 1e6 for size in sizes.split())
         print(f"the peak memory of the task's gateway: {peak:.1f} MB, of which {code:.1f} MB are mapped code")
+        # Swarm would replace each container that the rig removes.
+        other.run("m1", "docker service rm $(docker service ls -q)")
 
 
 if __name__ == "__main__":
