@@ -86,6 +86,9 @@ package final class APICall {
     /// Whether the status is 200 whatever comes, and the client wants that before it waits.
     package var hasEarlyHead: Bool { awaitedContainer != nil }
 
+    /// The index at which the last finding was read, if it came from the daemon.
+    package var readIndex: Index? { if case .success(.daemon(let reply))? = findings.last { reply.index } else { nil } }
+
     /// Answers the question that `advance` returned last.
     package func supplyFinding(_ finding: Result<Finding, Failure>) { findings.append(finding) }
 

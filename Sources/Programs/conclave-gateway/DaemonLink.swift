@@ -13,6 +13,7 @@ final class DaemonLink {
     /// For all requests that have one answer.
     private var shared: ControlConnection?
     private var requests = 0
+    private var networks: (reply: Reply, expiry: Moment)?
 
     static let retryPause = Duration.milliseconds(250)
     /// Swarm's own limit. Docker's clients wait longer.
@@ -39,6 +40,16 @@ final class DaemonLink {
 
     func askDaemon(_ operation: Operation, caller: Actor? = nil, done: @escaping (Result<Reply, Failure>) -> Void) {
         send(makeRequest(operation, caller: caller), until: loop.now + Self.timeout, mayBeDone: false, done)
+    }
+
+    /// Each answer about services or tasks needs all networks, which change only with the store's index.
+    func listNetworks(at index: Index?, done: @escaping (Result<Reply, Failure>) -> Void) {
+        if let (reply, expiry) = networks, reply.index == index, loop.now < expiry { return done(.success(reply)) }
+        askDaemon(.listNetworks(ListObjects())) { [self] result in
+            // The daemon may enter another cluster, whose indexes begin anew.
+            networks = (try? result.get()).map { ($0, loop.now + .seconds(1)) }
+            done(result)
+        }
     }
 
     /// A request that meets a restart is sent again under its ID, so a change is made once.

@@ -75,6 +75,8 @@ final class Gateway {
             advance(call, exchange, begun: begun)
         }
         switch call.advance() {
+        case .ask(.daemon(.listNetworks(let list))) where view == nil && list == ListObjects():
+            link.listNetworks(at: call.readIndex) { supply($0.map(APICall.Finding.daemon)) }
         case .ask(.daemon(let operation)):
             let done = { (result: Result<Reply, Failure>) in supply(result.map(APICall.Finding.daemon)) }
             if let view {
