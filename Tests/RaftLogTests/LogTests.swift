@@ -89,6 +89,15 @@ struct LogTests {
         }
     }
 
+    @Test func `an earlier release's spare segment is kept`() throws {
+        let bench = Bench()
+        _ = try bench.open()
+        for name in try bench.disk.list() where name.hasPrefix("spare-") { try bench.disk.remove(name) }
+        try bench.disk.create("spare-00000000000000ff", bytes: LogLimits.maxSegmentBytes)
+        _ = try bench.open()
+        #expect(try bench.disk.list().map { try bench.disk.size($0) }.contains(LogLimits.maxSegmentBytes))
+    }
+
     @Test func `a busy log keeps its freed segments until it is told to remove them`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()

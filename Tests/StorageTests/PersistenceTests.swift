@@ -171,6 +171,13 @@ private struct LogBatchView: Equatable {
 
     // MARK: - Local snapshots
 
+    @Test func `many small entries call for a snapshot of a heavy state`() {
+        var bench = Bench()
+        bench.core.snapshotEntries = 10
+        #expect(!bench.step(.applied(Index(8191), bytes: 100, weight: Persistence.heavyBytes)).contains(.take))
+        #expect(bench.step(.applied(Index(8192), bytes: 100, weight: Persistence.heavyBytes)).contains(.take))
+    }
+
     @Test func `a heavy state waits for four times the entries`() {
         var bench = Bench()
         let weight = Persistence.heavyBytes

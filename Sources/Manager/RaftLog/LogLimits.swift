@@ -6,7 +6,7 @@ package enum LogLimits {
     package static let pageBytes = 4096
     /// A segment: large enough that rolling is rare, small enough that an empty log with its spares takes 12 MiB.
     package static let segmentBytes = 4 << 20
-    /// The segments that releases up to 0.6.0 wrote, which are still read.
+    /// The segments that earlier releases wrote, which are still read.
     package static let maxSegmentBytes = 16 << 20
     /// A record's plaintext, so that opening one takes bounded memory.
     package static let recordBytes = 2 << 20

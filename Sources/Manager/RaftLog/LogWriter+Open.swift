@@ -192,8 +192,9 @@ extension LogWriter {
         let number = UInt64(name.dropFirst(6).prefix(16), radix: 16) ?? 0
         nextSpare = max(nextSpare, number &+ 1)
         let size = try withFileErrors(name) { () throws(FileError) in try files.size(name) }
-        // A spare whose creation was interrupted is too short.
-        if size == segmentBytes, spares.count < LogLimits.spares {
+        // A spare whose creation was interrupted is too short. An earlier release's is longer, and is kept: a full disk
+        // may not give its space back.
+        if size == segmentBytes || size == LogLimits.maxSegmentBytes, spares.count < LogLimits.spares {
             // The process that made the spare may have ended before its zeros were stored.
             try withFileErrors(name) { () throws(FileError) in try files.sync(name) }
             spares.append(name)

@@ -49,9 +49,10 @@ extension Persistence {
         let news = applied - (named?.index ?? .zero)
         if isSpoilt { return true }
         guard news > 0 else { return false }
-        let stretch: UInt64 = weight < Self.heavyBytes ? 1 : 4
-        return isFull || failures > 0 || news / stretch >= snapshotEntries && appliedBytes >= weight / 2
-            || appliedBytes >= max(Self.largeBytes, weight)
+        if isFull || failures > 0 || appliedBytes >= max(Self.largeBytes, weight) { return true }
+        guard weight >= Self.heavyBytes else { return news >= snapshotEntries && appliedBytes >= weight / 2 }
+        // However small an entry is, applying it at a start takes as long as loading a kilobyte or two.
+        return news / 4 >= snapshotEntries && (appliedBytes >= weight / 2 || news >= weight / 2048)
     }
 
     /// Whether the newest snapshot can no longer be read, so that its state is only in memory.
