@@ -68,7 +68,8 @@ def write_to_etcd(work: str, flags: list[str]) -> dict[str, int]:
             stack.callback(member.kill)
             pids.append(str(member.pid))
         leader = addresses[int(output_of(LOAD, "leader", *addresses))]
-        return dict(json.loads(output_of(LOAD, *flags, work, leader, *pids)))
+        line = output_of(LOAD, *flags, work, leader, *pids)
+    return dict(json.loads(line))
 
 
 def spread(values: list[float], digits: int = 0) -> str:
@@ -77,7 +78,9 @@ def spread(values: list[float], digits: int = 0) -> str:
 
 def compare_writes(case: Case, rounds: int, seconds: int) -> None:
     flags = f"--clients {case.clients} --bytes {case.size} --keys {case.keys} --seconds {seconds}".split()
-    pairs = [(write_to_conclave(case.work, flags), write_to_etcd(case.work, flags)) for _ in range(rounds)]
+    sides = [write_to_conclave, write_to_etcd]
+    orders = [(-1) ** number for number in range(rounds)]
+    pairs = [[write(case.work, flags) for write in sides[::order]][::order] for order in orders]
     print(f"\n{case.work} of {case.size} B, {case.clients} clients, {rounds} rounds of {seconds} s")
     print(f"{'':<12}{'Conclave':>30}{'etcd':>30}{'ratio':>24}")
     for key, title in FIGURES.items():
@@ -167,7 +170,9 @@ def time_loss(peer: Etcd | Swarm, loss: str) -> float:
 
 
 def compare_failover(kind: type[Etcd] | type[Swarm], losses: int) -> None:
-    rows = (line.split() for line in output_of(str(PROGRAMS / "bench"), "failover", "--losses", str(losses)).split("\n"))
+    rows = (
+        line.split() for line in output_of(str(PROGRAMS / "bench"), "failover", "--losses", str(losses)).split("\n")
+    )
     ours = {row[0]: [float(cell) for cell in row[1:]] for row in rows if row and row[0] in LOSSES}
     print(f"\nfrom the leader's loss to the next write, {losses} times each: min, p50, p99 and max in ms")
     print(f"{'':<12}{'Conclave':>28}{kind.name:>28}{'ratio of p99':>16}")
