@@ -54,8 +54,6 @@ package final class APICall {
     let request: APIRequest
     let scope: Scope
     let host: HostInfo
-    /// For the daemon, once the client has its answer.
-    package internal(set) var sequel: Operation?
     /// The time that has gone in pauses.
     private(set) var waited = Duration.zero
     /// Found by its name after a pause, since an ID takes a list of all tasks.

@@ -96,13 +96,7 @@ final class Gateway {
         case .ask(.later):
             guard !exchange.isAbandoned else { return exchange.refuse(APIError(408, "the client has gone")) }
             loop.after(APICall.pause) { self.advance(call, exchange) }
-        case .answer(let answer):
-            if let sequel = call.sequel, !exchange.isAbandoned {
-                link.askDaemon(sequel, caller: exchange.caller) { result in
-                    if case .failure(let failure) = result { Main.report("\(exchange.path): \(failure.explanation)") }
-                }
-            }
-            deliver(answer, exchange)
+        case .answer(let answer): deliver(answer, exchange)
         }
     }
 

@@ -19,7 +19,11 @@ extension APICall {
         let reply = try tolerating(.notFound) { try askDaemon(.getUnlockKey(GetUnlockKey())) } ?? Reply()
         // The previous key ends once the cluster hears that this one was shown.
         if reply.tokenJSON != "" {
-            sequel = .changeCluster(ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) })
+            let seen = ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) }
+            if waited == .zero { try askDaemon(.changeCluster(seen)) }
+            // A manager that restarts right after the command must need this key.
+            let members = try tolerating(nil) { try clusterStatus().members } ?? []
+            if members.contains(where: { $0.isSound && !$0.hasKeys }), waited < .seconds(5) { throw Question.later }
         }
         return .json(200, ["UnlockKey": reply.tokenJSON])
     }
