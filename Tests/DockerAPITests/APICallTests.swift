@@ -21,6 +21,7 @@ import Wire
     ) -> Outcome {
         var (request, outcome) = (APIRequest(method, path), Outcome())
         (request.arguments, request.body) = (arguments, body.utf8)
+        request.time = Timestamp(seconds: 100)
         let call = APICall(request, scope: scope, host: HostInfo())
         while true {
             switch call.advance() {
@@ -80,6 +81,16 @@ import Wire
         #expect(throws: APIError(400, "invalid JSON: the body is in UTF-16; save it as UTF-8")) {
             try request.readBody()
         }
+    }
+
+    @Test func `a list waits for the state of a task that a new leader has not heard of`() {
+        var states = [TaskState.assigned, .running]
+        let outcome = call("GET", "/containers/json") { _ in
+            var task = StoredTask { ($0.meta, $0.desired) = (Meta(), .running) }
+            task.status = TaskStatus { $0.state = states.removeFirst() }
+            return .success(.tasks(TaskList { $0.tasks = [ShownTask { $0.task = task }] }))
+        }
+        #expect(outcome.json.array?.count == 1)
     }
 
     @Test func `base64 may have line ends, and its refusal shows none of it`() {

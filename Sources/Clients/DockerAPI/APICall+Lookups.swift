@@ -29,7 +29,18 @@ extension APICall {
 
     func tasks(_ list: ListTasks = ListTasks()) throws -> [ShownTask] {
         guard case .tasks(let found)? = try askDaemon(.listTasks(list)).result else { throw Failure.unexpected }
+        if scope == .host, waited < Self.reportLimit, found.tasks.contains(where: isUnreported) { throw Question.later }
         return found.tasks
+    }
+
+    /// How long a list waits for nodes to find a new leader.
+    private static let reportLimit = Duration.seconds(8)
+
+    /// Until its node has reported, a new leader knows of a running task only that it was assigned.
+    private func isUnreported(_ shown: ShownTask) -> Bool {
+        guard let task = shown.task, let meta = task.meta else { return false }
+        return task.state == .assigned && task.desired == .running
+            && meta.updated.adding(milliseconds: 2000) < request.time
     }
 
     /// The object that a name, an ID or the beginning of an ID stands for.
