@@ -22,6 +22,8 @@ final class ContainerExec: Execution {
     private var early: [Bytes] = []
     private var endsEarly = false
     private var size: WindowSize?
+    /// Two requests could overtake each other, and leave the older size.
+    private var isResizing = false
     private var isKilled = false
 
     /// The delay between retries: the engine learns a program's PID, terminal and exit code a moment late.
@@ -137,10 +139,13 @@ final class ContainerExec: Execution {
 
     private func resizeTerminal(_ size: WindowSize, tries: Int) {
         self.size = size
-        guard tries > 0, events != nil, let id, let engine else { return }
+        guard !isResizing, tries > 0, events != nil, let id, let engine else { return }
+        isResizing = true
         engine.resizeExec(id, size) { result in
-            // The engine refuses until the program has started; a newer size has its own attempt.
-            guard case .failure(.refused) = result, self.size == size else { return }
+            self.isResizing = false
+            if let newer = self.size, newer != size { return self.resizeTerminal(newer, tries: Self.maxTries) }
+            // The engine refuses until the program has started.
+            guard case .failure(.refused) = result else { return }
             self.host.time.after(Self.pause) { if self.size == size { self.resizeTerminal(size, tries: tries - 1) } }
         }
     }
