@@ -17,12 +17,15 @@ private func canInstallAnsible() throws -> Bool {
     return try run(root + "/Tools/Support/with-pypi", [root + "/Tests/Gateway", "-c", ""]).code != 75
 }
 
+@Suite(.enabled(if: isRoot, "namespaces need root"))
+struct GatewayReplayTests {
+    @Test(.enabled(if: dockerRecordings.exists, "\(dockerRecordings.skipReason)"))
+    func `the recordings of a real Swarm replay`() throws { try expectGatewayCases("replay") }
+}
+
 /// A host's `conclave-gateway` with Docker's real clients.
 @Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
 struct GatewayClientsTests {
-    @Test(.enabled(if: dockerRecordings.exists, "\(dockerRecordings.skipReason)"))
-    func `the recordings of a real Swarm replay`() throws { try expectGatewayCases("replay") }
-
     @Test func `the docker command works unmodified`() throws { try expectGatewayCases("commands") }
 
     @Test(.enabled(if: try canInstallAnsible(), "PyPI can't be reached"))

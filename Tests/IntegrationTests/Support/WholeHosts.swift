@@ -17,7 +17,7 @@ final class WholeHosts: Hosts {
         do {
             for host in 1...count {
                 try boot(host)
-                try must(host, "ln -sf ~/conclave ~/conclaved /usr/local/bin")
+                try must(host, "ln -sf ~/conclave ~/conclaved ~/conclave-gateway /usr/local/bin")
             }
         } catch {
             tearDown()
@@ -41,7 +41,7 @@ final class WholeHosts: Hosts {
             echo host\(host) >/proc/sys/kernel/hostname
             mount -t tmpfs -o mode=755 host \(base)/\(host); cd \(base)/\(host); mkdir home Tools
             mount --bind "$0/Tools" Tools
-            for p in conclave conclaved conclave-driver; do touch home/$p; mount --bind "$1/$p" home/$p; done
+            for p in conclave{,d,-driver,-gateway}; do touch home/$p; mount --bind "$1/$p" home/$p; done
             # A whiteout hides this machine's own state directory.
             mkdir -p var/lib/upper; mknod var/lib/upper/conclave c 0 0
             for f in etc var/lib usr/local; do
