@@ -70,3 +70,18 @@ struct NetworkPagesTests {
         try Tour.networks.followPages(on: hosts)
     }
 }
+
+@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+struct GatewayPagesTests {
+    @Test func `the pages on Docker's clients work`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        let tools = hosts.tools(1)
+        defer { _ = try? hosts.run(1, "conclave swarm leave -f; \(tools)/engine stop ~/engine") }
+        try hosts.must(1, "\(tools)/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
+        try hosts.must(1, "docker tag centos busybox && cp ../conclave-net .")
+        try hosts.startDaemon(1)
+        try hosts.must(1, "conclave swarm init --advertise-addr 10.0.0.11")
+        try Tour.gateway.followPages(on: hosts)
+    }
+}

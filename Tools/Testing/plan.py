@@ -17,7 +17,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
 HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
-HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay"]
+HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Article", "Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]

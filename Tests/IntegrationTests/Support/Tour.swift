@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands
-    case volumes, networks
+    case volumes, networks, gateway
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -19,6 +19,7 @@ enum Tour: CaseIterable {
         case .applications: Self.users("Secrets/Applications")
         case .hostPrograms: Self.users("Services/HostPrograms", "Secrets/Templates")
         case .commands: Self.users("Secrets/FromCommand")
+        case .gateway: Self.users("Services/TaskSocket", "Start/DockerClients")
         case .jobs: Self.users("Services/Jobs")
         case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
@@ -28,8 +29,7 @@ enum Tour: CaseIterable {
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
                 "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService",
-                "Services/TaskSocket", "Start/DockerClients")
+                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService")
         case .operations:
             Self.users(
                 "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",

@@ -42,6 +42,8 @@ final class WholeHosts: Hosts {
             mount -t tmpfs -o mode=755 host \(base)/\(host); cd \(base)/\(host); mkdir home Tools
             mount --bind "$0/Tools" Tools
             for p in conclave{,d,-driver,-gateway}; do touch home/$p; mount --bind "$1/$p" home/$p; done
+            # A host has the cluster's networks only if its test copies this program to the others.
+            touch conclave-net; mount --bind "$1/conclave-net" conclave-net
             # A whiteout hides this machine's own state directory.
             mkdir -p var/lib/upper; mknod var/lib/upper/conclave c 0 0
             for f in etc var/lib usr/local; do
