@@ -16,7 +16,14 @@ struct ContentSpec {
     /// With this label set to `true`, an update with other data makes a new version. Swarm refuses such an update.
     static let rotationLabel = "conclave.rotate"
 
-    var json: JSON {
+    /// The secret or config that has this spec.
+    func objectJSON(id: String, meta: Meta?) -> JSON {
+        var object = JSONObject(apiID: id, meta: meta)
+        object["Spec"] = json
+        return .object(object)
+    }
+
+    private var json: JSON {
         var object: JSONObject = ["Name": .string(name), "Labels": labels.apiLabels.dockerJSON]
         if !data.isEmpty { object["Data"] = .string(Base64.text(data)) }
         for case (let key, let driver?) in [("Driver", driver), ("Templating", templating)] {
@@ -75,17 +82,13 @@ extension ContentSpec {
 extension ShownSecret {
     var apiJSON: JSON {
         let secret = secret ?? Secret()
-        var object = JSONObject(apiID: secret.id.description, meta: secret.meta)
-        object["Spec"] = ContentSpec(secret).json
-        return .object(object)
+        return ContentSpec(secret).objectJSON(id: secret.id.description, meta: secret.meta)
     }
 }
 
 extension ShownConfig {
     var apiJSON: JSON {
         let config = config ?? Config()
-        var object = JSONObject(apiID: config.id.description, meta: config.meta)
-        object["Spec"] = ContentSpec(config).json
-        return .object(object)
+        return ContentSpec(config).objectJSON(id: config.id.description, meta: config.meta)
     }
 }

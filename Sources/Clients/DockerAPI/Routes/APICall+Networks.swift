@@ -41,7 +41,7 @@ extension APICall {
         for user in try tolerating(.notFound, { try tasks(ListTasks { $0.services = shown.services }) }) ?? [] {
             guard let task = user.task, task.state == .running else { continue }
             for attached in task.networks where attached.address != 0 && attached.network?.id == shown.network?.id {
-                let address = "\(IPv4Address(attached.address))/\(attached.network?.prefix ?? 32)"
+                let address = (attached.network ?? Network()).apiText(ofAddress: attached.address)
                 var endpoint: JSONObject = ["Name": .string(task.containerName), "IPv4Address": .string(address)]
                 endpoint.fill("EndpointID MacAddress IPv6Address", with: "")
                 containers.append(user.containerID, .object(endpoint))

@@ -24,7 +24,7 @@ extension Network {
     }
 
     /// Always with a prefix: one address without it makes Traefik and Prometheus drop a whole list.
-    func apiText(ofAddress address: UInt32) -> String { "\(IPv4Address(address))/\(prefix == 0 ? 32 : prefix)" }
+    package func apiText(ofAddress address: UInt32) -> String { "\(IPv4Address(address))/\(prefix == 0 ? 32 : prefix)" }
 
     fileprivate var pools: [JSON] {
         guard let subnet else { return [] }

@@ -1,3 +1,4 @@
+import Bytes
 import DockerJSON
 import Model
 import Text
@@ -31,10 +32,7 @@ extension ShownTask {
     package var containerID: String {
         if let id = task?.status?.containerID, !id.isEmpty { return id }
         let id = task?.id ?? TaskID.none
-        return [id.high, id.low, id.high, id.low].map { word in
-            let digits = String(word, radix: 16)
-            return String(repeating: "0", count: 16 - digits.count) + digits
-        }.joined()
+        return String(repeating: Hex.text(id.bytes), count: 2)
     }
 
     private func statusJSON(_ status: TaskStatus, of task: StoredTask) -> JSON {
