@@ -45,6 +45,28 @@ import Testing
         #expect(step(.wake, at: 35) == ["left"] && core.nextWake == nil)
     }
 
+    @Test func `an engine that has not noticed an end is asked until it knows the exit code`() {
+        step(.seen(sighting(pid: 1)), at: 1)
+        #expect(!core.awaitsExitCode(after: sighting(pid: 1)))
+        step(.processEnded(id, pid: 1), at: 2)
+        step(.seen(sighting(pid: 1)), at: 30)
+        #expect(core.awaitsExitCode(after: sighting(pid: 1)) && step(.wake, at: 40) == [])
+        var ended = sighting(pid: 0)
+        ended.crash = "crashed"
+        step(.seen(ended), at: 41)
+        #expect(!core.awaitsExitCode(after: ended))
+        // The container is removed before the verdict.
+        step(.seen(sighting(pid: 0)), at: 42)
+        #expect(step(.wake, at: 46) == ["web crashed", "left"])
+    }
+
+    @Test func `an engine that never notices an end does not keep the consumer on the roll`() {
+        step(.seen(sighting(pid: 1)), at: 1)
+        step(.processEnded(id, pid: 1), at: 2)
+        for second: UInt64 in 3...91 { step(.seen(sighting(pid: 1)), at: second) }
+        #expect(step(.wake, at: 92) == ["left"])
+    }
+
     @Test func `late events of an earlier process are ignored`() {
         step(.seen(sighting(pid: 5)), at: 5)
         step(.stopping(id, Timestamp(seconds: 4)), at: 6)

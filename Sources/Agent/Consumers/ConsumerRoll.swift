@@ -2,7 +2,7 @@ import Model
 
 /// The consumers that run on a node, and the verdict on each that ends.
 ///
-///     seen with a process ──▶ running ──process ends──▶ ended ──its engine or systemd says how, or 30 s──▶ gone
+///     seen with a process ──▶ running ──process ends──▶ ended ──its engine or systemd says how, or is silent──▶ gone
 ///
 /// An ended consumer stays on the roll until the verdict, so that no rollout takes a crash for a folder that is unused.
 package struct ConsumerRoll {
@@ -30,6 +30,8 @@ package struct ConsumerRoll {
         /// Set once the process has ended.
         var verdictDue: Moment?
         var crash: String?
+        /// Until then the verdict waits for an engine that answers, but has not noticed the end.
+        var patienceEnd: Moment?
     }
 
     private var entries: [ConsumerID: Entry] = [:]
@@ -40,6 +42,8 @@ package struct ConsumerRoll {
     /// How long a busy engine may take to tell of an end, and its event may come after its inspection.
     private static let verdictTime = Duration.seconds(30)
     private static let eventTime = Duration.seconds(5)
+    /// Less than the agent waits for the check of a folder.
+    private static let patience = Duration.seconds(90)
     /// As for tasks: a consumer that was failing before must run this long to count as sound again.
     private static let recoveryTime = Duration.seconds(5)
     /// Longer than the delay of a restart, and than a stop's grace period.
@@ -56,16 +60,28 @@ package struct ConsumerRoll {
         (byFolder[folder] ?? []).sorted().compactMap { self[$0] }
     }
 
+    /// Whether the consumer's process has ended, and its engine did not know how yet. It must be asked again, since its
+    /// event may never come.
+    package func awaitsExitCode(after seen: Sighting) -> Bool {
+        entries[seen.id]?.verdictDue != nil && (seen.pid != 0 || seen.isPassing)
+    }
+
     package mutating func step(_ event: Event, at now: Moment) -> [Effect] {
         switch event {
-        case .seen(let seen): return seen.pid == 0 ? noteAbsence(seen, at: now) : notePresence(seen, at: now)
+        case .seen(let seen):
+            if awaitsExitCode(after: seen), let end = entries[seen.id]?.patienceEnd {
+                entries[seen.id]?.verdictDue = min(end, now + Self.verdictTime)
+            }
+            return seen.pid == 0 ? noteAbsence(seen, at: now) : notePresence(seen, at: now)
         case .stopping(let id, let time):
             if isAboutPresentProcess(id, time) { entries[id]?.stopEnd = now + Self.failureMemory }
             return []
         // Nothing tells why it ended, and a needless rollback is the lesser harm.
         case .processEnded(.process(let pid), _): return strike(.process(pid), crash: "has ended", at: now)
         case .processEnded(let id, let pid):
-            if self[id]?.pid == pid { awaitVerdict(id, until: now + Self.verdictTime) }
+            guard self[id]?.pid == pid else { return [] }
+            awaitVerdict(id, until: now + Self.verdictTime)
+            entries[id]?.patienceEnd = now + Self.patience
             return []
         case .ended(let id, let crash, let time):
             return isAboutPresentProcess(id, time) ? strike(id, crash: crash, at: now) : []
@@ -101,7 +117,7 @@ package struct ConsumerRoll {
     private mutating func noteAbsence(_ seen: Sighting, at now: Moment) -> [Effect] {
         if case .unit = seen.id { return strike(seen.id, crash: seen.crash, at: now) }
         // Only the engine's events tell whether the end was asked for.
-        entries[seen.id]?.crash = seen.crash
+        if let crash = seen.crash { entries[seen.id]?.crash = crash }
         awaitVerdict(seen.id, until: now + (seen.isPassing ? Self.verdictTime : Self.eventTime))
         return []
     }

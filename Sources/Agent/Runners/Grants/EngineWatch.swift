@@ -18,8 +18,12 @@ final class EngineWatch {
     private var pause = EngineWatch.shortestPause
     private var isListing = false
     private var hasAnswered = false
+    /// When the last stream ended: the next one begins with the events since.
+    private var streamEnd: Timestamp?
     private var queue: [String] = []
     private var inspecting: Set<String> = []
+    /// The containers that will be inspected again in a moment.
+    private var undecided: Set<String> = []
 
     private static let shortestPause = Duration.seconds(1)
     private static let longestPause = Duration.seconds(60)
@@ -40,6 +44,7 @@ final class EngineWatch {
         guard exchange(&isOn, with: isWanted) != isWanted else { return }
         timer.take()?.cancel()
         stream.take()?.cancel()
+        streamEnd = nil
         queue = []
         survey(within: .zero)
     }
@@ -81,16 +86,18 @@ final class EngineWatch {
         var filters: JSONObject = ["type": ["container"]]
         if !engine.isPodman { filters["event"] = ["start", "kill", "die", "destroy", "health_status"] }
         // The list may be answered before the stream is open.
-        let query = [("since", "\(time.wallClock.seconds)"), ("filters", JSON.object(filters).text)]
+        let query = [("since", "\((streamEnd ?? time.wallClock).seconds)"), ("filters", JSON.object(filters).text)]
         let request = HTTPRequest(.get, "events", query: query.map { (name: $0.0, value: $0.1) })
         pause = Self.shortestPause
         stream = engine.requestStream(request, silence: nil) { [weak self] event in
             guard let self else { return }
             switch event {
-            case .head, .drained: break
+            case .head: streamEnd = nil
+            case .drained: break
             case .body(let bytes): for event in parser.parseEvents(bytes) { noteEvent(event) }
             case .ended, .failed:
                 stream = nil
+                streamEnd = streamEnd ?? time.wallClock
                 survey(within: Self.shortestPause * 2)
             }
         }
@@ -123,11 +130,22 @@ final class EngineWatch {
     private func noteInspection(of id: String, _ answer: EngineAnswer) {
         inspecting.remove(id)
         switch answer {
-        case .success(let found): runner.noteSighting(runner.reader.sighting(of: id, inspected: found))
+        case .success(let found):
+            let seen = runner.reader.sighting(of: id, inspected: found)
+            runner.noteSighting(seen)
+            if runner.roll.awaitsExitCode(after: seen) { inspectLater(id) }
         case .failure(let error) where error.status == 404: runner.noteSighting(Sighting(.container(id), name: id))
         case .failure: survey(within: Self.shortestPause * 5)
         }
         inspect([])
+    }
+
+    private func inspectLater(_ id: String) {
+        guard undecided.insert(id).inserted else { return }
+        time.after(.milliseconds(500)) { [weak self] in
+            self?.undecided.remove(id)
+            self?.inspect([id])
+        }
     }
 
     /// Starts a container that the engine has given up for lack of its folder, unless its owner has acted since.
