@@ -14,7 +14,7 @@ enum KeyCommands {
             Show the public half of the cluster's root key, or rotate that key.
 
             After --rotate every node gets a certificate under the new root, while its tasks keep running. The command \
-            waits for that, for at most --timeout; a node that is away gets its certificate when it returns. All join \
+            waits for that, for two minutes or --timeout; a node that is away gets its certificate when it returns. All join \
             tokens change with the root.
             """,
         examples: [Example("conclave swarm ca --rotate", "Replace the root and every node's certificate")],
@@ -52,7 +52,7 @@ enum KeyCommands {
             Replace the keys that protect secrets, links and the managers' disks, while the cluster keeps running.
 
             Without an option that names a key, all four are replaced; the unlock key only if autolock is on. The \
-            command waits, for at most --timeout, until every node that is in touch uses the new keys. A new unlock key \
+            command waits, for two minutes or --timeout, until every node that is in touch uses the new keys. A new unlock key \
             is always printed. "conclave swarm ca --rotate" replaces the root key.
             """,
         examples: [

@@ -14,7 +14,7 @@ enum RoleCommands {
             Make workers managers.
 
             A new manager gets the cluster's keys and log, and votes once it has caught up. The command waits for that, \
-            for at most --timeout. A node that is away becomes a manager when it returns.
+            for two minutes or --timeout. A node that is away becomes a manager when it returns.
             """,
         examples: [Example("conclave node promote host2 host3", "Go from one manager to three")],
         flags: [detach], arguments: [nodes]
