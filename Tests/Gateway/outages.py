@@ -59,5 +59,6 @@ class Outages(Case):
         finally:
             for name in ("m1", "m2"):
                 self.hosts.start_daemon(name)
+        self.hosts.leader()
         self.docker(f"service create -d --name again --replicas 0 {IDLE}")
         eventually(lambda: self.task.answers("/services/again"), "a new view")

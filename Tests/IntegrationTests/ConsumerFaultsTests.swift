@@ -125,6 +125,7 @@ final class ConsumerFaultsTests {
     }
 
     private func theFolderOutlivesItsGrant() throws {
+        try hosts.awaitConsumers("app")
         try hosts.must(1, "printf wrong | conclave secret create wrong -")
         let refused = try hosts.run(1, "conclave grant update --secret-add source=wrong,target=password db")
         #expect(refused.code == 11 && refused.output.contains("verify failed"), "\(refused.output)")

@@ -26,7 +26,8 @@ struct ConsumerPagesTests {
         #expect(try hosts.rotate(to: "oops").output.contains("container third: exit code 1"))
         try checkWritableMount(on: hosts)
         let fatal = try hosts.rotate(to: "key-fatal", monitor: "1m").output
-        #expect(fatal.contains("container third exited with code 3"), "\(hosts.rig.cluster.log("w1"))")
+        let seen = try hosts.run(2, "podman ps -a; podman events --stream=false --since 5m | tail").output
+        #expect(fatal.contains("container third exited with code 3"), "\(seen)\(hosts.rig.cluster.log("w1"))")
     }
 
     private func checkSwarmsMounts(on hosts: ConsumerHosts) throws {

@@ -14,7 +14,7 @@ struct SourcesTests {
             echo 'lease() { echo $1 >$CONCLAVE_OUTPUT/handle; touch $leases/$1; }; . $CONCLAVE_SECRETS/code' >>obtain
             echo 'rm -f "$leases/$CONCLAVE_HANDLE"' >>retire; chmod 755 obtain retire
             """)
-        cluster.flags = ["--hook-dir", hooks, "--hook-timeout", "5s"]
+        cluster.flags = ["--hook-dir", hooks, "--hook-timeout", "\(Int(scaled(3)))s"]
         try cluster.form(managers: ["m1"])
     }
 

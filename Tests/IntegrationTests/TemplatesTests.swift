@@ -86,7 +86,10 @@ struct TemplatesTests {
         let tasks = try site.ask("service ps -q api")
         try site.ask("\(update) other -", input: "canary\0", fails: true, saying: "zero byte")
         #expect(try site.ask("service ps -q api") == tasks)
-        try site.ask("service ps --no-trunc lost", saying: "secret target 1 not found")
+        #expect(
+            try eventually {
+                try site.cluster.ask("service ps --no-trunc lost").output.contains("secret target 1 not found")
+            })
         try site.ask("service rm lost")
         try site.ask("\(update) other -", input: "canary4\n")
         try site.ask("exec api.1 printenv URL", saying: "a:canary4@b")

@@ -25,6 +25,7 @@ struct Main {
                 "listen", nil, "string", "Socket to serve on, unless systemd passes one",
                 standard: "unix:///run/docker/plugins/\(GrantedFolder.driver).sock"),
             .text("state-dir", nil, "path", "Folder for the volumes' names", standard: "/var/lib/conclave-volumes"),
+            .number("wait", nil, "Seconds that a mount waits for its values, from 1 to 60", standard: "3"),
             .text(
                 "host", "H", "string", "The daemon's socket for grants",
                 standard: "unix:///run/conclave/\(GrantedFolder.socketName)"),
@@ -57,10 +58,14 @@ struct Main {
             }
             return path
         }
+        guard let wait = parsed.number("wait"), (1...60).contains(wait) else {
+            throw parsed.failure(parsed.text("wait") ?? "", of: "wait", "must be from 1 to 60")
+        }
         let (path, host, loop) = (try socketPath("listen"), try socketPath("host"), Loop())
         do throws(SystemError) {
             let plugin = try Plugin(
-                loop, host: "unix://\(host)", records: VolumeRecords(in: parsed.text("state-dir") ?? ""))
+                loop, host: "unix://\(host)", records: VolumeRecords(in: parsed.text("state-dir") ?? ""),
+                wait: .seconds(wait))
             try HTTPServer(
                 loop, socket: listeningSocket(at: path), bodyBytes: VolumeDriver.callBytes, handler: plugin.serve)
         } catch {

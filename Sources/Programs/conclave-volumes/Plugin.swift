@@ -15,12 +15,13 @@ final class Plugin {
     private var driver: VolumeDriver
 
     /// How long the daemon may wait for values. While Docker starts, its whole API waits for a mount.
-    private static let waitMilliseconds: UInt64 = 3000
-    /// For a daemon that hangs. Podman gives up after 5 s, and would not show the reason.
-    private static let answerLimit = Duration.seconds(4)
+    private let wait: Duration
+    /// For a daemon that hangs. By default Podman gives up after 5 s, and would not show the reason.
+    private var answerLimit: Duration { wait * 4 / 3 }
 
     /// - Parameter host: the daemon's socket.
-    init(_ loop: Loop, host: String, records: VolumeRecords) throws(SystemError) {
+    init(_ loop: Loop, host: String, records: VolumeRecords, wait: Duration) throws(SystemError) {
+        self.wait = wait
         self.loop = loop
         self.host = host
         self.records = records
@@ -50,13 +51,13 @@ final class Plugin {
             $0.grant = folder.grant
             $0.volume = folder.volume
             $0.release = releases
-            $0.waitMilliseconds = Self.waitMilliseconds
+            $0.waitMilliseconds = wait.milliseconds
         }
         let connection = ControlConnection(loop, dialling: host)
-        let timer = loop.after(Self.answerLimit) {
+        let timer = loop.after(answerLimit) {
             connection.closeConnection(Failure(.timedOut, "conclaved does not answer"))
         }
-        connection.sendRequest(Request(.claimFolder(claim), timeout: Self.answerLimit)) { result in
+        connection.sendRequest(Request(.claimFolder(claim), timeout: answerLimit)) { result in
             timer.cancel()
             defer { connection.closeConnection() }
             switch result {

@@ -52,7 +52,7 @@ final class ConsumerHosts: Hosts {
     func startPlugin(_ host: Int) throws {
         try must(
             host,
-            ": >~/plugin.log; setsid conclave-volumes --state-dir ~/volumes >~/plugin.log 2>&1 </dev/null & echo $! >~/plugin.pid"
+            ": >~/plugin.log; setsid conclave-volumes --state-dir ~/volumes --wait \(Int(min(20, scaled(3)))) >~/plugin.log 2>&1 </dev/null & echo $! >~/plugin.pid"
         )
         try waitFor(host, "grep 'serving on' ~/plugin.log")
     }
