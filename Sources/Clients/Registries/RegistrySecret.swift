@@ -26,11 +26,7 @@ package enum RegistrySecret {
     package static func secretName(_ place: String, stack: String? = nil) -> String {
         let name = (stack.map { "\($0)_" } ?? "") + "registry-" + String(place.map { ":/".contains($0) ? "-" : $0 })
         guard name.utf8.count > 64 else { return name }
-        // FNV-1a.
-        let hash = name.utf8.reduce(0xcbf2_9ce4_8422_2325) { (hash: UInt64, byte) in
-            (hash ^ UInt64(byte)) &* 0x100_0000_01b3
-        }
-        return "\(name.prefix(50))-\(String(hash, radix: 36))"
+        return "\(name.prefix(50))-\(String(name.stableHash, radix: 36))"
     }
 
     package static func spec(_ registry: String, _ name: String) -> SecretSpec {

@@ -1,6 +1,7 @@
 import Bytes
 import DockerJSON
 import Model
+import Registries
 import Text
 import Wire
 
@@ -17,9 +18,7 @@ extension Network {
     }
 
     static func apiID(ofName name: String) -> String {
-        // FNV-1a.
-        let hash = name.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-        var generator = SplitMix(seed: hash)
+        var generator = SplitMix(seed: name.stableHash)
         return NetworkID(random: &generator).description
     }
 
