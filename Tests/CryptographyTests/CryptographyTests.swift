@@ -152,3 +152,21 @@ func `a length is padded to one of a few sizes`(count: Int, padded: Int) {
     do { try one.checkCommitment(two.commitment) } catch { isRefused = true }
     #expect(isRefused)
 }
+
+@Test func `copies of a generator never hand out the same prefetched bytes`() {
+    var one = SecureGenerator()
+    one.prefetch(100)
+    var other = one
+    let drawn = (0..<10).flatMap { _ in [Random.bytes(16, from: &one), Random.bytes(16, from: &other)] }
+    #expect(Set(drawn).count == 20 && !drawn.contains { $0.suffix(8).allSatisfy { $0 == 0 } })
+}
+
+@Test func `a remembered agreement is the computed one, for each peer`() throws {
+var random = SplitMix(seed: 1)
+let keys = (0..<3).map { _ in AgreementKey(random: &random) }
+for peer in keys + keys {
+let computed = SecretBox(try peer.agree(with: keys[0].publicKey))
+#expect(try keys[0].agree(withStatic: peer.publicKey) == computed)
+}
+#expect(throws: CryptographyError.weakKey) { try keys[0].agree(withStatic: .zero) }
+}

@@ -23,7 +23,7 @@ public final class SecretArena: Sendable {
     }
 
     /// The slot sizes; a larger value gets its own mapping.
-    private static let sizes = [256, 1024, 2048, 4096]
+    private static let sizes = [64, 256, 1024, 2048, 4096]
     private static let regionBytes = 65_536
     /// The free slots of each size.
     private let free = Mutex([[Slot]](repeating: [], count: sizes.count))

@@ -1,5 +1,6 @@
 import Bytes
 import CSodium
+import Synchronization
 
 /// The kernel's randomness; in a simulation, a stream derived from a seed.
 package struct SecureGenerator: RandomNumberGenerator, Sendable {
@@ -7,10 +8,27 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
     private var seed: UInt64?
     private var drawn: UInt64 = 0
 
+    private var stock: Stock?
+
+    /// Random bytes in locked memory. Copies of a generator share the count, so no byte is handed out twice.
+    private final class Stock: Sendable {
+        let bytes: SecretBytes
+        let taken = Atomic(0)
+
+        init(_ bytes: consuming SecretBytes) { self.bytes = bytes }
+    }
+
     package init() {}
 
     /// For simulations only: the seed reveals every value that is drawn.
     package init(insecureSeed seed: UInt64) { self.seed = seed }
+
+    /// Fetches the next `count` bytes, at least 1, in one system call. They stay in memory as long as the generator, which
+    /// should end with the work at hand.
+    package mutating func prefetch(_ count: Int) {
+        stock = nil
+        stock = Stock(Random.secret(count, from: &self))
+    }
 
     package mutating func next() -> UInt64 {
         var word: UInt64 = 0
@@ -20,6 +38,12 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
 
     /// Fills `buffer`, which is not empty, in one call.
     fileprivate mutating func fill(_ buffer: UnsafeMutableRawBufferPointer) {
+        if let stock {
+            let (start, end) = stock.taken.add(buffer.count, ordering: .relaxed)
+            if end <= stock.bytes.count {
+                return unsafe stock.bytes.borrow { unsafe buffer.copyMemory(from: .init(rebasing: $0[start..<end])) }
+            }
+        }
         Sodium.ensureInitialized()
         guard let seed else { return unsafe randombytes_buf(buffer.baseAddress!, buffer.count) }
         drawn += 1
@@ -32,6 +56,7 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
 /// Fills buffers with random bytes. Every function takes its generator, so that a simulation can repeat a run.
 package enum Random {
     /// Fills `buffer`; with `SecureGenerator`, in one call.
+    @specialized(where G == SecureGenerator)
     package static func fill<G: RandomNumberGenerator>(
         _ buffer: UnsafeMutableRawBufferPointer, from generator: inout G
     ) {

@@ -215,7 +215,7 @@ extension Handshake {
             let theirs = theirsIsEphemeral ? remoteEphemeral : remoteKey
         else { preconditionFailure("\(pattern.name) needs a key that was not given") }
         do throws(CryptographyError) {
-            let shared = try mine.agree(with: theirs)
+            let shared = try token == .ss ? mine.agree(withStatic: theirs) : SecretBox(mine.agree(with: theirs))
             unsafe shared.borrow { unsafe symmetric.mixKey($0) }
         } catch {
             throw .weakKey

@@ -45,6 +45,7 @@ package struct SealedDelivery: Message {
 
     package init() {}
 
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     package mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "suite", &suite)
         try coder.bytes(2, "message", &message)
