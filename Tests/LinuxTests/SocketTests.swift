@@ -91,6 +91,23 @@ import Testing
         pairs[0].server.close()
     }
 
+    @Test func `a crowd in the background is served again after each rest`() throws {
+        let loop = Loop()
+        loop.background?.crowd = 1
+        let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
+        let reader = Recorder()
+        server.startEvents(reader)
+        server.moveToBackground()
+        client.startEvents(Recorder())
+        for count in 1...3 {
+            client.write([Bytes([1])])
+            #expect(loop.wait { reader.content.count == count })
+        }
+        listener.close()
+        server.close()
+        client.close()
+    }
+
     @Test func `bytes for a paused peer stay pending, and the writer is told when they have drained`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))

@@ -9,16 +9,21 @@ import Platform
 /// one. The kernel reports them in rotation, so none starves.
 @safe
 final class BackgroundPolls {
+    private unowned let loop: Loop
     private let set: Poll
     private var polls: [Descriptor: Poll] = [:]
 
     /// The writes at the end of the turn take about as long again.
     private static let turnShare = Duration.milliseconds(4)
+    /// From this many descriptors on, an emptied set rests: waking for a single heartbeat costs more than answering it.
+    var crowd = 512
+    private static let rest = Duration.milliseconds(20)
 
     /// `nil`: the process is out of descriptors or memory.
     init?(_ loop: Loop) {
         let descriptor = cl_epoll_create()
         guard descriptor >= 0, let set = try? Poll(loop, descriptor) else { return nil }
+        self.loop = loop
         self.set = set
         set.ready = { [unowned self] _, _ in serveReady() }
         set.setInterest(read: true, write: false)
@@ -40,6 +45,12 @@ final class BackgroundPolls {
                 let ready = unsafe batch.prefix(Int(max(0, count))).map { (polls[$0.fd], $0) }
                 for (poll, found) in ready { poll?.deliverEvents(found.events, hasFailed: found.failed) }
             } while count == CL_EPOLL_BATCH && Loop.clock() < end
+            if count < CL_EPOLL_BATCH, polls.count >= crowd { beginRest() }
         }
+    }
+
+    private func beginRest() {
+        set.setMuted(true)
+        loop.after(Self.rest) { [set] in set.setMuted(false) }
     }
 }

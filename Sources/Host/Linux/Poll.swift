@@ -47,6 +47,12 @@ final class Poll {
         watchEvents((read ? CL_READABLE : 0) | (write ? CL_WRITABLE : 0) | (end ? CL_DISCONNECT : 0))
     }
 
+    /// Holds back the events of a descriptor that libuv watches, or lets them through again. The kernel keeps its watch:
+    /// to add one for an epoll set, it walks all of that set.
+    func setMuted(_ isMuted: Bool) {
+        _ = cl_epoll_change(unsafe uv_backend_fd(loop.uv), descriptor, events, isMuted ? CL_DISCONNECT : events)
+    }
+
     /// From now on the descriptor is served only within the background's share of a turn.
     func moveToBackground() {
         let wanted = interest

@@ -109,7 +109,9 @@ final class Stream: Connection {
         updateInterest()
     }
 
-    func moveToBackground() { poll.moveToBackground() }
+    func flushNow() { if !waitsForRoom { flushQueue() } }
+
+func moveToBackground() { poll.moveToBackground() }
 
     func endWriting() {
         guard !isEnding, !isClosing, !isClosed else { return }
