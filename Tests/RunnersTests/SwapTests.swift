@@ -47,6 +47,7 @@ struct SwapTests {
             if reads > seen {
                 now = now + .seconds(1)
                 seen = reads
+                files.collect(now: now)
             }
             do throws(RunnerError) {
                 try files.replace(pairs[(done + 1) % pairs.count], in: .secrets, now: now)

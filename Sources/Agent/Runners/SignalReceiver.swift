@@ -23,8 +23,10 @@ struct SignalReceiver {
 
         /// Skips malformed lines.
         init(parsing text: String) {
-            for line in text.split(separator: "\n") {
-                let parts = line.split(separator: "\t", maxSplits: 1)
+            // By bytes: finding the characters of all sixty lines takes longer than the kernel does to write them.
+            for line in text.utf8.split(separator: UInt8(ascii: "\n"))
+            where ["Name", "State", "Sig"].contains(where: { line.starts(with: $0.utf8) }) {
+                let parts = Substring(line).split(separator: "\t", maxSplits: 1)
                 guard parts.count == 2 else { continue }
                 switch parts[0] {
                 case "Name:": name = String(parts[1])

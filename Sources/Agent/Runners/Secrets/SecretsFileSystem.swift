@@ -119,8 +119,8 @@ package final class SecretsFileSystem {
     /// - Throws: `full` if the set does not fit beside the retained generations: call again after `retention`.
     package func stage(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
         guard files.count <= Self.maxFiles else { throw .refused("over \(Self.maxFiles) files in one task") }
-        collect(now: now)
         let needed = files.reduce(0) { $0 + Generations.cost($1.count) }
+        if usedBytes + needed > capacity { collect(now: now) }
         guard usedBytes + needed <= capacity else { throw .full(needed: needed, capacity: capacity) }
         return try trees[index(tree)].stage(files, in: try Folder(path(of: tree)))
     }
