@@ -7,7 +7,8 @@ import Store
 extension ClusterSimulation {
     /// Kills the leader while some or all managers' disks take longer for a write than the election timeout.
     ///
-    /// A new leader must commit an entry after a few writes, and stay leader even while a manager is replaced.
+    /// A new leader must commit an entry after a few writes, and stay leader even while a manager is replaced or the
+    /// network is slow too.
     package func electOnSlowDisks() throws(Failure) {
         thinking = 4_000_000
         try startCluster("--slow-disks --seed \(seed)")
@@ -25,8 +26,18 @@ extension ClusterSimulation {
         guard leaders.count == terms else { throw failure("the new leader has lost its term") }
         try replaceFollower(within: 60 + 100 * seconds)
         guard leaders.count == terms else { throw failure("the leader has lost its term to a change of the members") }
+        try slowDownNetwork()
+        guard leaders.count == terms else { throw failure("the leader has lost its term to a slow network") }
         heal()
         try settle()
+    }
+
+    /// For half a minute, each packet takes up to 150 ms.
+    private func slowDownNetwork() throws(Failure) {
+        let usual = (world.delays, world.isRough)
+        defer { (world.delays, world.isRough) = usual }
+        (world.delays, world.isRough) = (20_000...150_000, false)
+        try advanceSeconds(30)
     }
 
     private func replaceFollower(within seconds: UInt64) throws(Failure) {
