@@ -212,14 +212,19 @@ def main() -> None:
     parser.add_argument("peer", choices=parts)
     parser.add_argument("part", nargs="*", help="; ".join(f"{peer}: {', '.join(own)}" for peer, own in parts.items()))
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 64, 256], help="default 1 16 64 256")
+    parser.add_argument("--bytes", type=int, default=1024, help="of a value in updates and creations (default 1024)")
     parser.add_argument("--rounds", type=int, default=3, help="of each number of clients (default 3)")
-    parser.add_argument("--seconds", type=int, default=3, help="of a round (default 3)")
-    parser.add_argument("--losses", type=int, default=20, help="of each kind in failover (default 20)")
+    parser.add_argument("--seconds", type=int, default=10, help="of a round (default 10)")
+    parser.add_argument("--losses", type=int, help="of each of the three kinds (default 67; beside swarm 3)")
     options = parser.parse_args()
+    if options.losses is None:
+        options.losses = 67 if options.peer == "etcd" else 3
     if not set(options.part) <= set(parts[options.peer]):
         parser.error(f"the parts beside {options.peer} are {', '.join(parts[options.peer])}")
     if min(*options.clients, options.rounds, options.seconds, options.losses) < 1:
         parser.error("each number must be at least 1")
+    if not 8 <= options.bytes < 512_000:
+        parser.error("a value has from 8 to 511999 bytes")
     print(f"load {os.getloadavg()[0]:.2f}; {os.cpu_count()} processors; medians, with the lowest and the highest")
     for part in options.part or parts[options.peer]:
         if part == "failover":
@@ -231,7 +236,7 @@ def main() -> None:
             compare_writes(Case("updates", 64, size=100_000, keys=100), options.rounds, options.seconds)
         else:
             for clients in options.clients:
-                compare_writes(Case(part, clients), options.rounds, options.seconds)
+                compare_writes(Case(part, clients, options.bytes), options.rounds, options.seconds)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 // The etcd half of `Tools/bench --beside etcd`, through etcd's own client library.
 //
 //	load leader ADDRESS...    prints the leader's place among the addresses, once all members agree on it
-//	load write ADDRESS        tries a write every 50 ms until one succeeds
+//	load write ADDRESS        tries a write every 10 ms until one succeeds
 //	load [FLAG...] updates|creations ADDRESS PID...
 //	                          one round as in bench/Writes.swift; the PIDs are the members'
 package main
@@ -154,7 +154,7 @@ func main() {
 		fmt.Println(place)
 	case "write":
 		// A write that was forwarded to the lost leader is never answered, so the next one does not wait for it.
-		for client := connect(flag.Arg(1)); ; time.Sleep(50 * time.Millisecond) {
+		for client := connect(flag.Arg(1)); ; time.Sleep(10 * time.Millisecond) {
 			go func() {
 				if put(client, 0, []byte("value"), 5*time.Second) == nil {
 					os.Exit(0)
