@@ -27,6 +27,12 @@ struct LargeTableTests {
         #expect((1...ReplicatedStore.nodesPerTick).contains(countReady()))
         bench.grant(bench.tick())
         #expect(countReady() == rows.count)
+
+        // Without news the ticks examine few rows, and still find a difference that no hint has named.
+        for _ in 0..<3 { bench.grant(bench.tick()) }
+        bench.manager.presences[rows[7].id] = .absent
+        for _ in 0..<20 { bench.grant(bench.tick()) }
+        #expect(countReady() == rows.count - 1)
     }
 
     @Test func `the indexes check a joiner as the whole table does`() {

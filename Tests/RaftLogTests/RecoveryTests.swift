@@ -384,3 +384,13 @@ extension RecoveredLog {
             && left.configuration == right.configuration && left.damage == right.damage
     }
 }
+
+@Test(arguments: [UInt64(1), 64])
+func `a long snapshot is compressed to its end only if that saves much`(symbols: UInt64) throws {
+    var random = SplitMix(seed: 1)
+    let piece = SnapshotPieces.Piece(Bytes((0..<65_532).map { _ in UInt8(random.next() % symbols) }), isRaw: false)
+    let bench = Bench()
+    let mark = try bench.snapshot(1, pieces: Array(repeating: piece, count: 128))
+    let share = Double(try bench.snapshots.size(SnapshotFile.name(mark))) / Double(8 << 20)
+    #expect(symbols == 1 ? share < 0.05 : (0.85..<0.95).contains(share))
+}

@@ -228,3 +228,32 @@ extension Hand {
         }
     }
 }
+
+/// Earlier releases always take the second way, and must arrive at the same store.
+@Test(arguments: [UInt32(1), 2, 0], [false, true])
+func `a version that is completed as it is stored equals one that is rolled out afterwards`(keep: UInt32, isUsed: Bool)
+    throws
+{
+    var hand = try Hand(keep: keep, isUsed: isUsed)
+    var random = SplitMix(seed: UInt64(keep))
+    for _ in 0..<100 {
+        var change = VersionChange()
+        if random.next() % 3 == 0 {
+            change.rollout = RolloutSpec {
+                ($0.overlapMilliseconds, $0.stage) = (random.next() % 2, random.next() % 8 == 0)
+            }
+        }
+        let command = UpdateSecret { ($0.id, $0.change) = (hand.db.id, change) }
+        let sealed = ValueEnvelope { $0.digest = [UInt8(random.next() % 5)] }.encoded()
+        let at = ApplyContext(index: hand.store.index.next, time: Timestamp(seconds: 9), sealed: sealed)
+        var (one, other) = (hand.store, hand.store)
+        let outcome = try one.updateSecret(command, at)
+        let update = try other.changeSecret(command, at)
+        let expected = other.rollOut(update, change, ReplicatedStore.successOutcome(command.id, at), at)
+        #expect(outcome == expected && one.changes == other.changes && one.allSecrets == other.allSecrets)
+        #expect(one.weight == other.weight && one.releasableSources == other.releasableSources)
+        hand.run(.updateSecret(command), sealed: sealed)
+        hand.advance(to: .completed)
+        hand.advance(to: .rolledBack)
+    }
+}

@@ -162,7 +162,8 @@ extension RequestPlanner {
         throws(Failure) -> Planned
     {
         var planned = Planned(command: command, value: value, secret: secret)
-        planned.isTemplate = (spec ?? store.secret(secret)?.spec)?.templating == .golang
+        let held = store.sharedSecret(secret)
+        planned.isTemplate = (spec.map(\.templating) ?? held?.value.spec?.templating) == .golang
         if let recipe = change?.recipe, !recipe.isEmpty {
             guard !planned.isTemplate else { throw TemplateRules.madeByManager }
             guard value == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
@@ -170,12 +171,13 @@ extension RequestPlanner {
         } else if value.map({ $0.count >= StoreLimits.secretBytes }) ?? true {
             throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
         }
-        planned.repeatable = store.secret(secret).map { store.repeatableVersions(of: $0) } ?? []
+        planned.repeatable = held.map { store.repeatableVersions(of: $0.value) } ?? []
         return planned
     }
 
     private func plan(_ replace: ReplaceSecret) throws(Failure) -> Planned {
-        let secret = try store.findSecret(replace.reference)
+        let row = try store.findSharedSecret(replace.reference)
+        var secret: Secret { row.value }
         let change = replace.change ?? VersionChange()
         let hasValue = replace.value != nil || !change.recipe.isEmpty
         var command = UpdateSecret {

@@ -50,16 +50,16 @@ struct AssignmentPlan {
         self.node = node
         self.session = session
         self.store = store
-        var live = store.tasks(on: node)
-        live.removeAll { $0.hasEnded }
-        for task in live { networks.formUnion(task.addresses.map(\.networkID)) }
-        func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
-        let memory = store.node(node)?.description?.memoryBytes ?? 0
+        let live = store.taskIDs(on: node).compactMap(store.sharedTask).filter { !$0.value.hasEnded }
+        for row in live where !row.value.networks.isEmpty { networks.formUnion(row.value.addresses.map(\.networkID)) }
+        func isThere(_ task: TaskID) -> Bool { session.sent.tasks[task] != nil || observed[task]?.state != nil }
+        let memory = store.sharedNode(node)?.value.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
-        for task in live where task.needsValues { due[task.id] = store.versions(for: task) }
+        for row in live where row.value.needsValues { due[row.value.id] = store.versions(for: row.value) }
         let surplus = store.tasksOverMemory(due, room: room, isThere)
-        let level = session.claims.description?.level ?? 0
-        for task in live.inTurns(after: isThere) {
+        let level = session.claims.description?.value.level ?? 0
+        for row in live.inTurns(after: isThere) {
+            var task: StoredTask { row.value }
             let workItem = WorkItem(.assigning, task)
             if quarantine.omits(workItem) {
                 holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
@@ -98,7 +98,7 @@ struct AssignmentPlan {
         if owesSpec(task) { return changeFolder(task) }
         // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
         if task.needsValues { addFiles(of: task) }
-        add(task.withoutSpec)
+        add(task, withSpec: false)
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {
@@ -116,12 +116,14 @@ struct AssignmentPlan {
         add((try? task.filled(store, charging: &allowance)) ?? task)
     }
 
-    private mutating func add(_ task: StoredTask) {
+    private mutating func add(_ task: StoredTask, withSpec: Bool = true) {
         if task.isOfGrant {
-            content.revisions[task.id] = task.spec == nil ? session.sent.revisions[task.id] : task.serviceRevision
+            content.revisions[task.id] = withSpec ? task.serviceRevision : session.sent.revisions[task.id]
         }
         content.tasks[task.id] = task.desired
-        if session.sent.tasks[task.id] != task.desired || task.spec != nil { tasks.append(.task(task)) }
+        if withSpec || session.sent.tasks[task.id] != task.desired {
+            tasks.append(.task(withSpec ? task : task.withoutSpec))
+        }
     }
 
     private mutating func addFiles(of task: StoredTask) {
@@ -146,7 +148,7 @@ struct AssignmentPlan {
     /// Refuses a new task. A task that is already on its node keeps its current values, and can still be stopped.
     private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
         guard isThere else { return refused.append((task.id, reason)) }
-        add(task.withoutSpec)
+        add(task, withSpec: false)
         let sent = session.sent.versions[task.id]
         if let sent { addContents(sent, of: task.id) }
         for given in (due[task.id] ?? []).map(\.offered) where given.version != sent?[given.source]?.offered.version {
@@ -211,21 +213,21 @@ extension StoredTask {
     }
 }
 
-extension [StoredTask] {
+extension [Shared<StoredTask>] {
     /// The tasks already on the node, then the new ones, alternating between services, so that a large or costly
     /// service delays no other.
-    fileprivate func inTurns(after isThere: (TaskID) -> Bool) -> [StoredTask] {
-        let new = filter { !isThere($0.id) }
+    fileprivate func inTurns(after isThere: (TaskID) -> Bool) -> Self {
+        let new = filter { !isThere($0.value.id) }
         guard !new.isEmpty else { return self }
-        let present = filter { isThere($0.id) }
+        let present = filter { isThere($0.value.id) }
         var counts: [ServiceID: Int] = [:]
-        for task in present { counts[task.serviceID, default: 0] += 1 }
+        for task in present { counts[task.value.serviceID, default: 0] += 1 }
         // On a tie the service with the fewest new tasks goes first: a service whose tasks end at once never has any on
         // the node, and would always win.
-        let waiting = Dictionary(new.map { ($0.serviceID, 1) }, uniquingKeysWith: +)
+        let waiting = Dictionary(new.map { ($0.value.serviceID, 1) }, uniquingKeysWith: +)
         let turns = new.enumerated().map { index, task in
-            counts[task.serviceID, default: 0] += 1
-            return (counts[task.serviceID, default: 0], waiting[task.serviceID, default: 0], index)
+            counts[task.value.serviceID, default: 0] += 1
+            return (counts[task.value.serviceID, default: 0], waiting[task.value.serviceID, default: 0], index)
         }
         return present + turns.sorted(by: <).map { new[$2] }
     }

@@ -29,14 +29,17 @@ extension Dispatcher {
             flushDue(node)
         }
         guard !unsettled.isEmpty else { return }
-        let ranked = unsettled.compactMap { node in sessions[node].map { (rank: $0.rank, node: node) } }
+        let ranked = unsettled.compactMap { node in (sessions[node]?.rank).map { (rank: $0, node: node) } }
         for (_, node) in ranked.sorted(by: { $0.rank < $1.rank }) { flushDue(node) }
         returning.subtract(unsettled)
         returning.formUnion(ranked.map(\.node).filter { isDown($0, store) })
         unsettled = []
     }
 
-    mutating func markDirty(_ node: NodeID) {
+    /// Whether more nodes are owed an assignment than this turn has room for.
+package var hasBacklog: Bool { pacing.hasDeferred }
+
+mutating func markDirty(_ node: NodeID) {
         sessions[node]?.isDirty = true
         unsettled.insert(node)
     }
@@ -51,11 +54,12 @@ extension Dispatcher {
 
     /// Whether a node's assignment must be planned again: a batch of one task must not cost a plan for every node.
     private mutating func takeNews(of node: NodeID, _ store: ReplicatedStore) -> Bool {
-        guard let session = sessions[node] else { return false }
+        guard let unchecked = sessions[node]?.unchecked else { return false }
         sessions[node]?.unchecked = []
-        return session.isDirty
-            || session.unchecked.lazy.compactMap(store.task).contains {
-                $0.needsValues && store.versions(for: $0).isNews(after: session.sent.versions[$0.id], for: $0)
+        return sessions[node]?.isDirty == true
+            || unchecked.contains { id in
+                guard let task = store.sharedTask(id), task.value.needsValues else { return false }
+                return store.versions(for: task.value).isNews(after: sessions[node]?.sent.versions[id], for: task.value)
             }
     }
 
@@ -157,7 +161,7 @@ extension Dispatcher {
             case .value(let request):
                 guard let outcome = session.sealed[request.key] else { return changes }
                 // The store may have moved on since the plan: only what the task still needs is sent (D1).
-                let task = store.task(request.task)
+                let task = store.sharedTask(request.task)?.value
                 if let task, task.isOfGrant, !task.spec.secretIDs.contains(request.secret) {
                     session.sent.values.remove(request.key)
                 } else if let task, task.needsValues {
@@ -194,15 +198,9 @@ extension Dispatcher {
         _ node: NodeID, _ id: SessionID, _ values: [AssignedValue], _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
-        guard var session = sessions[node], session.id == id else { return }
-        session.isWaiting = false
-        for value in values {
-            session.sealed[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID, version: value.version)] =
-                value
+        guard sessions[node]?.id == id, let failed = sessions[node]?.takeSealed(values, within: Self.partBytes) else {
+            return
         }
-        let failed = session.unsealed(within: Self.partBytes)
-        for request in failed { session.sealed[request.key] = .some(nil) }
-        sessions[node] = session
         let refused = failed.map {
             ($0.task, "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened")
         }

@@ -108,7 +108,7 @@ extension Dispatcher {
     /// grow the table without bound.
     mutating func recordHeldVersions(_ versions: [HeldVersion], of node: NodeID, _ store: ReplicatedStore) {
         for version in versions {
-            guard let task = store.task(version.taskID), task.nodeID == node, !task.hasEnded,
+            guard let task = store.sharedTask(version.taskID)?.value, task.nodeID == node, !task.hasEnded,
                 task.spec.secretIDs.contains(version.secretID) && version.configID == .none
                     || task.spec.configIDs.contains(version.configID)
             else { continue }

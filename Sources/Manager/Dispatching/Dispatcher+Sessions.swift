@@ -26,7 +26,7 @@ extension Dispatcher {
             id: SessionID(random: &generator), channel: channel, sealKey: register.sealKey.copied())
         session.lapse = lapse(of: node, store, heardAt: now)
         session.restedAt = restedAt
-        session.claims = (address, register.description)
+        session.claims = (address, register.description.map { Shared($0) })
         if isDown(node, store) { session.kept = register.keptTasks }
         if register.description?.network?.unavailable.isEmpty == true { session.feed = NetworkFeed() }
         viewers.remove(node)
@@ -161,8 +161,8 @@ extension Dispatcher {
         guard let first = firstLapse, first <= now else { return }
         var down: [NodeID] = []
         for node in order {
-            guard let session = sessions[node], session.lapse <= now else { continue }
-            if let channel = session.channel { effects.append(.close(channel)) }
+            guard let lapse = sessions[node]?.lapse, lapse <= now else { continue }
+            if let channel = sessions[node]?.channel { effects.append(.close(channel)) }
             sessions[node] = nil
             demands[node] = nil
             returning.remove(node)
@@ -180,13 +180,13 @@ extension Dispatcher {
             if store.node(node)?.status?.state != .ready { forgetObserved(of: node, store) }
         }
         let firstWaitEnd = awaited.values.min().map { max($0, arrivals.end) }
-        firstLapse = [sessions.values.lazy.map(\.lapse).min(), firstWaitEnd].compactMap(\.self).min()
+        firstLapse = [sessions.slots.compactMap { $0?.lapse }.min(), firstWaitEnd].compactMap(\.self).min()
         if !down.isEmpty { effects.append(.presenceChanged(down)) }
     }
 
     package func presence(of node: NodeID) -> Presence {
         if let claims = sessions[node]?.claims {
-            return .registered(address: claims.address, claims.description, kept: sessions[node]?.kept ?? [])
+            return .registered(address: claims.address, claims.description?.value, kept: sessions[node]?.kept ?? [])
         }
         return awaited[node] == nil ? .absent : .awaited
     }

@@ -89,7 +89,7 @@ package struct Dispatcher {
     let quarantine: CrashQuarantine
     var generator: any RandomNumberGenerator & Sendable
     /// The sessions by node; iterated only in the order of `order`.
-    var sessions: [NodeID: WorkerSession] = [:]
+    var sessions = SessionTable()
     var order: [NodeID] = []
     /// The number of sessions that have entered `order`.
     var ranks = 0

@@ -48,7 +48,9 @@ struct Pacing {
         return true
     }
 
-    mutating func resumeDeferred() -> NodeID? { assignmentsLeft > 0 ? deferred.popFirst() : nil }
+    var hasDeferred: Bool { !deferred.isEmpty }
+
+mutating func resumeDeferred() -> NodeID? { assignmentsLeft > 0 ? deferred.popFirst() : nil }
 
     mutating func postpone(_ node: NodeID) { postponed.append(node) }
 

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Store
 
 /// One worker's session: its lease, and the assignment that it was sent.
 struct WorkerSession: Sendable {
@@ -31,7 +32,7 @@ struct WorkerSession: Sendable {
     /// The public key that the agent drew at its start; 32 bytes.
     let sealKey: Bytes
     /// Where the node registered from, and how it described itself.
-    var claims: (address: String, description: NodeDescription?) = ("", nil)
+    var claims: (address: String, description: Shared<NodeDescription>?) = ("", nil)
     /// The tasks that the node has kept while it was down; `nil`: it was not down, or its return is settled.
     var kept: [TaskID]?
     /// The index among the sessions, by their nodes' first registration.
@@ -67,6 +68,17 @@ struct WorkerSession: Sendable {
     /// Whether there may be something to send, and nothing to wait for.
     var isDue: Bool {
         channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty || feed?.isDue == true)
+    }
+
+    /// Takes the answer to `seal`, and returns the requests that it lacks.
+    mutating func takeSealed(_ values: [AssignedValue], within bytes: Int) -> [Dispatcher.SealRequest] {
+        isWaiting = false
+        for value in values {
+            sealed[ValueKey(task: value.taskID, secret: value.secretID, version: value.version)] = value
+        }
+        let failed = unsealed(within: bytes)
+        for request in failed { sealed[request.key] = .some(nil) }
+        return failed
     }
 
     /// The values that are still to be sealed among the next `bytes` of values.

@@ -46,6 +46,8 @@ package struct Renewals {
     /// Nodes that are asked at once, so that a new root does not fill the log's queue.
     static let maxAsked = 64
     private static let scanPause = Duration.seconds(1)
+    /// A scan that asks nobody is repeated only after this time for each node, if that is longer.
+    private static let restPerNode = Duration.milliseconds(3)
     private static let askPause = Duration.seconds(2)
     /// The pause for a node that only has its clock or its disk to report.
     private static let problemPause = Duration.seconds(10)
@@ -78,7 +80,9 @@ package struct Renewals {
     package mutating func step(_ event: Event, keys: ManagerKeys, _ view: some ManagerView) -> [Effect] {
         guard let cluster = view.store.cluster, cluster.keyState != nil else { return [] }
         switch event {
-        case .tick: return view.now >= nextScan || cursor != .none ? scanRows(cluster, view) : []
+        case .tick:
+            if Self.outvotedClock(view) != nil { scanSoon(view) }
+            return view.now >= nextScan || cursor != .none ? scanRows(cluster, view) : []
         case .changed:
             nextScan = .zero
             return []
@@ -90,6 +94,7 @@ package struct Renewals {
             asked[node] = (view.now, true)
             return renewReceived(renew, row, proven, cluster, keys, view)
         case .linked(let node, let serial):
+            scanSoon(view)
             // The handshake has shown the node this clock, which may be set before the next scan.
             if view.clockSkew(of: node) != nil { skewed.insert(node) }
             guard let row = view.store.node(node), underWay[node] == nil else { return [] }
@@ -124,9 +129,11 @@ package struct Renewals {
 // MARK: - Finding what is due
 
 extension Renewals {
+    private mutating func scanSoon(_ view: some ManagerView) { nextScan = min(nextScan, view.now + Self.scanPause) }
+
     private mutating func scanRows(_ cluster: Cluster, _ view: some ManagerView) -> [Effect] {
         let now = view.now
-        if cursor == .none { nextScan = now + Self.scanPause }
+        if cursor == .none { nextScan = now + max(Self.scanPause, Self.restPerNode * view.store.nodes.count) }
         if let complaint = Self.outvotedClock(view) {
             cursor = .none
             found = [:]
@@ -157,6 +164,7 @@ extension Renewals {
             room -= 1
             effects.append(askNode(row, cluster, view))
         }
+        if !asked.isEmpty || !underWay.isEmpty { scanSoon(view) }
         guard cursor == .none else { return effects }
         problems = found
         found = [:]

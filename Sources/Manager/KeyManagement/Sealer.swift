@@ -13,6 +13,9 @@ package struct Sealer: Sendable {
     let epoch: UInt32
     let key: SecretBox
 
+    /// What an envelope or a delivery draws at most: IDs, keys and nonces.
+    package static let randomBytes = 96
+
     /// `nil`: `keys` have no payload key of `epoch`.
     package init?(_ clusterID: ClusterID, keys: ClusterKeyring, epoch: UInt32) {
         guard let key = keys.payloadKeys.key(of: epoch) else { return nil }

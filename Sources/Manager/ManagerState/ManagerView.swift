@@ -87,7 +87,7 @@ extension ManagerView {
         actor.kind = .local
         actor.uid = uid
         actor.gid = gid
-        actor.host = store.node(identity.nodeID).map(store.shownName) ?? identity.name
+        actor.host = store.sharedNode(identity.nodeID).map { store.shownName($0.value) } ?? identity.name
         return actor
     }
 

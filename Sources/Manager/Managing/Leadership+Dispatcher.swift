@@ -1,4 +1,5 @@
 import ClientAPI
+import Cryptography
 import Dispatching
 import KeyManagement
 import Link
@@ -112,6 +113,7 @@ extension Leadership {
             let generator = environment.makeGenerator()
             environment.work.job { () -> [AssignedValue] in
                 var generator = generator
+                generator.prefetch(part.count * Sealer.randomBytes)
                 return part.compactMap { request in
                     sealer.sealDelivery(
                         request.envelope, of: request.secret, version: request.version, to: request.task,

@@ -101,11 +101,16 @@ package final class Leadership {
             default: concernsPlanner = true
             }
         }
-        if manager.store.level >= FeatureLevel.networks { stepDispatcher(.objectsChanged(changes.map(\.object))) }
+        if manager.store.level >= FeatureLevel.networks, changes.contains(where: { $0.object.kind != .secret }) {
+            stepDispatcher(.objectsChanged(changes.map(\.object)))
+        }
         stepDiscovery(.storeChanged)
-        if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
+        if sources.contains(where: manager.store.hasTasks) { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
-        if concernsPlanner || sources.contains(where: manager.store.mayRelease) { stepPacer(.changed) }
+        guard concernsPlanner || sources.contains(where: manager.store.mayRelease) else { return }
+guard dispatcher.hasBacklog else { return stepPacer(.changed) }
+// An entry that concerns that many nodes has filled this turn, and its plan is as large.
+environment.time.after(.zero) { [weak self] in self?.stepPacer(.changed) }
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {

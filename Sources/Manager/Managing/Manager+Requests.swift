@@ -153,8 +153,9 @@ extension Manager {
                 && plan.repeatable.allSatisfy { $0.sealed.count <= 2 * Self.sealedOnLoop.bytesEach }
         }
         rest = rest.dropFirst(quick.count)
+        var generator = environment.makeGenerator()
+        if !quick.isEmpty { generator.prefetch(quick.count * Sealer.randomBytes) }
         for order in quick {
-            var generator = environment.makeGenerator()
             stepRequests(.sealed(order.number, sealer?.sealPlanned(order.plan, from: &generator) ?? .noKeys))
         }
         while !rest.isEmpty {

@@ -29,10 +29,10 @@ extension Member {
     func rotateLog() {
         let (writer, key) = (writer, keys.current)
         writing.submit(
-            { (Result { () throws(LogError) in try writer.rotateKey(to: key) }, writer.segmentCount) },
-            done: { [weak self] result, segments in
+            { (Result { () throws(LogError) in try writer.rotateKey(to: key) }, writer.storedBytes) },
+            done: { [weak self] result, bytes in
                 guard let self, !isStopped else { return }
-                logBytes = UInt64(segments * LogLimits.segmentBytes)
+                logBytes = bytes
                 switch result {
                 case .success(let progress): stepStorage(.logRotated(progress))
                 case .failure(.full):

@@ -47,7 +47,7 @@ extension Member {
                 do throws(LogError) {
                     try writer.append(batch)
                     if batch.snapshot != nil { try writer.recycleSegments(keeping: spares) }
-                    return (nil, UInt64(writer.segmentCount * LogLimits.segmentBytes), writer.wantsSpare)
+                    return (nil, writer.storedBytes, writer.wantsSpare)
                 } catch {
                     return (error, 0, false)
                 }
@@ -69,7 +69,7 @@ extension Member {
 
     /// Whether a snapshot frees enough segments to keep them for reuse; those still unused after a while are removed.
     private func keepBusySpares() -> Bool {
-        guard logBytes >= 8 * LogLimits.segmentBytes, !persistence.isFull, turnDone == nil else { return false }
+        guard logBytes >= 8 * writer.segmentBytes, !persistence.isFull, turnDone == nil else { return false }
         busySparesTimer?.cancel()
         busySparesTimer = environment.time.after(.seconds(15)) { [weak self] in
             guard let self, !isStopped else { return }
@@ -95,6 +95,7 @@ extension Member {
     private func makeRoom() {
         let writer = writer
         runOnLogThread { () throws(LogError) in try writer.removeUnfinishedSpare() }
+        runOnLogThread { () throws(LogError) in try writer.removeBusySpares() }
         let files = snapshots
         snapshotting.submit({ logError { () throws(LogError) in try SnapshotCopy.removeAll(files) } }, done: { _ in })
     }

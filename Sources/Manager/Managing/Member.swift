@@ -12,7 +12,9 @@ import Wire
 package protocol MemberEvents: AnyObject {
     /// Sends a message to another member; it may be lost.
     func sendRaftMessage(_ message: RaftMessage)
-    /// An entry was applied.
+    /// The loop is about to be busy, so the messages sent so far should leave now.
+func flushRaftMessages()
+/// An entry was applied.
     func entryApplied(_ applied: Applied)
     /// The store was replaced by a snapshot.
     func storeRestored()
@@ -21,6 +23,10 @@ package protocol MemberEvents: AnyObject {
     func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void)
     /// Ends the process with this failure, because the member can't continue.
     func haltProcess(_ failure: Failure)
+}
+
+extension MemberEvents {
+package func flushRaftMessages() {}
 }
 
 /// Drives a manager's part in consensus: the cores of consensus and storage, their threads, and the store.
@@ -138,7 +144,7 @@ package final class Member {
         writing = environment.work.makeSerial("log", bound: Self.writesBound)
         snapshotting = environment.work.makeSerial("snapshots", bound: Self.snapshotsBound)
         damage = log.damage
-        logBytes = UInt64(writer.segmentCount * LogLimits.segmentBytes)
+        logBytes = writer.storedBytes
         if let damage {
             logger.error(
                 "part of the log is damaged; missing entries will be fetched from the other managers",
@@ -319,6 +325,8 @@ extension Member {
     private static let deposed = Failure(.notLeader, "another manager is now the leader")
 
     private func applyEntries(_ entries: [Entry]) {
+// The other members store and apply while this one does.
+if entries.count >= 4 { events?.flushRaftMessages() }
         var bytes = 0
         for entry in entries {
             bytes += entry.weight

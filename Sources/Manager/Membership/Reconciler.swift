@@ -68,6 +68,11 @@ package struct Reconciler {
     /// The wait after a refusal: a full disk would otherwise cost a proposal for every node at every tick.
     static let refusalPause = Duration.milliseconds(500)
 
+    /// The rows of a tick once the whole table was examined after the last news.
+    private static let restingRows = 32
+
+    /// The rows that were examined since the last news.
+    private var quietRows = 0
     private var isBootstrapping = false
     private var isRaisingLevel = false
     /// The row with which the next tick begins: a large table takes several ticks.
@@ -92,10 +97,13 @@ package struct Reconciler {
 
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event, _ view: some ManagerView) -> [Effect] {
+        let quiet = exchange(&quietRows, with: 0)
         switch event {
         case .tick:
             guard view.store.cluster != nil else { return reconcileBootstrap(view) }
-            let rows = view.store.nextNodes(from: &cursor)
+            let count = quiet < view.store.nodes.count ? ReplicatedStore.nodesPerTick : Self.restingRows
+            let rows = view.store.nextNodes(count, from: &cursor)
+            if view.now >= pausedUntil { quietRows = quiet + rows.count }
             return reconcileStatuses(of: rows, view) + reconcileAddresses(of: rows, view) + reconcileMembers(view)
                 + reconcileKeys(view) + reconcileLevel(view)
         case .keysChanged:

@@ -131,7 +131,12 @@ extension Planner {
                 guard let rollout = store.rollouts[id] else { break }
                 for step in rollout.steps { due.formUnion(store.restartingServices(for: step.source)) }
                 // An update that was deployed with the rollout fails with it.
-                if !rollout.state.isForward { due.formUnion(store.followingServices(of: rollout)) }
+                guard !rollout.state.isForward else { break }
+                // A completion changes nothing for services whose tasks all take their versions in place.
+                let isInPlace =
+                    rollout.state == .completed && !rollout.steps.contains { store.hasFixedVersions($0.source) }
+                due.formUnion(
+                    store.followingServices(of: rollout).filter { !isInPlace || store.service($0)?.isGrant == true })
             default: break
             }
         }
@@ -184,7 +189,7 @@ extension Planner {
         }
         // Ended tasks show up as changes of the store.
         for id in news {
-            guard let task = store.task(id) else { continue }
+            guard let task = store.sharedTask(id)?.value else { continue }
             let service = task.serviceID
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false
             if isNewImage || watched.contains(service) || store.isOutdated(task) { due.insert(service) }

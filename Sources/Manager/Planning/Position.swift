@@ -9,12 +9,13 @@ struct Position: Hashable, Comparable {
     var volume = ""
 
     static func < (left: Position, right: Position) -> Bool {
-        (left.slot, left.node, left.volume) < (right.slot, right.node, right.volume)
+        if left.slot != right.slot { return left.slot < right.slot }
+        return left.node == right.node ? left.volume < right.volume : left.node < right.node
     }
 }
 
 extension Position {
-    init(_ task: StoredTask) {
+    init(_ task: borrowing StoredTask) {
         slot = task.slot
         node = task.boundNode
         volume = task.volume

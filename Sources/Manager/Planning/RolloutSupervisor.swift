@@ -7,23 +7,6 @@ import Wire
 /// All state is read from the rollout, the tasks and the ledger, so that a new leader carries on where the old one
 /// stopped. `Manual.docc/Contributors/Rollouts.md` has the states and the rules.
 struct RolloutSupervisor {
-    /// The tasks of one position that follow the rollout's secrets and configs, including ended ones.
-    struct RolloutSlot {
-        let position: RolloutPosition
-        var tasks: [StoredTask] = []
-        /// The position's tasks of other specs, which follow none of them.
-        var others: [StoredTask] = []
-        /// Whether one of `tasks` has ended by itself. Most positions have none, and each search copies their tasks.
-        var hasOwnEnd = false
-
-        mutating func add(_ task: StoredTask, isFollower: Bool) {
-            if isFollower { tasks.append(task) } else { others.append(task) }
-            if isFollower, RestartSupervisor.endedByItself(task) { hasOwnEnd = true }
-        }
-
-        /// All tasks, oldest first.
-        var history: [StoredTask] { (others + tasks).byAge }
-    }
 
     /// Where a position that the rollout has reached stands.
     private struct Verdict {
@@ -32,6 +15,9 @@ struct RolloutSupervisor {
         var ends = TaskEnds.Verdict.none
         /// Whether a live task has the versions, or is waited for.
         var hasLiveTask = false
+        var batch = (index: Index.zero, isSettled: false)
+        /// From when the position is monitored, unless it is behind.
+        var monitorStart = Timestamp.zero
 
         /// Whether the position vouches for the versions: its task lives, or has started and ended well with them.
         var hasTried: Bool {
@@ -70,23 +56,7 @@ struct RolloutSupervisor {
             $0.state = rollout.state
         }
         services = view.store.followingServices(of: rollout)
-        slots = services.flatMap { Self.slots(of: $0, following: sources, view.store, created: created) }
-    }
-
-    private static func slots(
-        of service: ServiceID, following sources: Set<Source>, _ store: ReplicatedStore, created: [StoredTask]
-    ) -> [RolloutSlot] {
-        var byPosition: [Position: RolloutSlot] = [:]
-        var follows: [Revision: Bool] = [:]
-        func add(_ task: StoredTask) {
-            let isFollower = follows[task.serviceRevision] ?? !task.spec.references(following: sources).isEmpty
-            follows[task.serviceRevision] = isFollower
-            byPosition[Position(task), default: RolloutSlot(position: RolloutPosition(task))].add(
-                task, isFollower: isFollower)
-        }
-        for id in store.taskIDs(of: service) { if let task = store.task(id) { add(task) } }
-        for task in created where task.serviceID == service { add(task) }
-        return byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
+        slots = services.flatMap { RolloutSlot.all(of: $0, following: sources, view, created: created) }
     }
 
     /// The progress to commit; `nil`: there is none now.
@@ -112,8 +82,8 @@ struct RolloutSupervisor {
             [RolloutSlot](), [RolloutSlot](), [RolloutSlot](), [RolloutSlot]()
         )
         for slot in slots where rollout.batch(of: slot.position) == nil && !hasOnlyLateJobTasks(slot) {
-            guard let task = slot.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
-                if slot.tasks.contains(where: \.isPlaced) { starting.append(slot) }
+            guard let task = slot.followers.first(where: { $0.value.isPlaced && isSound($0.value) })?.value else {
+                if slot.hasPlaced { starting.append(slot) }
                 continue
             }
             let reactions = view.store.reactingFiles(of: task.spec, following: sources).compactMap(\.reaction)
@@ -132,7 +102,9 @@ struct RolloutSupervisor {
     /// A job goes on starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
     /// begin during the rollout get the versions when it completes.
     private func hasOnlyLateJobTasks(_ slot: RolloutSlot) -> Bool {
-        slot.tasks.allSatisfy { !$0.isPlaced || $0.jobIteration > 0 && $0.creation > rollout.attempt }
+        slot.followers.allSatisfy {
+            !$0.value.isPlaced || $0.value.jobIteration > 0 && $0.value.creation > rollout.attempt
+        }
     }
 
     /// Whether a task runs and its end would count against a version; see `TaskEnds`.
@@ -144,22 +116,22 @@ struct RolloutSupervisor {
     // MARK: - Forward
 
     private mutating func superviseBatches() {
-        let reached = slots.compactMap { slot in rollout.batch(of: slot.position).map { (slot: slot, batch: $0) } }
-        let verdicts = reached.map { evaluateSlot($0.slot, in: $0.batch) }
+        var verdicts: [Verdict] = []
+        verdicts.reserveCapacity(slots.count)
+        for slot in slots {
+            if let batch = rollout.batch(of: slot.position) { verdicts.append(evaluateSlot(slot, in: batch)) }
+        }
         let isSettled = !verdicts.contains { $0.isBehind }
         progress.settles = isSettled && rollout.batches.last?.settled == .zero
-        let dirty = dirtySlots
+        let dirty = verdicts.count == slots.count ? [] : dirtySlots
         let stages =
-            zip(reached, verdicts).map { one, verdict -> Batches.Stage in
-                if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                let starts = one.slot.tasks.compactMap {
-                    $0.isPlaced ? monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen) : nil
-                }
-                return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
+            verdicts.map { verdict -> Batches.Stage in
+                verdict.isBehind || !verdict.batch.isSettled && !isSettled
+                    ? .underWay : .settled(verdict.monitorStart, runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
         recordFailures(failures)
-        let tried = zip(reached, verdicts).filter { $1.hasTried }.map(\.0.batch.index)
+        let tried = verdicts.compactMap { $0.hasTried ? $0.batch.index : nil }
         let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
@@ -257,7 +229,14 @@ struct RolloutSupervisor {
         case .failed(let task, let reason):
             verdict.failure = verdict.failure ?? view.store.taskFailure(of: task, reason)
         }
-        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.tasks[0].name }
+        verdict.batch = (batch.index, batch.settled != .zero)
+        verdict.monitorStart = settleTime(of: batch)
+        for row in slot.followers where !verdict.isBehind && row.value.isPlaced {
+            verdict.monitorStart = max(
+                verdict.monitorStart, monitorStart(of: row.value, in: batch, isWatched: ends.isOpen))
+        }
+        guard !rollout.troubles.isEmpty else { return verdict }
+        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.followers[0].value.name }
         return verdict
     }
 
@@ -266,7 +245,7 @@ struct RolloutSupervisor {
     private mutating func awaitsReplacement(of ended: StoredTask, in slot: RolloutSlot, within milliseconds: UInt64)
         -> Bool
     {
-        guard ended.desired != .remove, !slot.tasks.contains(where: \.isPlaced) else { return false }
+        guard ended.desired != .remove, !slot.hasPlaced else { return false }
         let end = view.status(ended).since
         let due = slot.tasks.filter(\.isActive).map(\.startAfter).reduce(end, max)
         // The delay counts from the plan that saw the end.
@@ -281,28 +260,33 @@ struct RolloutSupervisor {
         let firstTry = (slot.hasOwnEnd ? index : nil).flatMap { index in
             slot.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
         }
-        for task in slot.tasks where task.isAlive && view.loss(task) != .gone {
-            guard task.isPlaced else {
-                if isAwaited(task, in: slot) { verdict.isBehind = true }
-                continue
-            }
-            switch view.deliveryStatus(of: sources, by: task) {
-            case .behind where firstTry.map { $0 < task.creation } == true: break
-            case .behind:
-                verdict.isBehind = true
-                verdict.hasLiveTask = !view.isUnattended(task)
-                behind.insert(task.id)
-            case .confirmed: verdict.hasLiveTask = !view.isUnattended(task)
-            case .failed(let reason): verdict.failure = view.store.taskFailure(of: task, reason)
-            }
-        }
+        for row in slot.followers { judgeIfLive(row.value, in: slot, firstTry: firstTry, &verdict) }
         return verdict
+    }
+
+    private mutating func judgeIfLive(
+        _ task: StoredTask, in slot: RolloutSlot, firstTry: Index?, _ verdict: inout Verdict
+    ) {
+        guard task.isAlive, !slot.hasLoss || view.loss(task) != .gone else { return }
+        guard task.isPlaced else {
+            if isAwaited(task, in: slot) { verdict.isBehind = true }
+            return
+        }
+        switch view.deliveryStatus(of: sources, by: task) {
+        case .behind where firstTry ?? Index(.max) < task.creation: break
+        case .behind:
+            verdict.isBehind = true
+            verdict.hasLiveTask = !view.isUnattended(task)
+            behind.insert(task.id)
+        case .confirmed: verdict.hasLiveTask = !view.isUnattended(task)
+        case .failed(let reason): verdict.failure = view.store.taskFailure(of: task, reason)
+        }
     }
 
     /// Whether a task that is stopping, or has no node, is part of a replacement that the rollout waits for. Otherwise a
     /// position could pass its batch while no program is there to try the version.
     private mutating func isAwaited(_ task: StoredTask, in slot: RolloutSlot) -> Bool {
-        let isVacant = rollout.state != .rollingBack && !slot.tasks.contains(where: \.isPlaced)
+        let isVacant = rollout.state != .rollingBack && !slot.hasPlaced
         guard isVacant || task.spec.restartsOnChange || !task.frozen.isEmpty else { return false }
         guard task.isActive else { return task.desired != .remove }
         // A task that every node has refused, and that replaces nothing, may wait for days.
@@ -346,7 +330,7 @@ struct RolloutSupervisor {
 
     private var lostTasks: some Sequence<StoredTask> {
         let begun = rollout.meta?.specRevision ?? .zero
-        return slots.lazy.flatMap(\.tasks).filter { [view] task in
+        return slots.lazy.filter(\.hasLoss).flatMap(\.tasks).filter { [view] task in
             task.hasEnded ? task.state == .orphaned && task.meta?.revision ?? .zero > begun : view.loss(task) == .gone
         }
     }

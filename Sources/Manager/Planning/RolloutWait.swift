@@ -20,9 +20,9 @@ struct RolloutWait: Sendable {
         if let wakeAt, wakeAt <= view.time { return false }
         var hasNews = false
         for id in news {
-            guard let task = view.store.task(id), services.contains(task.serviceID) else { continue }
+            guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }
             hasNews = true
-            switch view.deliveryStatus(of: sources, by: task) {
+            switch view.deliveryStatus(of: sources, by: task.value) {
             case .failed: return false
             case .confirmed: behind.remove(id)
             case .behind: break

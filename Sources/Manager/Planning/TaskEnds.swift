@@ -50,8 +50,8 @@ struct TaskEnds {
     ///   - isMonitored: whether a task ended before its batch's monitoring did.
     ///   - first: the service's first position, which stands in for one that had no task before the batch.
     func evaluate(
-        _ slot: RolloutSupervisor.RolloutSlot, isMonitored: (StoredTask) -> Bool,
-        first: () -> RolloutSupervisor.RolloutSlot?
+        _ slot: RolloutSlot, isMonitored: (StoredTask) -> Bool,
+        first: () -> RolloutSlot?
     ) -> Verdict {
         guard slot.tasks.contains(where: hasBearing) else { return .none }
         let tasks = slot.history

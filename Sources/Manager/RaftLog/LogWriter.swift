@@ -16,11 +16,12 @@ package final class LogWriter: @unchecked Sendable {
         var firstIndex: Index
         var name: String
         var keyID: UInt32
+        var bytes: Int
     }
 
     let files: any SegmentFiles
     let identity: LogIdentity
-    let segmentBytes: Int
+    package let segmentBytes: Int
     var keys: LogKeys
     /// Whether both bounds pages and both pages of the tail are known to be sealed with the newest key.
     var arePagesRotated = false
@@ -138,6 +139,8 @@ package final class LogWriter: @unchecked Sendable {
 
     /// The number of segments in the folder, not counting spares.
     package var segmentCount: Int { segments.count }
+    /// Their size; those of earlier releases are larger.
+    package var storedBytes: UInt64 { UInt64(segments.reduce(0) { $0 + $1.bytes }) }
 
     // MARK: - Records
 
@@ -279,7 +282,8 @@ package final class LogWriter: @unchecked Sendable {
         }
         spares.removeFirst()
         isSpareRefused = false
-        segments.append(Kept(seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID))
+        segments.append(
+            Kept(seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID, bytes: header.bytes))
         current = segment
         offset = end
         nextSeq += 1

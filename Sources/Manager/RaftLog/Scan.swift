@@ -102,7 +102,8 @@ struct Scan {
             header.previousTag == writer.tag
         else { throw .forged(file: name, offset: 96) }
         writer.segments.append(
-            LogWriter.Kept(seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID))
+            LogWriter.Kept(
+                seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID, bytes: header.bytes))
         writer.nextOrdinal = header.firstOrdinal
         try scanRecords(bytes, seal, unreadable, end: end, isLast: isLast)
         // Never append to a segment whose size has changed, since it may lack space, or that has unreadable pages.

@@ -27,6 +27,9 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// The content of the next chunk, and whether any of it must never be compressed.
     private var gathered: [UInt8] = []
     private var hasRaw = false
+    /// The chunks that were compressed, and those that will not be, since the last one shrank too little.
+    private var deflatedChunks = 0
+    private var skippedChunks = 0
     /// Sealed chunks that are not written yet, and where they begin in the file.
     private var sealed: [UInt8] = []
     private var offset = 0
@@ -133,8 +136,14 @@ package final class SnapshotWriter: @unchecked Sendable {
         gathered.removeAll(keepingCapacity: true)
         hasRaw = false
         hash?.update(text)
-        if !isRaw {
+        if skippedChunks > 0 {
+            skippedChunks -= 1
+        } else if !isRaw {
             let deflated = deflater.deflate(text)
+            deflatedChunks += 1
+            // Compressing takes five times as long as storing. Beyond 4 MiB, that is spent only where it saves much: a long
+            // history is mostly IDs and digests.
+            if deflatedChunks > 64, deflated.count > text.count / 4 { skippedChunks = 15 }
             if deflated.count < text.count { return try sealChunk(.deflated, deflated, covers: text.count) }
         }
         try sealChunk(.plain, text, covers: text.count)

@@ -26,6 +26,14 @@ extension Dictionary where Value == Int {
     }
 }
 
+extension Dictionary {
+    /// The same within a group of counts, which is removed with its last key.
+    mutating func addCount<Inner>(_ change: Int, of inner: Inner, under key: Key) where Value == [Inner: Int] {
+        self[key, default: [:]].addCount(change, of: inner)
+        if self[key]?.isEmpty == true { self[key] = nil }
+    }
+}
+
 extension OrderedMap where Value == Present {
     /// The second keys that are paired with `first`, ascending.
     func secondKeys<First, Second>(of first: First, from lowest: Second) -> [Second]

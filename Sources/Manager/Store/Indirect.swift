@@ -1,25 +1,24 @@
 /// A large value behind one reference, which copies share until one of them changes.
 ///
-/// Cores take the store by value, many times for each request, and a copy retains every reference that it holds inline.
+/// A copy of a struct retains every reference that it holds inline. Read through `shared`, and write through `owned`.
 struct Indirect<Value: Sendable>: Sendable {
     /// Changed only through its last reference.
-    private final class Box: @unchecked Sendable {
+    final class Box: @unchecked Sendable {
         var value: Value
         init(_ value: Value) { self.value = value }
     }
 
-    private var box: Box
+    private(set) var shared: Box
 
-    init(_ value: Value) { box = Box(value) }
+    init(_ value: Value) { shared = Box(value) }
 
-    var value: Value {
-        @inline(__always) _read { yield box.value }
-        @inline(__always) _modify {
-            if !isKnownUniquelyReferenced(&box) { detach() }
-            yield &box.value
+    var owned: Box {
+        mutating get {
+            if !isKnownUniquelyReferenced(&shared) { detach() }
+            return shared
         }
     }
 
     @inline(never)
-    private mutating func detach() { box = Box(box.value) }
+    private mutating func detach() { shared = Box(shared.value) }
 }

@@ -4,14 +4,10 @@
 /// list of leaves (a pointer and a key each), and each change copies the leaf that it touches. So a snapshot of millions of
 /// objects costs nothing to take, and little to keep while the store changes. Ordered by key.
 package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
-    final class Box: Sendable {
-        let value: Value
-        init(_ value: Value) { self.value = value }
-    }
 
     struct Pair: Sendable {
         let key: Key
-        var box: Box
+        var box: Shared<Value>
     }
 
     static var leafCapacity: Int { 64 }
@@ -54,9 +50,9 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
             let place = place(of: key)
             switch (newValue, place.found) {
             case (let value?, true):
-                leaves[place.leaf][place.at].box = Box(value)
+                leaves[place.leaf][place.at].box = Shared(value)
             case (let value?, false):
-                insert(Pair(key: key, box: Box(value)), leaf: place.leaf, at: place.at)
+                insert(Pair(key: key, box: Shared(value)), leaf: place.leaf, at: place.at)
             case (nil, true):
                 leaves[place.leaf].remove(at: place.at)
                 if leaves[place.leaf].isEmpty {
@@ -70,11 +66,14 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         }
     }
 
-    /// A part of a value, without a copy of the whole: rows have dozens of references.
-    func read<Part>(_ key: Key, _ part: (borrowing Value) -> Part) -> Part? {
+    /// The value without a copy.
+    func shared(_ key: Key) -> Shared<Value>? {
         let place = place(of: key)
-        return place.found ? part(leaves[place.leaf][place.at].box.value) : nil
+        return place.found ? leaves[place.leaf][place.at].box : nil
     }
+
+    /// A part of a value, without a copy of the whole: rows have dozens of references.
+    func read<Part>(_ key: Key, _ part: (borrowing Value) -> Part) -> Part? { shared(key).map { part($0.value) } }
 
     /// The values of those `keys` that have one, in the same order.
     func values(of keys: [Key]) -> [Value] {
@@ -118,6 +117,7 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
 
     /// Calls `body` with each pair from `key` on, in order, while it returns true.
     package func scan(from key: Key, _ body: (Key, Value) -> Bool) {
+
         let start = place(of: key)
         var at = start.at
         for leaf in leaves.dropFirst(start.leaf) {

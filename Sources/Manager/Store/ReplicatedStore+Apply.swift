@@ -121,7 +121,7 @@ extension ReplicatedStore {
     private mutating func rememberRequest(_ proposal: Proposal, _ outcome: Outcome, _ index: Index) {
         let record = RequestRecord {
             $0.id = proposal.request
-            $0.digest = proposal.digest.copied()
+            $0.digest = proposal.digest
             $0.actor = Self.fingerprint(proposal.actor)
             $0.index = index
             $0.answer = outcome.encoded()

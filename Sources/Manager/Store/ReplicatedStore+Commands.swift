@@ -9,7 +9,7 @@ import Wire
 extension ReplicatedStore {
     mutating func executeCommand(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
         if case .bootstrap(let command) = command { return try bootstrap(command, at) }
-        guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
+        guard statedLevel != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
         switch command {
         case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
         case .createSecret(let command): return try create(command, at)

@@ -77,6 +77,12 @@ extension ReplicatedStore {
     /// simulator: it walks the whole store.
     package func checkInvariants() {
         if let fault = brokenInvariant() { preconditionFailure(fault) }
+        var counted = TaskIndexes()
+        for (_, task) in tasks where task.isAlive { counted.countReferences(of: task, 1) }
+        precondition(
+            counted.servicesBySource == indexes.tasks.servicesBySource
+                && counted.heldVersions == indexes.tasks.heldVersions,
+            "S1: the counts of the tasks' references differ from the tasks")
     }
 }
 

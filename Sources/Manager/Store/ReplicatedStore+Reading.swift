@@ -10,6 +10,10 @@ extension ReplicatedStore {
     package func config(_ id: ConfigID) -> Config? { configs[id] }
     package func service(_ id: ServiceID) -> Service? { services[id] }
     package func task(_ id: TaskID) -> StoredTask? { tasks[id] }
+
+    package func sharedNode(_ id: NodeID) -> Shared<Node>? { nodes.shared(id) }
+    package func sharedSecret(_ id: SecretID) -> Shared<Secret>? { secrets.shared(id) }
+    package func sharedTask(_ id: TaskID) -> Shared<StoredTask>? { tasks.shared(id) }
     package func node(of member: MemberID) -> Node? { nodeID(of: member).flatMap { nodes[$0] } }
 
     package func nodeID(of member: MemberID) -> NodeID? { indexes.nodes.byMember[member] }
@@ -38,12 +42,12 @@ extension ReplicatedStore {
     /// The rows that a scan examines in one tick: a few milliseconds of work.
     package static let nodesPerTick = 500
 
-    /// The next `nodesPerTick` nodes, ordered by ID. Moves `cursor` to the node after them, or to `.none` at the end.
-    package func nextNodes(from cursor: inout NodeID) -> [Node] {
+    /// The next `count` nodes, ordered by ID. Moves `cursor` to the node after them, or to `.none` at the end.
+    package func nextNodes(_ count: Int = nodesPerTick, from cursor: inout NodeID) -> [Node] {
         var (rows, next) = ([Node](), NodeID.none)
-        rows.reserveCapacity(min(nodes.count, Self.nodesPerTick))
+        rows.reserveCapacity(min(nodes.count, count))
         nodes.scan(from: cursor) { id, row in
-            if rows.count < Self.nodesPerTick { rows.append(row) } else { next = id }
+            if rows.count < count { rows.append(row) } else { next = id }
             return next == .none
         }
         cursor = next
@@ -104,6 +108,8 @@ extension ReplicatedStore {
         taskIDs(using: source).compactMap { tasks.read($0) { ($0.id, $0.nodeID) } }.filter { $0.node != .none }
     }
 
+    package func hasTasks(using source: Source) -> Bool { indexes.tasks.servicesBySource[source] != nil }
+
     /// The live tasks that name the secret or config, with or without a node.
     func taskIDs(using source: Source) -> [TaskID] {
         switch source {
@@ -127,10 +133,12 @@ extension ReplicatedStore {
     /// Finds a secret by full ID, then exact name, then ID prefix.
     ///
     /// - Throws: `notFound`, or `invalid` for an ambiguous prefix or name, with Swarm's messages.
-    package func findSecret(_ reference: String) throws(Failure) -> Secret {
-        if let id = SecretID(reference), let found = secrets[id] { return found }
-        if let id = indexes.secrets.byName[reference.folded], let found = secrets[id] { return found }
-        return try findByPrefix("secret", reference, secrets)
+    package func findSecret(_ reference: String) throws(Failure) -> Secret { try findSharedSecret(reference).value }
+
+    package func findSharedSecret(_ reference: String) throws(Failure) -> Shared<Secret> {
+        if let id = SecretID(reference), let found = secrets.shared(id) { return found }
+        if let id = indexes.secrets.byName[reference.folded], let found = secrets.shared(id) { return found }
+        return Shared(try findByPrefix("secret", reference, secrets))
     }
 
     /// The secret with this exact name, or `nil`.

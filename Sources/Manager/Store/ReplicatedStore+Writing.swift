@@ -10,15 +10,15 @@ extension ReplicatedStore {
     /// - Parameter spec: whether the spec's revision changes too; that of a new object always does.
     mutating func put<Object: StoredObject>(_ object: Object, _ at: ApplyContext, spec: Bool = false) {
         var object = object
-        let old = Object.rows(in: self)[object.rowKey]
-        var meta = Self.meta(old?.meta, at, spec: spec)
+        let old = Object.rows(in: self).shared(object.rowKey)
+        var meta = Self.meta(old?.value.meta, at, spec: spec)
         if old == nil, at.level >= FeatureLevel.networks { meta.stack = object.labelledStack }
         object.meta = meta
-        Object.replace(old, with: object, at: object.rowKey, in: &self)
         var change = Change(object.watchedAs, old == nil ? .created : .updated, name: object.name, at)
         object.describe(in: &change)
-        object.compare(with: old, in: &change)
+        object.compare(with: old?.value, in: &change)
         changes.append(change)
+        Object.replace(old?.value, with: object, at: object.rowKey, in: &self)
     }
 
     mutating func put(_ object: Cluster, _ at: ApplyContext, spec: Bool = false) {
@@ -30,8 +30,8 @@ extension ReplicatedStore {
 
     /// Stores the row and updates the indexes, without a new revision or a change for the watchers.
     mutating func putSilently<Row: StoredKind>(_ row: Row) {
-        let old = Row.rows(in: self)[row.rowKey]
-        Row.replace(old, with: row, at: row.rowKey, in: &self)
+        let old = Row.rows(in: self).shared(row.rowKey)
+        Row.replace(old?.value, with: row, at: row.rowKey, in: &self)
     }
 
     /// Stores a secret or a config; silently if there is no context.

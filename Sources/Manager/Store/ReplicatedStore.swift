@@ -9,6 +9,28 @@ import Wire
 ///
 /// Objects by ID and the request memory are saved; the indexes are derived from them and rebuilt by `StoreLoader`.
 package struct ReplicatedStore: Sendable {
+    /// Cores take the store by value many times for each request, so all that holds references is behind one.
+    private struct Contents: Sendable {
+        var configuration = Configuration()
+        var cluster: Cluster? { didSet { statedLevel = cluster?.level } }
+        var statedLevel: UInt32?
+        var nodes = OrderedMap<NodeID, Node>()
+        var secrets = OrderedMap<SecretID, Secret>()
+        var configs = OrderedMap<ConfigID, Config>()
+        var services = OrderedMap<ServiceID, Service>()
+        var tasks = OrderedMap<TaskID, StoredTask>()
+        var rollouts = OrderedMap<RolloutID, Rollout>()
+        var networks = OrderedMap<NetworkID, Network>()
+        var exposures = OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>()
+        var deployments = OrderedMap<DeploymentID, Deployment>()
+        var requests: RequestMemory
+        var audit = AuditTrail()
+        var indexes = Indexes()
+        var watched = ChangeRing()
+    }
+
+    private var contents: Indirect<Contents>
+
     /// The index of the last applied entry.
     package internal(set) var index = Index.zero
     package internal(set) var term = Term.zero
@@ -17,42 +39,75 @@ package struct ReplicatedStore: Sendable {
     /// The hash of every entry so far and its outcome; equal at equal indexes on all members.
     package internal(set) var stateHash: UInt64 = 0
     /// The last configuration of consensus that was applied.
-    package internal(set) var configuration = Configuration()
+    package internal(set) var configuration: Configuration {
+        get { contents.shared.value.configuration }
+        _modify { yield &contents.owned.value.configuration }
+    }
     /// `nil` before the cluster's first command.
     package internal(set) var cluster: Cluster? {
-        _read { yield storedCluster.value }
-        _modify { yield &storedCluster.value }
+        _read { yield contents.shared.value.cluster }
+        _modify { yield &contents.owned.value.cluster }
     }
-    private var storedCluster = Indirect<Cluster?>(nil)
-    package internal(set) var nodes = OrderedMap<NodeID, Node>()
-    package internal(set) var secrets = OrderedMap<SecretID, Secret>()
-    package internal(set) var configs = OrderedMap<ConfigID, Config>()
-    package internal(set) var services = OrderedMap<ServiceID, Service>()
-    package internal(set) var tasks = OrderedMap<TaskID, StoredTask>()
-    package internal(set) var rollouts = OrderedMap<RolloutID, Rollout>()
-    package internal(set) var networks = OrderedMap<NetworkID, Network>()
+    package internal(set) var nodes: OrderedMap<NodeID, Node> {
+        get { contents.shared.value.nodes }
+        _modify { yield &contents.owned.value.nodes }
+    }
+    package internal(set) var secrets: OrderedMap<SecretID, Secret> {
+        get { contents.shared.value.secrets }
+        _modify { yield &contents.owned.value.secrets }
+    }
+    package internal(set) var configs: OrderedMap<ConfigID, Config> {
+        get { contents.shared.value.configs }
+        _modify { yield &contents.owned.value.configs }
+    }
+    package internal(set) var services: OrderedMap<ServiceID, Service> {
+        get { contents.shared.value.services }
+        _modify { yield &contents.owned.value.services }
+    }
+    package internal(set) var tasks: OrderedMap<TaskID, StoredTask> {
+        get { contents.shared.value.tasks }
+        _modify { yield &contents.owned.value.tasks }
+    }
+    package internal(set) var rollouts: OrderedMap<RolloutID, Rollout> {
+        get { contents.shared.value.rollouts }
+        _modify { yield &contents.owned.value.rollouts }
+    }
+    package internal(set) var networks: OrderedMap<NetworkID, Network> {
+        get { contents.shared.value.networks }
+        _modify { yield &contents.owned.value.networks }
+    }
     /// Which nodes were ever entitled to which versions.
-    var exposures = OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>()
-    /// Stacks whose pieces wait to be published.
-    var deployments = OrderedMap<DeploymentID, Deployment>()
-    var requests: RequestMemory
-    var audit: AuditTrail {
-        _read { yield storedAudit.value }
-        _modify { yield &storedAudit.value }
+    var exposures: OrderedMap<CompositeKey<SecretID, NodeID>, Exposure> {
+        get { contents.shared.value.exposures }
+        _modify { yield &contents.owned.value.exposures }
     }
-    private var storedAudit = Indirect(AuditTrail())
+    /// Stacks whose pieces wait to be published.
+    var deployments: OrderedMap<DeploymentID, Deployment> {
+        get { contents.shared.value.deployments }
+        _modify { yield &contents.owned.value.deployments }
+    }
+    var requests: RequestMemory {
+        _read { yield contents.shared.value.requests }
+        _modify { yield &contents.owned.value.requests }
+    }
+    var audit: AuditTrail {
+        _read { yield contents.shared.value.audit }
+        _modify { yield &contents.owned.value.audit }
+    }
     /// Where the search for a new service's user ordinal begins.
     var nextOrdinal: UInt32 = 0
 
     // MARK: Derived
 
     var indexes: Indexes {
-        _read { yield storedIndexes.value }
-        _modify { yield &storedIndexes.value }
+        _read { yield contents.shared.value.indexes }
+        _modify { yield &contents.owned.value.indexes }
     }
-    private var storedIndexes = Indirect(Indexes())
     /// The changes of the most recent entries, for watchers; not saved.
-    var watched = ChangeRing()
+    var watched: ChangeRing {
+        get { contents.shared.value.watched }
+        _modify { yield &contents.owned.value.watched }
+    }
     /// The changes made so far by the entry that is being applied.
     var changes: [Change] = []
     /// The approximate bytes that values and configs take; bounded by `StoreLimits.stateBytes`.
@@ -61,8 +116,11 @@ package struct ReplicatedStore: Sendable {
     /// The cluster's key state, without a copy of the rest of the cluster.
     package var keyState: KeyState? { cluster?.keyState }
 
+    /// `cluster?.level`, without a copy of the cluster.
+    var statedLevel: UInt32? { contents.shared.value.statedLevel }
+
     /// The feature level that the cluster works at. The versions before never raised it, whatever they wrote.
-    package var level: UInt32 { max(cluster?.level ?? 0, FeatureLevel.lowest) }
+    package var level: UInt32 { max(statedLevel ?? 0, FeatureLevel.lowest) }
 
     /// Why a node that offers this level can't be a manager; `nil`: it can.
     package func lackOfLevel(_ offered: UInt32) -> String? {
@@ -71,5 +129,5 @@ package struct ReplicatedStore: Sendable {
 
     package init() { self.init(remembering: StoreLimits.requests) }
 
-    init(remembering capacity: Int) { requests = RequestMemory(capacity: capacity) }
+    init(remembering capacity: Int) { contents = Indirect(Contents(requests: RequestMemory(capacity: capacity))) }
 }

@@ -31,7 +31,7 @@ package struct WorkItem: Hashable, Sendable {
     }
 
     /// A work item for the spec that a task was made from: the task's successor would do the same harm.
-    package init(_ kind: Kind, _ task: StoredTask) { self.init(kind, task.serviceID, task.serviceRevision) }
+    package init(_ kind: Kind, _ task: borrowing StoredTask) { self.init(kind, task.serviceID, task.serviceRevision) }
 
     package var service: ServiceID { ID(high: object.high, low: object.low) }
     package var node: NodeID { ID(high: object.high, low: object.low) }

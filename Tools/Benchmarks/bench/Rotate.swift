@@ -68,7 +68,7 @@ struct Rotate {
             var (oldest, missing) = (UInt64(0), outputs)
             while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
                 // The tasks tell the time themselves; frequent looks would only take the processors from them.
-                cluster.pause(.milliseconds(50))
+                cluster.pause(.milliseconds(100))
                 while let last = missing.last, let age = Self.age(number, last) {
                     oldest = max(oldest, age)
                     missing.removeLast()
@@ -101,7 +101,7 @@ struct Rotate {
 
     /// The age that the task printed for value `number`; `nil` if it has not yet.
     private static func age(_ number: Int, _ output: String) -> UInt64? {
-        for line in smallFile(output).split(separator: "\n").reversed() {
+        for line in smallFile(output).suffix(64).split(separator: "\n").reversed() {
             let words = line.split(separator: " ")
             if words.count == 2, Int(words[0]) == number { return UInt64(words[1]) }
         }

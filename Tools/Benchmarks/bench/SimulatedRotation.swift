@@ -95,13 +95,14 @@ final class SimulatedRotation {
                     $0.spec = spec
                 }))
         while plan() {}
-        for task in bare.store.allTasks {
+        var generator = system.makeGenerator()
+for task in bare.store.allTasks {
             let report = TaskReport {
                 $0.taskID = task.id
                 $0.status = bare.status(.running)
             }
             let register = Register {
-                $0.sealKey = key.publicKey.bytes
+                $0.sealKey = AgreementKey(random: &generator).publicKey.bytes
                 $0.tasks = [report]
             }
             step(.registered(task.nodeID, task.nodeID.high, from: "", register))
@@ -125,11 +126,8 @@ final class SimulatedRotation {
     private func confirmAll() throws(Failure) {
         while !confirmations.isEmpty {
             for _ in 0..<100 { if let event = confirmations.popLast() { step(event) } }
-            while plan() {}
-            var isOver = false
-            loop.after(.zero) { isOver = true }
-            _ = loop.run { isOver }
-        }
+            planInTurns()
+}
         guard bare.store.activeRollouts.allSatisfy({ bare.store.rollouts[$0]?.state == .monitoring }) else {
             throw Failure(.integrity, "the rollout has not taken the confirmations")
         }
@@ -151,8 +149,21 @@ final class SimulatedRotation {
     private func commit(_ command: Command, sealed: Bytes) {
         timed { bare.apply(command, sealed: sealed) }
         step(.sourcesChanged([.secret(Self.secret)]))
-        while plan() {}
-    }
+if dispatcher.hasBacklog { endTurn() }
+planInTurns()
+}
+
+/// As in a daemon, where the next plan waits until the log has taken the last.
+private func planInTurns() {
+while plan() { endTurn() }
+endTurn()
+}
+
+private func endTurn() {
+var isOver = false
+loop.after(.zero) { isOver = true }
+_ = loop.run { isOver }
+}
 
     /// Returns whether there is more to plan.
     private func plan() -> Bool {
@@ -176,6 +187,7 @@ final class SimulatedRotation {
         case .seal(let node, let session, let requests):
             loop.job { [sealer, key, generator = system.makeGenerator()] in
                 var generator = generator
+                generator.prefetch(requests.count * Sealer.randomBytes)
                 return requests.compactMap {
                     sealer.sealDelivery(
                         $0.envelope, of: $0.secret, version: $0.version, to: $0.task, on: $0.node, sealKey: $0.sealKey,

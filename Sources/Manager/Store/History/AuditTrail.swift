@@ -56,9 +56,10 @@ struct AuditTrail: Sendable {
             chunk.begun = record.time
             openChunk(chunk)
         }
-        let stored = AuditPage { $0.records = [record] }.encoded()
-        openRecords.append(contentsOf: stored)
-        bytes += stored.count
+        let start = openRecords.count
+        AuditPage { $0.records = [record] }.append(to: &openRecords)
+        bytes += openRecords.count - start
+        if start == 0 { openRecords.reserveCapacity(Self.chunkBytes + 512) }
         record.previous = hash
         open.hash = record.hash
         open.count += 1
@@ -101,8 +102,8 @@ struct AuditTrail: Sendable {
     /// Age is measured against the earlier of the last two days that have records: a clock that is set to a wrong year
     /// for some hours must not erase the trail.
     private mutating func dropChunks(days: UInt32, maxBytes: Int) {
-        while let oldest = closed.first {
-            let (today, end) = (Self.day(open.begun), Self.day(oldest.latest) + UInt64(days))
+        while !closed.isEmpty {
+            let (today, end) = (Self.day(open.begun), Self.day(closed[0].latest) + UInt64(days))
             let isOld =
                 end < today && closed.last { Self.day($0.begun) != today }.map { end < Self.day($0.begun) } == true
             guard isOld || bytes > maxBytes else { return }

@@ -29,10 +29,46 @@ package struct RequestRecord: Message {
 ///
 /// A queue of chunks, shared with snapshots like a `OrderedMap`'s leaves, and an index of it that snapshots don't keep.
 struct RequestMemory: Sendable {
+    /// Records with their bytes side by side: buffers of their own would take twice the memory.
+    private struct Chunk: Sendable {
+        struct Row {
+            let id: RequestID
+            let actor: UInt64
+            let index: Index
+            let ends: (digest: Int, answer: Int, unknown: Int)
+        }
+
+        private(set) var rows: [Row] = []
+        private var bytes: [UInt8] = []
+
+        init() { rows.reserveCapacity(RequestMemory.chunkCount) }
+
+        mutating func append(_ record: RequestRecord) {
+            let ends = (add(record.digest), add(record.answer), add(Bytes(record.unknown.raw)))
+            rows.append(Row(id: record.id, actor: record.actor, index: record.index, ends: ends))
+        }
+
+        private mutating func add(_ part: Bytes) -> Int {
+            bytes += part
+            return bytes.count
+        }
+
+        subscript(place: Int) -> RequestRecord {
+            let (row, all) = (rows[place], Bytes(bytes))
+            return RequestRecord {
+                ($0.id, $0.actor, $0.index) = (row.id, row.actor, row.index)
+                $0.digest = all.slice((place == 0 ? 0 : rows[place - 1].ends.unknown)..<row.ends.digest)
+                $0.answer = all.slice(row.ends.digest..<row.ends.answer)
+                guard row.ends.unknown > row.ends.answer else { return }
+$0.unknown = UnknownFields(raw: all.slice(row.ends.answer..<row.ends.unknown).array)
+            }
+        }
+    }
+
     static let chunkCount = 1024
 
     /// All chunks are full except the first, which has lost `dropped` records, and the last.
-    private(set) var chunks: [[RequestRecord]] = []
+    private var chunks: [Chunk] = []
     private var dropped = 0
     private var places: [RequestID: UInt64] = [:]
     /// The sequence number of the first record, counted since the cluster began.
@@ -52,18 +88,17 @@ struct RequestMemory: Sendable {
     }
 
     mutating func append(_ record: RequestRecord) {
-        if chunks.last?.count ?? Self.chunkCount == Self.chunkCount {
-            chunks.append([])
-            chunks[chunks.count - 1].reserveCapacity(Self.chunkCount)
-        }
+        if (dropped + count).isMultiple(of: Self.chunkCount) { chunks.append(Chunk()) }
         chunks[chunks.count - 1].append(record)
         places[record.id] = first + UInt64(count)
         count += 1
         if count > capacity { dropFirst() }
     }
 
-    private mutating func dropFirst() {
-        let record = chunks[0][dropped]
+    mutating func reserveCapacity(_ count: Int) { places.reserveCapacity(count) }
+
+private mutating func dropFirst() {
+        let record = chunks[0].rows[dropped]
         places[record.id] = nil
         forgotten = record.index
         first += 1

@@ -15,7 +15,8 @@ extension Network: StoredObject {
             if let new { store.indexes.networks.byName[new.name] = id }
         }
         store.indexes.networks.replaceSubnet(old?.subnet, with: new?.subnet)
-        store.indexes.footprint.replace(spec: old?.spec, new?.spec)
+        store.indexes.footprint.countSpec(old?.spec, -1)
+        store.indexes.footprint.countSpec(new?.spec, 1)
         store.networks[id] = new
     }
 

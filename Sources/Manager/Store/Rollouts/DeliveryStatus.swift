@@ -26,7 +26,11 @@ extension ReplicatedStore {
         guard task.nodeID != .none else { return .behind("it has no node yet") }
         if let verdict = folderVerdict(of: sources, by: task, status, ledger: ledger) { return verdict }
         var deliveryStatus = status.state == .running ? DeliveryStatus.confirmed : .behind("it is not running yet")
-        for reference in task.spec.references(following: sources) {
+        var followed: [(source: Source, name: String)] = []
+        task.spec.forEachFile { source, pin, name in
+            if pin == 0, sources.contains(source) { followed.append((source, name)) }
+        }
+        for reference in followed {
             guard let due = dueVersion(of: reference.source, for: task) else { continue }
             let line = ledger.line(answering: due)
             if let line, line.stage == .failed {

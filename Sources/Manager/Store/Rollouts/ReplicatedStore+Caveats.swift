@@ -6,6 +6,7 @@ import Wire
 extension ReplicatedStore {
     /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
     package func caveats(of changes: [Change]) -> String {
+        guard changes.contains(where: { $0.object.kind != .secret }) else { return "" }
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {

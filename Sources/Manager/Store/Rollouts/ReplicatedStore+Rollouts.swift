@@ -9,17 +9,18 @@ extension ReplicatedStore {
     /// The rollouts that have not ended, by ID.
     package var activeRollouts: [RolloutID] { indexes.rollouts.active.map(\.key) }
 
-    package func activeRollout(of object: any Versioned) -> Rollout? {
-        object.standing.flatMap { rollouts[$0.rolloutID] }.flatMap { $0.state.hasEnded ? nil : $0 }
+    package func activeRollout(of object: any Versioned) -> Rollout? { activeRollout(object.standing) }
+
+    func activeRollout(_ standing: Standing?) -> Rollout? {
+        guard let id = standing?.rolloutID, indexes.rollouts.active[id] != nil else { return nil }
+        return rollouts[id]
     }
 
     /// The services whose specs or live tasks name one of a rollout's secrets and configs, by ID.
     package func followingServices(of rollout: Rollout) -> [ServiceID] {
         let sources = rollout.steps.map(\.source)
-        return Set(
-            sources.flatMap(serviceIDs(using:))
-                + sources.flatMap(taskIDs(using:)).compactMap { tasks.read($0) { $0.serviceID } }
-        ).sorted()
+        let running = sources.flatMap { indexes.tasks.servicesBySource[$0, default: [:]].keys }
+        return Set(sources.flatMap(serviceIDs(using:)) + running).sorted()
     }
 
     /// The services that restart their tasks for a change of some file, and name `source`.
@@ -91,10 +92,7 @@ extension ReplicatedStore {
             putRollout(rollout, at)
             return (rollout.id, false)
         }
-        let isWatched = moving.contains { object, to in
-            object.hasCredential(to) || activeRollout(of: object) != nil || !taskIDs(using: object.source).isEmpty
-        }
-        guard spec.stage || isWatched else {
+        guard spec.stage || moving.contains(where: { object, to in isWatched(object, to: to) }) else {
             for (object, to) in moving {
                 completeVersion(to, of: object.source, Rollout { $0.spec = spec }, isOfSet: moving.count > 1, at)
                 if versioned(object.source)?.meta?.revision != at.index { amend(object.source, at) { _ in } }
@@ -102,6 +100,11 @@ extension ReplicatedStore {
             return (.none, false)
         }
         return (beginRollout(to: moving.map { SourceVersion($0.object.source, $0.to) }, spec, at), false)
+    }
+
+    /// Whether a version needs a rollout, since a credential, another rollout or a task is concerned.
+    func isWatched(_ object: some Versioned, to version: UInt64) -> Bool {
+        hasTasks(using: object.source) || object.hasCredential(version) || activeRollout(object.standing)?.id != nil
     }
 
     private func isHeading(_ object: any Versioned, for version: UInt64, _ spec: RolloutSpec) -> Bool {
@@ -324,16 +327,27 @@ extension ReplicatedStore {
         }
     }
 
-    /// Writes to a version only if that changes it, since the first write copies all versions.
     private mutating func completeVersion(
         _ number: UInt64, ofRow row: (some Versioned & StoredKind)?, _ rollout: Rollout?, isOfSet: Bool,
         _ at: ApplyContext
     ) {
         guard var object = row else { return }
+        completeVersion(
+            number, in: &object, rollout?.spec, by: rollout?.id ?? .none, isOfSet: isOfSet,
+            wasRefused: rollout?.troubles.isEmpty == false, at)
+        putSilently(object)
+        noticeNewSeed(object.source, at)
+    }
+
+    /// Writes to a version only if that changes it, since the first write copies all versions.
+    func completeVersion(
+        _ number: UInt64, in object: inout some Versioned, _ spec: RolloutSpec?, by rollout: RolloutID = .none,
+        isOfSet: Bool = false, wasRefused: Bool = false, _ at: ApplyContext
+    ) {
         let hasHooks = object.versions.haveHooks
         var standing = object.standing ?? Standing()
         if number != object.completed {
-            let overlap = rollout?.spec?.overlapMilliseconds ?? 0
+            let overlap = spec?.overlapMilliseconds ?? 0
             standing.previous = object.completed
             standing.completed = number
             standing.overlapEnd = overlap == 0 ? .zero : at.time.adding(milliseconds: overlap)
@@ -343,15 +357,13 @@ extension ReplicatedStore {
                     object.versions[place].rolledBack = false
                 }
                 if isOfSet { object[version: number]?.joinSet(replacing: standing.previous, at) }
-                if hasHooks { object.keepCredential(of: standing.previous, rollout?.spec, at) }
+                if hasHooks { object.keepCredential(of: standing.previous, spec, at) }
             }
         }
-        standing.rolloutID = rollout?.id ?? .none
+        standing.rolloutID = rollout
         object.standing = standing
         // Tasks that refused the version still show the old one.
-        pruneVersions(&object, sparing: rollout?.troubles.isEmpty == false ? standing.previous : 0)
-        putSilently(object)
-        noticeNewSeed(object.source, at)
+        pruneVersions(&object, sparing: wasRefused ? standing.previous : 0)
     }
 
     /// Stores a rollout, and notes the versions that it entitles nodes to.

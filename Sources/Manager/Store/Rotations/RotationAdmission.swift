@@ -23,7 +23,7 @@ package struct RotationAdmission {
         case .createSecret(var create):
             create.change = try admitSpec(create.spec, of: create.id, create.change, absence)
             return .createSecret(create)
-        case .updateSecret(var update):
+        case .updateSecret(var update) where update.spec?.name != nil:
             update.change = try admitSpec(update.spec, of: update.id, update.change, absence)
             return .updateSecret(update)
         case .stagePiece(var stage):

@@ -60,9 +60,11 @@ struct ConfigIndexes: Sendable {
 
 extension Indexes {
     fileprivate mutating func replace(_ old: Config?, _ new: Config?) {
-        footprint.replace(spec: old?.spec, new?.spec)
+        footprint.countSpec(old?.spec, -1)
+        footprint.countSpec(new?.spec, 1)
         if let old { configs.byName[old.name.folded] = nil }
         if let new { configs.byName[new.name.folded] = new.id }
-        replaceVersioned(old, new)
+        if let old { markVersioned(old, nil) }
+        if let new { markVersioned(new, Present()) }
     }
 }

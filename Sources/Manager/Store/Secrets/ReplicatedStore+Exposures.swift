@@ -60,17 +60,17 @@ extension ReplicatedStore {
 
     mutating func recordExposures(to source: Source) {
         guard case .secret = source else { return }
-        for task in taskIDs(using: source).lazy.compactMap({ [tasks] in tasks[$0] }) {
-            recordExposures(of: task, to: source)
-        }
+        for task in taskIDs(using: source).compactMap(tasks.shared) { recordExposures(of: task.value, to: source) }
     }
 
     /// - Parameter source: `nil`: every secret of the task.
     mutating func recordExposures(of task: StoredTask, to source: Source? = nil) {
         guard task.needsValues, task.nodeID != .none else { return }
-        for reference in task.spec?.secrets ?? [] where source == nil || source == .secret(reference.secretID) {
-            guard let given = version(of: SourceReference(reference), for: task) else { continue }
-            let key = CompositeKey(reference.secretID, task.nodeID)
+        task.spec.forEachReference { named, pin, _ in
+            guard case .secret(let id) = named, source == nil || source == named,
+                let given = version(of: named, pin: pin, for: task)
+            else { return }
+            let key = CompositeKey(id, task.nodeID)
             var exposure =
                 exposures[key]
                 ?? Exposure {
@@ -81,8 +81,10 @@ extension ReplicatedStore {
             // Such a task may be asked to verify the due version without a further entry.
             let mayVerify = task.frozen[given.source] != nil && task.spec.verifiesBeforeRestart
             let due = mayVerify ? dueVersion(of: given.source, for: task) : nil
-            let isNew = (given.needed + [due?.version ?? 0]).map { exposure.addVersion($0) }
-            if isNew.contains(true) { exposures[key] = exposure }
+            var isNew = false
+            for number in [given.version, given.previous, given.next, due?.version ?? 0]
+            where exposure.addVersion(number) { isNew = true }
+            if isNew { exposures[key] = exposure }
         }
     }
 
@@ -112,6 +114,10 @@ extension Exposure {
     /// Returns whether the version is new; 0 is no version.
     fileprivate mutating func addVersion(_ number: UInt64) -> Bool {
         guard number != 0, !versions.contains(where: { $0.contains(number) }) else { return false }
+        if versions.last?.last == number - 1 {
+            versions[versions.count - 1].last = number
+            return true
+        }
         var joined: [VersionRange] = []
         for range
             in (versions + [

@@ -13,7 +13,7 @@ extension ReplicatedStore {
         let at = ApplyContext(index: index, time: time, sealed: sealed, level: level)
         let envelope: VersionContent? = sealed.isEmpty ? nil : .envelope(sealed)
         switch command {
-        case .updateSecret(let update): try checkHarmless(secrets[update.id], envelope, update.change, at)
+        case .updateSecret(let update): try checkHarmless(secrets.shared(update.id)?.value, envelope, update.change, at)
         case .updateConfig(let update):
             try checkHarmless(configs[update.id], update.data.isEmpty ? nil : .data(update.data), update.change, at)
         case .stagePiece(let stage):

@@ -20,9 +20,10 @@ extension ReplicatedStore {
         secret.id = command.id
         secret.spec = spec
         if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
-        try settleRotation(of: &secret, after: nil, command.change, at)
+        let mayRotate = secret.mayRotate || command.change?.rotate == true
+        if mayRotate { try settleRotation(of: &secret, after: nil, command.change, at) }
         put(secret, at, spec: true)
-        arrangeMembers(of: secret, after: nil, at)
+        if mayRotate { arrangeMembers(of: secret, after: nil, at) }
         var outcome = Self.successOutcome(secret.id, at)
         outcome.version = secret.completed
         // The first credential is made like every later one.
@@ -36,14 +37,19 @@ extension ReplicatedStore {
         if command.change?.retire == true, at.level >= FeatureLevel.sets {
             return try retireCredentials(of: command.id, at)
         }
-        let update = try changeSecret(command, at)
+        let update = try changeSecret(command, at, isAlone: true)
         return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
     }
 
     /// Stores a secret's new spec and version; no task gets that version yet.
-    mutating func changeSecret(_ command: UpdateSecret, _ at: ApplyContext) throws(Failure) -> VersionUpdate {
-        guard var secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
-        let before = secret
+    ///
+    /// - Parameter isAlone: whether the entry changes nothing else. A new version that needs no rollout is then completed here,
+    ///   which spares a second write of the row.
+    mutating func changeSecret(_ command: UpdateSecret, _ at: ApplyContext, isAlone: Bool = false) throws(Failure)
+        -> VersionUpdate
+    {
+        guard let before = secrets.shared(command.id) else { throw Self.notFound("secret", command.id) }
+        var secret = before.value
         try Self.checkRevision(command.expected, secret.meta?.specRevision ?? .zero, "secret", secret.name)
         if var spec = command.spec {
             spec.labels.followStack(of: secret.meta, at)
@@ -57,13 +63,29 @@ extension ReplicatedStore {
         } else if command.spec == nil, command.change == nil {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
-        let update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        var update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        let number = update.target.version
+        if isAlone, number > before.value.versions.lastNumber ?? .max, case .none = command.spec, !secret.mayRotate,
+            let change = command.change, !change.rotate, change.rollout?.stage != true, !isWatched(secret, to: number)
+        {
+            completeVersion(number, in: &secret, change.rollout ?? RolloutSpec(), at)
+            put(secret, at, spec: true)
+            noticeNewSeed(update.target.source, at)
+            update.isAsked = false
+        } else {
+            try putChanged(&secret, after: before.value, by: command, at)
+        }
+        return update
+    }
+
+    private mutating func putChanged(
+        _ secret: inout Secret, after before: Secret, by command: UpdateSecret, _ at: ApplyContext
+    ) throws(Failure) {
         try settleRotation(of: &secret, after: before, command.change, at)
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
         arrangeMembers(of: secret, after: before, at)
         if secret.hook != before.hook || secret.driverName != before.driverName { noticeHookChange(of: secret.id, at) }
-        return update
     }
 
     mutating func remove(_ command: RemoveSecret, _ at: ApplyContext) throws(Failure) -> Outcome {

@@ -10,7 +10,7 @@ import Wire
 extension ReplicatedStore {
     /// The templates that tasks with this reference have, or are on their way to.
     private func templatesInUse(by reference: SourceReference) -> [TemplateNames] {
-        guard let object = versioned(reference.source), object.versions.contains(where: { $0.template != nil }) else {
+        guard hasTemplate(reference.source), let object = versioned(reference.source) else {
             return []
         }
         let moving = activeRollout(of: object)?.steps[object.source].map { [$0.to] + $0.deployed.map(\.version) } ?? []
@@ -18,7 +18,17 @@ extension ReplicatedStore {
         return object.versions.filter { numbers.contains($0.number) }.compactMap(\.template)
     }
 
-    func hasTemplates(_ spec: TaskSpec?) -> Bool { spec.files.contains { !templatesInUse(by: $0).isEmpty } }
+    /// Whether any kept version is a template.
+    private func hasTemplate(_ source: Source) -> Bool {
+        let versions = keptVersions(of: source)
+        return versions.indices.contains { if case .some = versions[$0].template { true } else { false } }
+    }
+
+    func hasTemplates(_ spec: TaskSpec?) -> Bool {
+        var mayHave = false
+        spec.forEachFile { source, _, _ in mayHave = mayHave || hasTemplate(source) }
+        return mayHave && spec.files.contains { !templatesInUse(by: $0).isEmpty }
+    }
 
     /// Such a task tries its templates on the next versions, so that it is not stopped for a successor that can't start.
     func restartsForTemplate(_ spec: TaskSpec?) -> Bool {
@@ -63,11 +73,12 @@ extension ReplicatedStore {
 
     /// A running task's file may become a template on a node that would show it as it is.
     package func canFillIn(_ versions: [SourceVersion], on node: NodeID) -> Bool {
-        nodes[node]?.description?.level ?? 0 >= FeatureLevel.consumers
+        nodes.shared(node)?.value.description?.level ?? 0 >= FeatureLevel.consumers
             || versions.allSatisfy { given in templates(among: given).allSatisfy { $0 == given.previous } }
     }
 
     private func templates(among given: SourceVersion) -> [UInt64] {
+        guard hasTemplate(given.source) else { return [] }
         let object = versioned(given.source)
         return given.needed.filter { $0 != 0 && object?[version: $0]?.template != nil }
     }

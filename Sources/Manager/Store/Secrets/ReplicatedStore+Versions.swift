@@ -26,8 +26,10 @@ extension ReplicatedStore {
     /// The bytes of the versions that a task needs.
     package func contentBytes(of given: SourceVersion) -> Int {
         let versions = keptVersions(of: given.source)
-        return Set(given.needed).compactMap(versions.place).reduce(0) {
-            $0 + versions[$1].sealed.count + versions[$1].data.count
+        return versions.indices.reduce(0) { sum, place in
+            let number = versions[place].number
+            guard number == given.version || number == given.previous || number == given.next else { return sum }
+            return sum + versions[place].sealed.count + versions[place].data.count
         }
     }
 
@@ -48,9 +50,13 @@ extension ReplicatedStore {
     ///
     /// That is the pinned version; else the one that the task keeps for life; else the one that is due at its position.
     package func version(of reference: SourceReference, for task: StoredTask) -> SourceVersion? {
-        guard reference.pin == 0 else { return SourceVersion(reference.source, reference.pin) }
-        guard var due = dueVersion(of: reference.source, for: task) else { return nil }
-        if let frozen = task.frozen[reference.source]?.version, frozen != due.version {
+        version(of: reference.source, pin: reference.pin, for: task)
+    }
+
+    func version(of source: Source, pin: UInt64, for task: StoredTask) -> SourceVersion? {
+        guard pin == 0 else { return SourceVersion(source, pin) }
+        guard var due = dueVersion(of: source, for: task) else { return nil }
+        if let frozen = task.frozen[source]?.version, frozen != due.version {
             if mustVerify(due, beforeRestartOf: task) { due.next = due.version }
             due.version = frozen
             due.previous = 0
@@ -63,7 +69,13 @@ extension ReplicatedStore {
     /// `version(of:for:)` for each secret and config of a task, once.
     package func versions(for task: StoredTask) -> [SourceVersion] {
         var seen: Set<Source> = []
-        return task.spec.references.filter { seen.insert($0.source).inserted }.compactMap { version(of: $0, for: task) }
+        var versions: [SourceVersion] = []
+        task.spec.forEachReference { source, pin, _ in
+            if seen.insert(source).inserted, let given = version(of: source, pin: pin, for: task) {
+                versions.append(given)
+            }
+        }
+        return versions
     }
 
     /// Whether a task keeps a version that is no longer due at its position, and must be replaced.
@@ -79,7 +91,13 @@ extension ReplicatedStore {
         var due = SourceVersion(source, completed)
         guard let standing else { return due }
         if standing.overlapEnd != .zero { due.previous = standing.previous }
-        guard let rollout = rollouts[standing.rolloutID] else { return due }
+        guard let rollout = rollouts.shared(standing.rolloutID) else { return due }
+return advance(due, by: rollout.value, for: task)
+}
+
+private func advance(_ completed: SourceVersion, by rollout: Rollout, for task: StoredTask) -> SourceVersion {
+var due = completed
+let source = due.source
         if !rollout.state.isForward {
             due.attempt = rollout.attempt
             due.returning = rollout.state != .completed
@@ -101,7 +119,7 @@ extension ReplicatedStore {
 
     /// The version that every task will have if all goes well: the completed one, unless a rollout is on its way.
     package func currentVersion(of object: some Versioned) -> UInt64 {
-        guard !indexes.rollouts.active.isEmpty, let rollout = activeRollout(of: object), rollout.state.isForward,
+        guard let rollout = activeRollout(object.standing), rollout.state.isForward,
             rollout.state != .staged
         else {
             return object.completed
@@ -146,7 +164,7 @@ enum VersionContent {
 /// The version that a command asks for.
 struct VersionUpdate {
     var target: SourceVersion
-    /// Whether the command names a version or brings content, rather than only settings.
+    /// Whether a version is yet to be sent on its way; `false` if the command only brings settings.
     var isAsked: Bool
     /// The other versions that a rollback asks for.
     var along: [SourceVersion] = []
@@ -193,10 +211,14 @@ extension ReplicatedStore {
         } else if let content {
             number = try addVersion(content, to: &object, change, at)
         }
-        if !at.defersCrossChecks, along.isEmpty, ![object.completed, currentVersion(of: object)].contains(number) {
-            try checkFollowers(of: object.source, taking: object[version: number]?.template)
+        if let place = object.versions.place(of: number) {
+            if let template = object.versions[place].template, !at.defersCrossChecks, along.isEmpty,
+                ![object.completed, currentVersion(of: object)].contains(number)
+            {
+                try checkFollowers(of: object.source, taking: template)
+            }
+            object.versions[place].annotate(change)
         }
-        if let place = object.versions.place(of: number) { object.versions[place].annotate(change) }
         let previous = firstLevelUsers(of: object.source, at).flatMap { ($0.previousSpec?.task).references }
         pruneVersions(&object, sparing: number, and: previous.filter { $0.source == object.source }.map(\.pin))
         guard at.footprintBytes == nil || object.versions.count <= StoreLimits.maxVersionsPinned else {
@@ -215,17 +237,20 @@ extension ReplicatedStore {
         _ content: VersionContent, to object: inout some Versioned, _ change: VersionChange?, _ at: ApplyContext
     ) throws(Failure) -> UInt64 {
         let (number, isOver) = (object.versions.lastNumber ?? 0).addingReportingOverflow(1)
+        object.versions.prefetchContents()
         let version = Self.makeVersion(number, content, change, at)
-        let alike = repeatableVersions(of: object).filter { $0.template == version.template }
-        if change != nil, let same = alike.last(where: version.hasSameContent) {
-            return same.number
+        if case .some = change {
+            let same = repeatableVersions(of: object).last {
+                $0.template == version.template && version.hasSameContent(as: $0)
+            }
+            if let same { return same.number }
         }
         try checkRoom(version.sealed.count + version.data.count)
         guard !isOver else {
             let kind = object.source.kind
             throw Failure(.conflict, "\(kind) \(object.name) has used up its version numbers", try: "a new \(kind)")
         }
-        if change != nil || object.standing != nil {
+        if change?.version != nil || object.standing != nil {
             var standing = object.standing ?? Standing()
             standing.completed = object.completed
             object.standing = standing
@@ -242,41 +267,50 @@ extension ReplicatedStore {
     package func repeatableVersions<Object: Versioned>(of object: Object) -> [StoredVersion] {
         let versions = object.versions
         guard object.hook.isEmpty else { return versions }
-        let numbers = [object.completed, currentVersion(of: object), versions.lastNumber]
-        return versions.indices.filter { numbers.contains(versions[$0].number) }.map { versions[$0] }
+        let (completed, current) = (object.completed, currentVersion(of: object))
+        var found: [StoredVersion] = []
+        for place in versions.indices {
+            let number = versions[place].number
+            if number == completed || number == current || place == versions.count - 1 { found.append(versions[place]) }
+        }
+        return found
     }
 
     /// Keeps the newest `keep` versions, and every version that is in use or whose credential may exist.
     func pruneVersions(_ object: inout some Versioned, sparing spared: UInt64 = 0, and pins: [UInt64] = []) {
         let keep = object.keep == 0 ? StoreLimits.versionsKept : Int(object.keep)
         guard object.versions.count > keep else { return }
-        var needed = pinnedVersions(of: object.source).union([spared, object.completed] + pins)
-        if let step = activeRollout(of: object)?.steps[object.source] {
+        var needed = pinnedVersions(of: object.source)
+        needed.formUnion(pins)
+        if let step = activeRollout(object.standing)?.steps[object.source] {
             needed.formUnion([step.to] + step.deployed.map(\.version))
         }
-        if let standing = object.standing, keep > 1 || standing.overlapEnd != .zero { needed.insert(standing.previous) }
-        for place in (0..<object.versions.count - keep).reversed() where !needed.contains(object.versions[place].number)
-        {
+        let completed = object.completed
+        let previous = object.standing.flatMap { keep > 1 || $0.overlapEnd != .zero ? $0.previous : nil }
+        for place in (0..<object.versions.count - keep).reversed() {
+            let number = object.versions[place].number
+            if number == spared || number == completed || number == previous || needed.contains(number) { continue }
             let credential = object.versions[place].credential
             if credential == .unspecified || credential == .retired { object.versions.remove(at: place) }
         }
+    }
+
+    /// Whether a live task pins a version, or keeps one for life.
+    package func hasFixedVersions(_ source: Source) -> Bool {
+        indexes.tasks.heldVersions[source]?.keys.contains { $0 != 0 } ?? false
     }
 
     /// The versions that a service pins, or that a live task pins or keeps for life.
     func pinnedVersions(of source: Source) -> Set<UInt64> {
         var pinned: Set<UInt64> = []
         func collect(_ spec: TaskSpec?) {
-            for reference in spec.references where reference.source == source { pinned.insert(reference.pin) }
+            spec.forEachReference { named, pin, _ in if named == source { pinned.insert(pin) } }
         }
-        for service in serviceIDs(using: source).compactMap({ services[$0] }) {
-            collect(service.spec?.task)
-            if service.updateStatus?.state == .updating { collect(service.previousSpec?.task) }
+        for service in serviceIDs(using: source).compactMap(services.shared) {
+            collect(service.value.spec?.task)
+            if service.value.updateStatus?.state == .updating { collect(service.value.previousSpec?.task) }
         }
-        var seen: Set<CompositeKey<ServiceID, Revision>> = []
-        for task in taskIDs(using: source).lazy.compactMap({ tasks[$0] }) {
-            if seen.insert(CompositeKey(task.serviceID, task.serviceRevision)).inserted { collect(task.spec) }
-            if let frozen = task.frozen[source] { pinned.insert(frozen.version) }
-        }
+        pinned.formUnion(indexes.tasks.heldVersions[source, default: [:]].keys)
         return pinned
     }
 

@@ -77,17 +77,20 @@ struct SecretIndexes: Sendable {
 
 extension Indexes {
     fileprivate mutating func replace(_ old: Secret?, _ new: Secret?) {
-        footprint.replace(spec: old?.spec, new?.spec)
         if old?.name != new?.name {
             if let old { secrets.byName[old.name.folded] = nil }
             if let new { secrets.byName[new.name.folded] = new.id }
         }
-        replaceVersioned(old, new)
-        if let old { secrets.markRotation(of: old, nil) }
-        if let new { secrets.markRotation(of: new, Present()) }
-        if let old, old.hasDueHook { secrets.withDueHooks[old.id] = nil }
-        if let new, new.hasDueHook { secrets.withDueHooks[new.id] = Present() }
-        secrets.countEpochs(of: new?.versions ?? [], 1)
-        secrets.countEpochs(of: old?.versions ?? [], -1)
+        if let old { markSecret(old, nil) }
+        if let new { markSecret(new, Present()) }
+    }
+
+    private mutating func markSecret(_ secret: Secret, _ mark: Present?) {
+        let sign = mark == nil ? -1 : 1
+        footprint.countSpec(secret.spec, sign)
+        markVersioned(secret, mark)
+        if secret.mayRotate { secrets.markRotation(of: secret, mark) }
+        if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
+        secrets.countEpochs(of: secret.versions, sign)
     }
 }

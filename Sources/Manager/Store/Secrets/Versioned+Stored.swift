@@ -23,6 +23,13 @@ extension [StoredVersion] {
     /// Whether any version has a status of its hooks.
     var haveHooks: Bool { indices.contains { self[$0].hook?.state != nil } }
 
+    /// Brings the heads of the contents into the cache together. A copy of the versions retains each, and an atomic operation
+    /// waits for its own miss before the next can begin.
+    func prefetchContents() {
+        @inline(never) @_optimize(none) func keep(_: Int) {}
+        keep(indices.reduce(0) { $0 &+ self[$1].sealed.owner.count })
+    }
+
     func place(of number: UInt64) -> Int? { indices.reversed().first { self[$0].number == number } }
 }
 
@@ -36,12 +43,7 @@ struct SourceIndexes: Sendable {
 }
 
 extension Indexes {
-    mutating func replaceVersioned<Object: Versioned>(_ old: Object?, _ new: Object?) {
-        if let old { markVersioned(old, nil) }
-        if let new { markVersioned(new, Present()) }
-    }
-
-    private mutating func markVersioned(_ object: some Versioned, _ mark: Present?) {
+    mutating func markVersioned(_ object: some Versioned, _ mark: Present?) {
         if object.releaseTime != nil { sources.releasable[object.source] = mark }
         let versions = object.versions
         guard let place = versions.place(of: object.completed) else { return }

@@ -17,7 +17,7 @@ struct Footprint: Sendable {
     }
 
     /// A spec that tasks share, measured once for all of them.
-    private struct Shared: Sendable {
+    private struct SharedSpec: Sendable {
         var spec: TaskSpec?
         var bytes: Int
         var tasks = 0
@@ -26,14 +26,12 @@ struct Footprint: Sendable {
     /// The space in use now.
     private(set) var stored = 0
     private(set) var claimed = Claim()
-    private var shared: [CompositeKey<ServiceID, Revision>: Shared] = [:]
+    private var shared: [CompositeKey<ServiceID, Revision>: SharedSpec] = [:]
 
     /// Five ended tasks, and two that run during an update.
     private static let tasksPerPosition = 7
 
-    mutating func replace<Spec: Message>(spec old: Spec?, _ new: Spec?) {
-        stored += Self.bytes(of: new) - Self.bytes(of: old)
-    }
+    mutating func countSpec(_ spec: (some Message)?, _ sign: Int) { stored += sign * Self.bytes(of: spec) }
 
     mutating func replace(_ old: Service?, _ new: Service?) {
         let (before, after) = (Self.claim(of: old), Self.claim(of: new))
@@ -44,7 +42,7 @@ struct Footprint: Sendable {
     /// Counts a task that was created (`sign` 1) or removed (-1).
     mutating func countTask(_ task: StoredTask, _ sign: Int) {
         let key = CompositeKey(task.serviceID, task.serviceRevision)
-        var known = shared[key] ?? Shared(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
+        var known = shared[key] ?? SharedSpec(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
         stored += sign * (known.spec == task.spec ? known.bytes : Self.bytes(ofTask: task.spec))
         known.tasks += sign
         shared[key] = known.tasks == 0 ? nil : known

@@ -42,6 +42,18 @@ struct TaskIndexes: Sendable {
     /// Tasks that have not ended.
     var bySecret = OrderedMap<CompositeKey<SecretID, TaskID>, Present>()
     var byConfig = OrderedMap<CompositeKey<ConfigID, TaskID>, Present>()
+    /// The references of those tasks, counted for each service.
+    var servicesBySource: [Source: [ServiceID: Int]] = [:]
+    /// The versions that those tasks pin or keep for life, counted; 0 stands for a reference without a pin.
+    var heldVersions: [Source: [UInt64: Int]] = [:]
+
+    mutating func countReferences(of task: StoredTask, _ sign: Int) {
+        task.spec.forEachReference { source, pin, _ in
+            servicesBySource.addCount(sign, of: task.serviceID, under: source)
+            heldVersions.addCount(sign, of: pin, under: source)
+            if let frozen = task.frozen[source] { heldVersions.addCount(sign, of: frozen.version, under: source) }
+        }
+    }
 }
 
 extension Indexes {
@@ -61,9 +73,14 @@ extension Indexes {
         if let new, old == nil { tasks.byService[CompositeKey(new.serviceID, new.id)] = Present() }
         let wasAlive = old?.isAlive ?? false
         let isAlive = new?.isAlive ?? false
+        if wasAlive != isAlive || old?.frozen != new?.frozen {
+            if wasAlive, let old { tasks.countReferences(of: old, -1) }
+            if isAlive, let new { tasks.countReferences(of: new, 1) }
+        }
         guard wasAlive != isAlive, let task = new ?? old else { return }
         for id in task.spec.secretIDs { tasks.bySecret[CompositeKey(id, task.id)] = isAlive ? Present() : nil }
         for id in task.spec.configIDs { tasks.byConfig[CompositeKey(id, task.id)] = isAlive ? Present() : nil }
+
         ordinals.addCount(isAlive ? 1 : -1, of: task.userOrdinal)
     }
 }

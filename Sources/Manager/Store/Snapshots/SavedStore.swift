@@ -123,7 +123,8 @@ package struct SavedStore: Sendable {
             if let data = configData.popFirst() {
                 try addRecord(.configData, data, of: "a config's data")
             } else if cursors.isEmpty {
-                step = .requests
+                loader.expectRequests(requests.count)
+step = .requests
             } else if let row = cursors[0].nextRow() {
                 try row.save(to: &self)
             } else {

@@ -37,7 +37,10 @@ package struct StoreLoader: Sendable {
         return loader
     }
 
-    /// Takes the next bytes.
+    /// Spares the index of requests its growth.
+mutating func expectRequests(_ count: Int) { store.requests.reserveCapacity(count) }
+
+/// Takes the next bytes.
     ///
     /// - Throws: `StoreError.saved`; the loader is of no use afterwards.
     package mutating func loadPortion(_ portion: Bytes) throws(StoreError) {

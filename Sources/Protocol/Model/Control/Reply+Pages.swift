@@ -35,7 +35,9 @@ extension Reply {
             result = .services(list)
         case .tasks(var list)?:
             for case .tasks(let page)? in more { list.tasks += page.tasks }
-            list.tasks.sort { StoredTask.precedes($0.task ?? StoredTask(), $1.task ?? StoredTask()) }
+            // Tasks are too large to be copied for each comparison.
+            let ranks = list.tasks.map { TaskRank($0.task ?? StoredTask()) }
+            list.tasks = ranks.indices.sorted { ranks[$0] < ranks[$1] }.map { list.tasks[$0] }
             result = .tasks(list)
         case .rollouts(var list)?:
             for case .rollouts(let page)? in more { list.rollouts += page.rollouts }
@@ -50,15 +52,26 @@ extension Reply {
     }
 }
 
-extension StoredTask {
-    /// Orders tasks by service and position, then newest first.
-    fileprivate static func precedes(_ left: StoredTask, _ right: StoredTask) -> Bool {
+/// Orders tasks by service and position, then newest first.
+private struct TaskRank: Comparable {
+    let serviceName: String
+    let slot: UInt64
+    let boundNode: NodeID
+    let volume: String
+    let created: Timestamp
+    let id: TaskID
+
+    init(_ task: StoredTask) {
+        (serviceName, slot, boundNode, volume) = (task.serviceName, task.slot, task.boundNode, task.volume)
+        (created, id) = (task.meta?.created ?? .zero, task.id)
+    }
+
+    static func < (left: Self, right: Self) -> Bool {
         if left.serviceName != right.serviceName { return left.serviceName.precedesNaturally(right.serviceName) }
         if left.slot != right.slot { return left.slot < right.slot }
         if left.boundNode != right.boundNode { return left.boundNode < right.boundNode }
         if left.volume != right.volume { return left.volume.precedesNaturally(right.volume) }
-        let (leftMade, rightMade) = (left.meta?.created ?? .zero, right.meta?.created ?? .zero)
-        return leftMade == rightMade ? left.id > right.id : leftMade > rightMade
+        return (left.created, left.id) > (right.created, right.id)
     }
 }
 

@@ -44,7 +44,7 @@ extension Service {
 
 extension StoredTask {
     /// Whether the task is a folder of a grant; also known for a task without its spec.
-    package var isOfGrant: Bool { serviceName.hasPrefix(GrantSpec.prefix) }
+    package var isOfGrant: Bool { serviceName.utf8.starts(with: GrantSpec.prefix.utf8) }
     package var grantPosition: GrantPosition? { serviceName.grantName.map { GrantPosition(grant: $0, volume: volume) } }
 
     /// `grant:db.NODE`, or `grant:db@VOLUME.NODE`.

@@ -73,7 +73,7 @@ extension RolloutStep {
 }
 
 extension RolloutPosition {
-    package init(_ task: StoredTask) {
+    package init(_ task: borrowing StoredTask) {
         self.init()
         serviceID = task.serviceID
         slot = task.slot

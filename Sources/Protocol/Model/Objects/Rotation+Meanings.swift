@@ -34,6 +34,9 @@ extension Secret {
     /// Whether a driver gives the values, its own or that of its set.
     package var isObtained: Bool { spec?.driver != nil || !head.isEmpty }
 
+    /// `false`: the secret has no driver, schedule, seeds or set, and never had a rotation.
+    package var mayRotate: Bool { isObtained || spec?.rotation?.schedule != nil || rotation?.turn != nil }
+
     /// How a rotation generates a value; not in a way that tasks have refused, if another is known.
     package var rotationRecipe: String {
         versions.last { !$0.recipe.isEmpty && !$0.rolledBack }?.recipe ?? rotation?.recipe ?? ""
@@ -101,6 +104,7 @@ extension ReplaceSecret {
 
 extension Versioned {
     /// Whether a version stands for a credential, which is prepared before its use and retired afterwards.
+    @specialized(where Self == Secret)
     package func hasCredential(_ number: UInt64) -> Bool {
         !hook.isEmpty || self[version: number]?.obtained?.handle.isEmpty == false
     }

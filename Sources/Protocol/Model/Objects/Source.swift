@@ -14,6 +14,7 @@ public protocol NamesSource {
 }
 
 extension NamesSource {
+    @inlinable
     public var source: Source {
         get { configID == .none ? .secret(secretID) : .config(configID) }
         set {
@@ -36,6 +37,7 @@ extension Release: NamesSource {}
 
 extension Array where Element: NamesSource {
     /// The element for `source`.
+    @inlinable
     public subscript(source: Source) -> Element? {
         get { first { $0.source == source } }
         set {
@@ -100,6 +102,23 @@ extension TaskSpec? {
             }
         }
         return files
+    }
+
+    /// Calls `body` with the source, pin and name of each of `files`, without the cost of that list.
+    package func forEachFile(_ body: (Source, _ pin: UInt64, _ name: String) -> Void) {
+        let (secrets, configs) = (self?.program?.secrets ?? [], self?.program?.configs ?? [])
+        for place in secrets.indices {
+            body(.secret(secrets[place].secretID), secrets[place].version, secrets[place].secretName)
+        }
+        for place in configs.indices {
+            body(.config(configs[place].configID), configs[place].version, configs[place].configName)
+        }
+    }
+
+    /// The same for `references`.
+    package func forEachReference(_ body: (Source, _ pin: UInt64, _ name: String) -> Void) {
+        forEachFile(body)
+        if let login = self?.container?.registry { body(.secret(login.secretID), login.version, login.secretName) }
     }
 
     /// The files, then the credentials for the image's registry.

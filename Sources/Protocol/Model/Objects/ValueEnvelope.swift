@@ -30,6 +30,7 @@ package struct ValueEnvelope: Message {
 
     package init() {}
 
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     package mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "suite", &suite)
         try coder.uint32(2, "epoch", &epoch)

@@ -29,12 +29,14 @@ extension Versioned {
     public var newest: StoredVersion? { versions.last }
 
     /// The number of the version that tasks have unless a rollout has reached them.
+    @inlinable
     public var completed: UInt64 {
         let number = standing?.completed ?? 0
         return number == 0 ? versions.last?.number ?? 0 : number
     }
 
     /// The version with this number; setting one that is not kept does nothing.
+    @inlinable
     public subscript(version number: UInt64) -> StoredVersion? {
         get { versions.last { $0.number == number } }
         set {

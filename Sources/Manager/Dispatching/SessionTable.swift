@@ -1,0 +1,26 @@
+import Model
+
+/// The sessions by node. A session is read and changed in place, whereas a dictionary would move all of it for each field.
+struct SessionTable {
+    private var places: [NodeID: Int] = [:]
+    /// The first element stands for every node without a session, and is always `nil`.
+    private(set) var slots: [WorkerSession?] = [nil]
+    private var free: [Int] = []
+
+    subscript(node: NodeID) -> WorkerSession? {
+        @inline(__always) _read { yield slots[places[node] ?? 0] }
+        @inline(__always) _modify {
+            let place = places[node] ?? 0
+            yield &slots[place]
+            if (slots[place]?.rank == nil) != (place == 0) { addOrRemove(node) }
+        }
+    }
+
+    private mutating func addOrRemove(_ node: NodeID) {
+        if let place = places.removeValue(forKey: node) { return free.append(place) }
+        if free.isEmpty { slots.append(nil) }
+        let place = free.popLast() ?? slots.count - 1
+        slots.swapAt(0, place)
+        places[node] = place
+    }
+}

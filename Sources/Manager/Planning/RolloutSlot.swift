@@ -1,0 +1,67 @@
+import Model
+import Store
+
+/// The tasks of one position, including ended ones, as a rollout sees them.
+///
+/// A rollout may have ten thousand, and most have one running task: the flags spare those every search and every copy.
+struct RolloutSlot {
+    let position: RolloutPosition
+    /// The tasks that follow the rollout's secrets and configs.
+    private(set) var followers: [Shared<StoredTask>] = []
+    /// The tasks of other specs, which follow none of them.
+    private var others: [Shared<StoredTask>] = []
+    /// Whether a follower has ended by itself.
+    private(set) var hasOwnEnd = false
+    /// Whether a follower is meant to run, and has a node.
+    private(set) var hasPlaced = false
+    /// Whether a follower is orphaned, or its node is down or removed.
+    private(set) var hasLoss = false
+
+    /// Copies of the followers.
+    var tasks: [StoredTask] { followers.map(\.value) }
+    /// All tasks, oldest first.
+    var history: [StoredTask] { (others + followers).map(\.value).byAge }
+
+    /// A service's positions that have a follower, in order.
+    ///
+    /// - Parameter created: the tasks that the same plan creates.
+    static func all(of service: ServiceID, following sources: Set<Source>, _ view: PlanView, created: [StoredTask])
+        -> [RolloutSlot]
+    {
+        var rows = view.store.taskIDs(of: service).compactMap(view.store.sharedTask)
+        rows += created.filter { $0.serviceID == service }.map { Shared($0) }
+        let positions = rows.map { Position($0.value) }
+        var (slots, follows, last) = ([RolloutSlot](), [Revision: Bool](), Position?.none)
+        slots.reserveCapacity(rows.count)
+        for place in rows.indices.sorted(by: { positions[$0] < positions[$1] }) {
+            let (row, revision) = (rows[place], rows[place].value.serviceRevision)
+            if positions[place] != last {
+                slots.append(RolloutSlot(position: RolloutPosition(positions[place], of: service)))
+            }
+            last = positions[place]
+            let isFollower = follows[revision] ?? !row.value.spec.references(following: sources).isEmpty
+            follows[revision] = isFollower
+            if isFollower {
+                slots[slots.count - 1].addFollower(row, view)
+            } else {
+                slots[slots.count - 1].others.append(row)
+            }
+        }
+        slots.removeAll { $0.followers.isEmpty }
+        return slots
+    }
+
+    private mutating func addFollower(_ row: Shared<StoredTask>, _ view: PlanView) {
+        followers.append(row)
+        if RestartSupervisor.endedByItself(row.value) { hasOwnEnd = true }
+        if row.value.isPlaced { hasPlaced = true }
+        if row.value.state == .orphaned || view.loss(row.value) == .gone { hasLoss = true }
+    }
+}
+
+extension RolloutPosition {
+    fileprivate init(_ position: Position, of service: ServiceID) {
+        self.init()
+        (serviceID, slot, nodeID, volume) = (service, position.slot, position.node, position.volume)
+    }
+}

@@ -1,0 +1,9 @@
+/// A row as the store holds it, which never changes.
+///
+/// A copy of a task, a node or a secret retains dozens of references; reading through `value` retains none. Code that runs
+/// for every write, or for every task of a service, takes rows this way.
+package final class Shared<Value: Sendable>: Sendable {
+    package let value: Value
+
+    package init(_ value: consuming Value) { self.value = value }
+}
