@@ -421,6 +421,30 @@ private struct LogBatchView: Equatable {
         }
     }
 
+    @Test(arguments: [1, 5])
+    func `a failed snapshot is retried as soon as a disk that stayed full has space`(tries: Int) {
+        var bench = Bench()
+        bench.core.snapshotEntries = 1
+        bench.store(through: 5)
+        _ = bench.step(.notTaken)
+        _ = bench.step(.issued(bench.batch(6...6)))
+        for _ in 0..<tries {
+            _ = bench.step(.refused)
+            while bench.step(.tick).written == nil {}
+        }
+        _ = bench.step(.written)
+        #expect(bench.step(.tick).contains(.take) == (tries == 5))
+    }
+
+    @Test func `a snapshot leaves few large entries in memory`() {
+        var bench = Bench()
+        _ = bench.step(.issued(bench.batch(1...256)))
+        _ = bench.step(.written)
+        #expect(bench.step(.applied(Index(256), bytes: 256 << 19, weight: 10)).contains(.take))
+        _ = bench.step(.taken(Bench.mark(256, file: 1)))
+        #expect(bench.step(.written).contains(.compact(Index(256 - 32))))
+    }
+
     @Test func `a rotation of the log key waits only for the first pause after a failed snapshot`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1

@@ -90,7 +90,9 @@ struct EntryLog {
     mutating func compact(through index: Index) {
         guard index > base else { return }
         let term = term(at: index)!
-        for offset in dropped..<dropped + Int(index - base) { weight -= entries[offset].weight }
+        for offset in dropped..<dropped + Int(index - base) {
+            weight -= exchange(&entries[offset], with: Entry()).weight
+        }
         dropped += Int(index - base)
         base = index
         baseTerm = term

@@ -75,6 +75,8 @@ extension Persistence {
         case .batches(let count, let mark):
             if isFull {
                 isFull = false
+                // A failed snapshot gets the freed space before the log has taken it. One that filled the disk itself did so only briefly.
+                if triesWhileFull > 2 { pause = 0 }
                 effects.append(.room(true))
             }
             markStored(mark, &effects)
@@ -108,6 +110,7 @@ extension Persistence {
         if !isFull {
             isFull = true
             ticksFull = 0
+            triesWhileFull = 0
             effects += [.room(false), .makeRoom]
             // The snapshot copies are removed, and made again after a pause in which space may be freed.
             copied = Bytes()
@@ -148,6 +151,7 @@ extension Persistence {
     private mutating func retryWrite(_ effects: inout [Effect]) {
         guard out == nil else { return }
         ticksFull = 0
+        triesWhileFull += 1
         let mark = dueMark()
         // A leader's snapshot needs the least space when its mark is written alone.
         if waiting.contains(where: { $0.snapshot != nil }) { return writeAhead(&effects) }

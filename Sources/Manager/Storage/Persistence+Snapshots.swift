@@ -5,8 +5,9 @@ import RaftLog
 // MARK: - Local snapshots, and files
 
 extension Persistence {
-    /// Entries kept in memory despite a snapshot, for followers that lag a little: part of the snapshot interval.
-    var keptEntries: UInt64 { min(2048, snapshotEntries / 4) }
+    /// Entries kept in memory despite a snapshot, for followers that lag a little: part of the snapshot interval, and
+    /// about 16 MiB at most.
+    var keptEntries: UInt64 { min(2048, snapshotEntries / 4, UInt64((16 << 20) / entryBytes)) }
     /// Ticks until a failed snapshot is retried; doubled with each further failure, at most three times, since an
     /// attempt may take all free space for a while.
     static let ticksAfterFailure = 600
@@ -61,6 +62,8 @@ extension Persistence {
     mutating func takeSnapshotIfDue(_ effects: inout [Effect]) {
         guard isSnapshotDue() else { return }
         own = .taking
+        let news = Int(clamping: applied - (named?.index ?? .zero))
+        entryBytes = max(appliedBytes / max(1, news), failures > 0 ? entryBytes : 1)
         appliedBytes = 0
         effects.append(.take)
     }

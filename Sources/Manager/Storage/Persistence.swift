@@ -123,6 +123,8 @@ package struct Persistence: Sendable {
     var out: Writing?
     package internal(set) var isFull = false
     var ticksFull = 0
+    /// The writes that were tried again since the disk became full.
+    var triesWhileFull = 0
     var tailSchedule = TailSchedule()
 
     // Snapshots.
@@ -137,6 +139,8 @@ package struct Persistence: Sendable {
     var files: [File]
     /// Bytes of the entries applied since the last local snapshot began, or since the start.
     var appliedBytes = 0
+    /// The average size of the entries before the last local snapshot.
+    var entryBytes = 1
     var applied: Index
     /// The size of the state, in bytes.
     var weight = 0
