@@ -162,11 +162,11 @@ func `a length is padded to one of a few sizes`(count: Int, padded: Int) {
 }
 
 @Test func `a remembered agreement is the computed one, for each peer`() throws {
-var random = SplitMix(seed: 1)
-let keys = (0..<3).map { _ in AgreementKey(random: &random) }
-for peer in keys + keys {
-let computed = SecretBox(try peer.agree(with: keys[0].publicKey))
-#expect(try keys[0].agree(withStatic: peer.publicKey) == computed)
-}
-#expect(throws: CryptographyError.weakKey) { try keys[0].agree(withStatic: .zero) }
+    var random = SplitMix(seed: 1)
+    let keys = (0..<3).map { _ in AgreementKey(random: &random) }
+    for peer in keys + keys {
+        let computed = SecretBox(try peer.agree(with: keys[0].publicKey))
+        #expect(try keys[0].agree(withStatic: peer.publicKey) == computed)
+    }
+    #expect(throws: CryptographyError.weakKey) { try keys[0].agree(withStatic: .zero) }
 }

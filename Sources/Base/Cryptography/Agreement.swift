@@ -7,11 +7,11 @@ package final class AgreementKey: Sendable {
     /// 32 bytes.
     package let secret: SecretBox
     package let publicKey: PublicKey
-/// The secrets shared with static keys. They follow from the private half, and are wiped with it.
-private let agreed = Mutex([PublicKey: SecretBox]())
+    /// The secrets shared with static keys. They follow from the private half, and are wiped with it.
+    private let agreed = Mutex([PublicKey: SecretBox]())
 
-/// More than a cluster has nodes; about a megabyte of locked memory.
-private static let maxAgreed = 20_000
+    /// More than a cluster has nodes; about a megabyte of locked memory.
+    private static let maxAgreed = 20_000
 
     /// The key whose private half is `secret`, 32 bytes; computes the public half (25 µs).
     package init(secret: SecretBox) {
@@ -33,17 +33,17 @@ private static let maxAgreed = 20_000
     }
 
     /// Like `agree`, but computed once for each peer. Never for an ephemeral key, whose secrets must end with it.
-package func agree(withStatic peer: PublicKey) throws(CryptographyError) -> SecretBox {
-if let known = agreed.withLock({ $0[peer] }) { return known }
-let shared = SecretBox(try agree(with: peer))
-agreed.withLock { agreed in
-if agreed.count >= Self.maxAgreed { agreed = [:] }
-agreed[peer] = shared
-}
-return shared
-}
+    package func agree(withStatic peer: PublicKey) throws(CryptographyError) -> SecretBox {
+        if let known = agreed.withLock({ $0[peer] }) { return known }
+        let shared = SecretBox(try agree(with: peer))
+        agreed.withLock { agreed in
+            if agreed.count >= Self.maxAgreed { agreed = [:] }
+            agreed[peer] = shared
+        }
+        return shared
+    }
 
-/// The shared secret of this key and `peer`: 32 bytes, to be hashed before use.
+    /// The shared secret of this key and `peer`: 32 bytes, to be hashed before use.
     ///
     /// - Throws: `weakKey` when `peer` is of small order.
     package func agree(with peer: PublicKey) throws(CryptographyError) -> SecretBytes {

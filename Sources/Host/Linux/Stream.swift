@@ -111,7 +111,7 @@ final class Stream: Connection {
 
     func flushNow() { if !waitsForRoom { flushQueue() } }
 
-func moveToBackground() { poll.moveToBackground() }
+    func moveToBackground() { poll.moveToBackground() }
 
     func endWriting() {
         guard !isEnding, !isClosing, !isClosed else { return }

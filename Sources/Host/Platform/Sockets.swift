@@ -110,8 +110,8 @@ package protocol Connection: AnyObject {
     func resume()
     /// Marks this connection as one of thousands, which together get only a share of each turn of the loop.
     func moveToBackground()
-/// Hands what was written to the system now, instead of at the end of the turn. May call `writesDrained`.
-func flushNow()
+    /// Hands what was written to the system now, instead of at the end of the turn. May call `writesDrained`.
+    func flushNow()
     /// Sends the queued bytes, then tells the peer that no more will come; reading continues.
     func endWriting()
     /// Sends the queued bytes, then closes.
@@ -123,5 +123,5 @@ func flushNow()
 extension Connection {
     /// Only connections that compete for a real processor have a use for a background.
     package func moveToBackground() {}
-package func flushNow() {}
+    package func flushNow() {}
 }

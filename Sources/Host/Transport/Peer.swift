@@ -210,13 +210,13 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     }
 
     /// Writes the queued frames without waiting for the end of the turn.
-package func flushNow() {
-guard isOpen, multiplexer.queuedBytes > 0 else { return }
-flushFrames()
-connection.flushNow()
-}
+    package func flushNow() {
+        guard isOpen, multiplexer.queuedBytes > 0 else { return }
+        flushFrames()
+        connection.flushNow()
+    }
 
-package override func returnCredit(_ bytes: Int, of stream: UInt32) {
+    package override func returnCredit(_ bytes: Int, of stream: UInt32) {
         guard isOpen, !isClosed else { return }
         multiplexer.returnCredit(bytes, of: stream)
         flushSoon()

@@ -37,9 +37,9 @@ extension Dispatcher {
     }
 
     /// Whether more nodes are owed an assignment than this turn has room for.
-package var hasBacklog: Bool { pacing.hasDeferred }
+    package var hasBacklog: Bool { pacing.hasDeferred }
 
-mutating func markDirty(_ node: NodeID) {
+    mutating func markDirty(_ node: NodeID) {
         sessions[node]?.isDirty = true
         unsettled.insert(node)
     }

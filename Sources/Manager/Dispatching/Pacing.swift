@@ -50,7 +50,7 @@ struct Pacing {
 
     var hasDeferred: Bool { !deferred.isEmpty }
 
-mutating func resumeDeferred() -> NodeID? { assignmentsLeft > 0 ? deferred.popFirst() : nil }
+    mutating func resumeDeferred() -> NodeID? { assignmentsLeft > 0 ? deferred.popFirst() : nil }
 
     mutating func postpone(_ node: NodeID) { postponed.append(node) }
 

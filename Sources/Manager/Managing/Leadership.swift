@@ -108,9 +108,9 @@ package final class Leadership {
         if sources.contains(where: manager.store.hasTasks) { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
         guard concernsPlanner || sources.contains(where: manager.store.mayRelease) else { return }
-guard dispatcher.hasBacklog else { return stepPacer(.changed) }
-// An entry that concerns that many nodes has filled this turn, and its plan is as large.
-environment.time.after(.zero) { [weak self] in self?.stepPacer(.changed) }
+        guard dispatcher.hasBacklog else { return stepPacer(.changed) }
+        // An entry that concerns that many nodes has filled this turn, and its plan is as large.
+        environment.time.after(.zero) { [weak self] in self?.stepPacer(.changed) }
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {

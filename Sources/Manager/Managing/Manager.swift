@@ -297,7 +297,7 @@ extension Manager: MemberEvents {
 
     package func flushRaftMessages() { for other in members.members { peer(of: other)?.flushNow() } }
 
-package func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
+    package func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
         guard let peer = peer(of: member) else { return done(nil) }
         peer.openBulkChannel { done($0) }
     }

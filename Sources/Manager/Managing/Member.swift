@@ -13,8 +13,8 @@ package protocol MemberEvents: AnyObject {
     /// Sends a message to another member; it may be lost.
     func sendRaftMessage(_ message: RaftMessage)
     /// The loop is about to be busy, so the messages sent so far should leave now.
-func flushRaftMessages()
-/// An entry was applied.
+    func flushRaftMessages()
+    /// An entry was applied.
     func entryApplied(_ applied: Applied)
     /// The store was replaced by a snapshot.
     func storeRestored()
@@ -26,7 +26,7 @@ func flushRaftMessages()
 }
 
 extension MemberEvents {
-package func flushRaftMessages() {}
+    package func flushRaftMessages() {}
 }
 
 /// Drives a manager's part in consensus: the cores of consensus and storage, their threads, and the store.
@@ -325,8 +325,8 @@ extension Member {
     private static let deposed = Failure(.notLeader, "another manager is now the leader")
 
     private func applyEntries(_ entries: [Entry]) {
-// The other members store and apply while this one does.
-if entries.count >= 4 { events?.flushRaftMessages() }
+        // The other members store and apply while this one does.
+        if entries.count >= 4 { events?.flushRaftMessages() }
         var bytes = 0
         for entry in entries {
             bytes += entry.weight

@@ -69,7 +69,7 @@ package struct Records: Sendable {
     /// - Throws: `LinkError` for an impossible length, or anything but the next record.
     package mutating func open(_ bytes: Bytes) throws(LinkError) -> Bytes {
         if buffer.isEmpty { buffer = bytes.array } else { buffer += bytes }
-var start = 0
+        var start = 0
         var plain: [UInt8] = []
         // Reserve everything at once: a growing array would leave plaintext in freed memory.
         plain.reserveCapacity(buffer.count)

@@ -96,7 +96,7 @@ final class SimulatedRotation {
                 }))
         while plan() {}
         var generator = system.makeGenerator()
-for task in bare.store.allTasks {
+        for task in bare.store.allTasks {
             let report = TaskReport {
                 $0.taskID = task.id
                 $0.status = bare.status(.running)
@@ -127,7 +127,7 @@ for task in bare.store.allTasks {
         while !confirmations.isEmpty {
             for _ in 0..<100 { if let event = confirmations.popLast() { step(event) } }
             planInTurns()
-}
+        }
         guard bare.store.activeRollouts.allSatisfy({ bare.store.rollouts[$0]?.state == .monitoring }) else {
             throw Failure(.integrity, "the rollout has not taken the confirmations")
         }
@@ -149,21 +149,21 @@ for task in bare.store.allTasks {
     private func commit(_ command: Command, sealed: Bytes) {
         timed { bare.apply(command, sealed: sealed) }
         step(.sourcesChanged([.secret(Self.secret)]))
-if dispatcher.hasBacklog { endTurn() }
-planInTurns()
-}
+        if dispatcher.hasBacklog { endTurn() }
+        planInTurns()
+    }
 
-/// As in a daemon, where the next plan waits until the log has taken the last.
-private func planInTurns() {
-while plan() { endTurn() }
-endTurn()
-}
+    /// As in a daemon, where the next plan waits until the log has taken the last.
+    private func planInTurns() {
+        while plan() { endTurn() }
+        endTurn()
+    }
 
-private func endTurn() {
-var isOver = false
-loop.after(.zero) { isOver = true }
-_ = loop.run { isOver }
-}
+    private func endTurn() {
+        var isOver = false
+        loop.after(.zero) { isOver = true }
+        _ = loop.run { isOver }
+    }
 
     /// Returns whether there is more to plan.
     private func plan() -> Bool {

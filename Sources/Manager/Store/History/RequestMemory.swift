@@ -60,7 +60,7 @@ struct RequestMemory: Sendable {
                 $0.digest = all.slice((place == 0 ? 0 : rows[place - 1].ends.unknown)..<row.ends.digest)
                 $0.answer = all.slice(row.ends.digest..<row.ends.answer)
                 guard row.ends.unknown > row.ends.answer else { return }
-$0.unknown = UnknownFields(raw: all.slice(row.ends.answer..<row.ends.unknown).array)
+                $0.unknown = UnknownFields(raw: all.slice(row.ends.answer..<row.ends.unknown).array)
             }
         }
     }
@@ -97,7 +97,7 @@ $0.unknown = UnknownFields(raw: all.slice(row.ends.answer..<row.ends.unknown).ar
 
     mutating func reserveCapacity(_ count: Int) { places.reserveCapacity(count) }
 
-private mutating func dropFirst() {
+    private mutating func dropFirst() {
         let record = chunks[0].rows[dropped]
         places[record.id] = nil
         forgotten = record.index

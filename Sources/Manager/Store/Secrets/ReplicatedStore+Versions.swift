@@ -92,12 +92,12 @@ extension ReplicatedStore {
         guard let standing else { return due }
         if standing.overlapEnd != .zero { due.previous = standing.previous }
         guard let rollout = rollouts.shared(standing.rolloutID) else { return due }
-return advance(due, by: rollout.value, for: task)
-}
+        return advance(due, by: rollout.value, for: task)
+    }
 
-private func advance(_ completed: SourceVersion, by rollout: Rollout, for task: StoredTask) -> SourceVersion {
-var due = completed
-let source = due.source
+    private func advance(_ completed: SourceVersion, by rollout: Rollout, for task: StoredTask) -> SourceVersion {
+        var due = completed
+        let source = due.source
         if !rollout.state.isForward {
             due.attempt = rollout.attempt
             due.returning = rollout.state != .completed

@@ -124,7 +124,7 @@ package struct SavedStore: Sendable {
                 try addRecord(.configData, data, of: "a config's data")
             } else if cursors.isEmpty {
                 loader.expectRequests(requests.count)
-step = .requests
+                step = .requests
             } else if let row = cursors[0].nextRow() {
                 try row.save(to: &self)
             } else {

@@ -38,9 +38,9 @@ package struct StoreLoader: Sendable {
     }
 
     /// Spares the index of requests its growth.
-mutating func expectRequests(_ count: Int) { store.requests.reserveCapacity(count) }
+    mutating func expectRequests(_ count: Int) { store.requests.reserveCapacity(count) }
 
-/// Takes the next bytes.
+    /// Takes the next bytes.
     ///
     /// - Throws: `StoreError.saved`; the loader is of no use afterwards.
     package mutating func loadPortion(_ portion: Bytes) throws(StoreError) {
