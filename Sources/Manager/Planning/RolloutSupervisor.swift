@@ -7,7 +7,6 @@ import Wire
 /// All state is read from the rollout, the tasks and the ledger, so that a new leader carries on where the old one
 /// stopped. `Manual.docc/Contributors/Rollouts.md` has the states and the rules.
 struct RolloutSupervisor {
-
     /// Where a position that the rollout has reached stands.
     private struct Verdict {
         var isBehind = false

@@ -4,7 +4,6 @@
 /// list of leaves (a pointer and a key each), and each change copies the leaf that it touches. So a snapshot of millions of
 /// objects costs nothing to take, and little to keep while the store changes. Ordered by key.
 package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
-
     struct Pair: Sendable {
         let key: Key
         var box: Shared<Value>
@@ -117,7 +116,6 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
 
     /// Calls `body` with each pair from `key` on, in order, while it returns true.
     package func scan(from key: Key, _ body: (Key, Value) -> Bool) {
-
         let start = place(of: key)
         var at = start.at
         for leaf in leaves.dropFirst(start.leaf) {

@@ -15,8 +15,7 @@ extension Network: StoredObject {
             if let new { store.indexes.networks.byName[new.name] = id }
         }
         store.indexes.networks.replaceSubnet(old?.subnet, with: new?.subnet)
-        store.indexes.footprint.countSpec(old?.spec, -1)
-        store.indexes.footprint.countSpec(new?.spec, 1)
+        store.indexes.footprint.replace(spec: old?.spec, new?.spec)
         store.networks[id] = new
     }
 

@@ -47,8 +47,7 @@ extension Indexes {
     fileprivate mutating func replace(_ old: Node?, _ new: Node?) {
         if let old { nodes.byName[CompositeKey(old.name.folded, old.id)] = nil }
         if let new { nodes.byName[CompositeKey(new.name.folded, new.id)] = Present() }
-        footprint.countSpec(old?.spec, -1)
-        footprint.countSpec(new?.spec, 1)
+        footprint.replace(spec: old?.spec, new?.spec)
         if let old { nodes.numbers.remove(old.networkNumber) }
         if let new { nodes.numbers.insert(new.networkNumber) }
         if let old, old.member != .none { nodes.byMember[old.member] = nil }

@@ -60,8 +60,7 @@ struct ConfigIndexes: Sendable {
 
 extension Indexes {
     fileprivate mutating func replace(_ old: Config?, _ new: Config?) {
-        footprint.countSpec(old?.spec, -1)
-        footprint.countSpec(new?.spec, 1)
+        footprint.replace(spec: old?.spec, new?.spec)
         if let old { configs.byName[old.name.folded] = nil }
         if let new { configs.byName[new.name.folded] = new.id }
         if let old { markVersioned(old, nil) }

@@ -33,6 +33,11 @@ struct Footprint: Sendable {
 
     mutating func countSpec(_ spec: (some Message)?, _ sign: Int) { stored += sign * Self.bytes(of: spec) }
 
+    mutating func replace<Spec: Message>(spec old: Spec?, _ new: Spec?) {
+        countSpec(old, -1)
+        countSpec(new, 1)
+    }
+
     mutating func replace(_ old: Service?, _ new: Service?) {
         let (before, after) = (Self.claim(of: old), Self.claim(of: new))
         claimed.fixed += after.fixed - before.fixed
