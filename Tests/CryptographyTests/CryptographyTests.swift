@@ -107,7 +107,8 @@ func `a length is padded to one of a few sizes`(count: Int, padded: Int) {
 }
 
 @Test func `unpadding restores the value and refuses invalid padding`() throws {
-    for count in [1, 2, 255, 256, 4096, 70_000] {
+    // A power of two has the longest padding of its size.
+    for count in (1...18).flatMap({ [1 << $0 - 1, 1 << $0] }) + [70_000, 511_999] {
         let value = SecretBytes(copying: Bytes([UInt8](repeating: 0x80, count: count)))
         let padded = Padding.pad(value)
         #expect(try Padding.unpad(padded).equals(value))

@@ -23,10 +23,11 @@ public final class SecretArena: Sendable {
     }
 
     /// The slot sizes; a larger value gets its own mapping.
-    private static let sizes = [64, 256, 1024, 2048, 4096]
+    private static let sizes: InlineArray<5, Int> = [64, 256, 1024, 2048, 4096]
     private static let regionBytes = 65_536
-    /// The free slots of each size.
-    private let free = Mutex([[Slot]](repeating: [], count: sizes.count))
+    /// The free slots of each size. Sealing one value takes dozens, on several threads at once, so nothing here is shared by
+    /// counting references.
+    private let free = Mutex(InlineArray<5, [Slot]>(repeating: []))
     /// Released mappings of larger values, oldest first.
     private let kept = Mutex([Slot]())
     /// Room for the copies that one request makes of a value, and a small part of the usual limit of locked memory.
@@ -37,7 +38,7 @@ public final class SecretArena: Sendable {
     public var isLocked: Bool { marks.withLock { $0.isLocked && $0.isExcludedFromCore } }
 
     func allocateSlot(_ count: Int) -> Slot {
-        guard let kind = Self.sizes.firstIndex(where: { count <= $0 }) else { return allocateLarge(count) }
+        guard let kind = Self.kind(holding: count) else { return allocateLarge(count) }
         return free.withLock { free in
             if let slot = free[kind].popLast() { return slot }
             let region = mapLockedPages(Self.regionBytes)
@@ -51,9 +52,11 @@ public final class SecretArena: Sendable {
 
     func releaseSlot(_ slot: Slot) {
         unsafe explicit_bzero(slot.base, slot.capacity)
-        guard let kind = Self.sizes.firstIndex(of: slot.capacity) else { return releaseLarge(slot) }
+        guard let kind = Self.kind(holding: slot.capacity) else { return releaseLarge(slot) }
         free.withLock { $0[kind].append(slot) }
     }
+
+    private static func kind(holding count: Int) -> Int? { sizes.indices.first { count <= sizes[$0] } }
 
     private func allocateLarge(_ count: Int) -> Slot {
         let reused = kept.withLock { kept in

@@ -62,8 +62,7 @@ package enum HMAC {
     }
 
     private static func fillKeyBlock(_ block: UnsafeMutableRawBufferPointer, key: UnsafeRawBufferPointer, mask: UInt8) {
-        for offset in 0..<blockBytes {
-            unsafe block[offset] = (offset < key.count ? key[offset] : 0) ^ mask
-        }
+        unsafe block.initializeMemory(as: UInt8.self, repeating: mask)
+        for offset in 0..<key.count { unsafe block[offset] = key[offset] ^ mask }
     }
 }

@@ -31,9 +31,11 @@ package enum Padding {
     /// - Throws: `forged` when `pad` would not have made this padding, or the value is empty.
     package static func unpad(_ padded: borrowing SecretBytes) throws(CryptographyError) -> SecretBytes {
         let total = padded.count
+        // Only the end is searched, as far as `pad` can have filled it.
+        let longest = total <= 256 ? total : total <= 4096 ? total / 2 : total / 16
         let count = try unsafe padded.borrow { (buffer: UnsafeRawBufferPointer) throws(CryptographyError) -> Int in
             var count = 0
-            guard unsafe sodium_unpad(&count, buffer.octets, total, total) == 0 else { throw .forged }
+            guard unsafe sodium_unpad(&count, buffer.octets, total, longest) == 0 else { throw .forged }
             return count
         }
         guard count > 0, paddedCount(count) == total else { throw .forged }

@@ -4,10 +4,11 @@ import Wire
 
 /// The data that a ciphertext is bound to: a domain, then fields of fixed size, numbers big-endian.
 struct Context {
-    private var array: [UInt8]
+    private var array: [UInt8] = []
 
     init(_ domain: StaticString) {
-        array = unsafe [UInt8](UnsafeBufferPointer(start: domain.utf8Start, count: domain.utf8CodeUnitCount))
+        array.reserveCapacity(96)
+        unsafe array += UnsafeBufferPointer(start: domain.utf8Start, count: domain.utf8CodeUnitCount)
     }
 
     var bytes: Bytes { Bytes(array) }
