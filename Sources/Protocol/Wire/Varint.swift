@@ -4,8 +4,10 @@ public enum Varint {
     @inlinable
     @inline(__always)
     public static func size(_ value: UInt64) -> Int {
-        // (significant bits * 9 + 64) / 64 is their number of groups of seven, for 1...64.
-        ((64 - (value | 1).leadingZeroBitCount) &* 9 &+ 64) >> 6
+        // Most values are lengths, and counting leading zeros is slow on some processors.
+        if value < 0x4000 { return value < 0x80 ? 1 : 2 }
+        // (significant bits * 9 + 64) / 64 is their number of groups of seven.
+        return ((64 - value.leadingZeroBitCount) &* 9 &+ 64) >> 6
     }
 
     /// The size of `count` bytes together with their length prefix.
