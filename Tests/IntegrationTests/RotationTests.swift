@@ -275,6 +275,7 @@ struct RotationTests {
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
         for _ in 0..<2 { try cluster.must("m1", "secret", "create", "--or-update", "--generate", kind, "db") }
+        #expect(try cluster.ask("audit").lines.count { $0.contains("secret.create") } == 1)
         try cluster.serve("web", 1, "--secret", "db")
         let derived = try cluster.ask("exec web.1 openssl pkey -in /run/secrets/db -pubout")
         #expect(

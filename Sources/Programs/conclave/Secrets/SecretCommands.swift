@@ -69,6 +69,8 @@ enum SecretCommands {
         var put = PutSecret { $0.spec = spec }
         put.change = try RolloutFlags.versionChange(session)
         if spec.driver == nil { put.value = try newValue(session) }
+        // A refused creation would be a warning in every manager's log, and a record in the audit trail.
+        if session.parsed.has("or-update"), try isTaken(spec.name, session) { return try updateExisting(put, session) }
         let reply: Reply
         do throws(Failure) {
             reply = try session.askDaemon(.putSecret(put))
@@ -83,6 +85,16 @@ enum SecretCommands {
         session.print(SecretID(bytes: reply.id))
         // A service that is created next must find its credential.
         return reply.rolloutID == .none ? 0 : try RolloutWatch.followRollout(reply.rolloutID, isQuiet: true, session)
+    }
+
+    private static func isTaken(_ name: String, _ session: Session) throws(Failure) -> Bool {
+        do throws(Failure) {
+            return try findSecret(name, session).secret?.name == name
+        } catch  where error.code == .notFound || error.code == .invalid {
+            return false
+        } catch {
+            throw error
+        }
     }
 
     /// `create --or-update` for a secret that exists.
