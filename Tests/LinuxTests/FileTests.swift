@@ -66,7 +66,7 @@ import Testing
         let filler = try LinuxFile(disk["filler"], O_RDWR | O_CREAT)
         let block = Bytes([UInt8](repeating: 1, count: 1024))
         var size: UInt64 = 0
-        while (try? filler.write([block], at: size)) != nil { size += 1024 }
+        while (try? filler.write(block, at: size)) != nil { size += 1024 }
         filler.close()
         for _ in 0..<2 { _ = try files.lock(disk["lock"]) }
         try disk.unmount()

@@ -72,7 +72,7 @@ import Testing
         try #require(wait(until: { member.persistence.named != nil }))
         let first = member.persistence.named
         for name in try linux.files.list(folder["snapshots"]) where !isRemoved {
-            try linux.files.open(folder["snapshots/\(name)"], create: false).write([[255, 255, 255, 255]], at: 4200)
+            try linux.files.open(folder["snapshots/\(name)"], create: false).write([255, 255, 255, 255], at: 4200)
         }
         if isRemoved { try linux.files.removeTree(folder["snapshots"]) }
         #expect(hurry(member) { member.persistence.named != first })

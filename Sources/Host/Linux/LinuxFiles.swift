@@ -25,7 +25,7 @@ package final class LinuxFiles: Files {
         let temporary = path + ".new-" + String(UInt64.random(in: 0 ... .max), radix: 36)
         let file = try LinuxFile(temporary, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW)
         do throws(SystemError) {
-            try file.write([content], at: 0)
+            try file.write(content, at: 0)
             try checkResult(fchmod(file.descriptor, mode), "set the mode of", temporary)
             try checkResult(fsync(file.descriptor), "synchronise", temporary)
             try rename(temporary, to: path)
@@ -147,7 +147,7 @@ package final class LinuxFiles: Files {
         }
         // The process ID is only informative: the lock works on a full disk too.
         let owner = Bytes(utf8: "\(getpid())")
-        if (try? file.write([owner], at: 0)) != nil { try? file.truncate(UInt64(owner.count)) }
+        if (try? file.write(owner, at: 0)) != nil { try? file.truncate(UInt64(owner.count)) }
         return LinuxLock(folder, file)
     }
 
@@ -203,17 +203,9 @@ final class LinuxFile: OpenFile, @unchecked Sendable {
             if got < 0 && errno == EINTR { continue }
             guard got >= 0 else { throw SystemError("read", path, code: errno) }
             if got == 0 { break }
-            all += buffer[..<got]
+            if got == count { swap(&all, &buffer) } else { all += buffer[..<got] }
         }
         return Bytes(all)
-    }
-
-    func write(_ pieces: [Bytes], at offset: UInt64) throws(SystemError) {
-        var position = offset
-        for piece in pieces {
-            try unsafe piece.withUnsafeBytes { (bytes) throws(SystemError) in try unsafe write(bytes, at: position) }
-            position += UInt64(piece.count)
-        }
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, at offset: UInt64) throws(SystemError) {

@@ -76,7 +76,7 @@ struct KeyringFile: Sendable {
 
     private static func overwrite(_ file: any OpenFile) throws(SystemError) {
         let count = Int(min(try file.size(), 1 << 20))
-        try file.write([Bytes([UInt8](repeating: 0, count: count))], at: 0)
+        try file.write(Bytes([UInt8](repeating: 0, count: count)), at: 0)
         try file.sync()
     }
 }

@@ -58,12 +58,18 @@ package protocol OpenFile: AnyObject, Sendable {
     func size() throws(SystemError) -> UInt64
     /// Up to `count` bytes; fewer only at the end.
     func read(at offset: UInt64, count: Int) throws(SystemError) -> Bytes
-    /// Writes all of `pieces`, one after the other.
-    func write(_ pieces: [Bytes], at offset: UInt64) throws(SystemError)
+    /// Writes all of `bytes`.
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: UInt64) throws(SystemError)
     /// `fdatasync`. After a failure the file's content is unknown: the owner stops.
     func sync() throws(SystemError)
     /// Closes now; nothing may be called after it.
     func close()
+}
+
+extension OpenFile {
+    package func write(_ bytes: Bytes, at offset: UInt64) throws(SystemError) {
+        try unsafe bytes.withUnsafeBytes { (buffer) throws(SystemError) in try unsafe write(buffer, at: offset) }
+    }
 }
 
 /// A lock that is held for as long as the object lives.

@@ -144,7 +144,7 @@ struct BackupFolder: Sendable {
             }
         }
         while let portion = try next() {
-            try file.write([portion], at: count)
+            try file.write(portion, at: count)
             written.update(portion)
             count += UInt64(portion.count)
         }

@@ -60,7 +60,7 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
         // Written, not only reserved: later writes of the log then change no metadata, and their sync is cheaper.
         while offset < bytes {
             let piece = zeros.slice(0..<min(zeros.count, bytes - offset))
-            try Self.mappingErrors { () throws(SystemError) in try file.write([piece], at: UInt64(offset)) }
+            try Self.mappingErrors { () throws(SystemError) in try file.write(piece, at: UInt64(offset)) }
             offset += piece.count
         }
     }
@@ -72,8 +72,7 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
 
     package func write(_ name: String, at offset: Int, _ data: UnsafeRawBufferPointer) throws(FileError) {
         let file = try file(name)
-        let bytes = unsafe Bytes(data)
-        try Self.mappingErrors { () throws(SystemError) in try file.write([bytes], at: UInt64(offset)) }
+        try Self.mappingErrors { () throws(SystemError) in try unsafe file.write(data, at: UInt64(offset)) }
     }
 
     package func sync(_ name: String) throws(FileError) {

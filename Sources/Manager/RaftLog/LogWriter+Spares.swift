@@ -1,5 +1,6 @@
 // Spare segments are zero-filled in advance, so that a roll is a rename and later writes change no metadata.
 
+import Bytes
 import Model
 
 extension LogWriter {
@@ -75,7 +76,7 @@ extension LogWriter {
             if stored == 0 {
                 try files.create(name, bytes: segmentBytes)
             } else {
-                try Self.zeros(segmentBytes - stored).write(to: files, name, at: stored)
+                try writeZeros(stored..<segmentBytes, to: name)
             }
             try files.sync(name)
             try files.syncFolder()
@@ -91,7 +92,7 @@ extension LogWriter {
         let end = min(segmentBytes, stored + LogLimits.sparePieceBytes)
         do throws(FileError) {
             if stored == 0 { try files.create(name, bytes: 0) }
-            try Self.zeros(end - stored).write(to: files, name, at: stored)
+            try writeZeros(stored..<end, to: name)
             try files.sync(name)
             if end == segmentBytes { try files.syncFolder() }
         } catch {
@@ -105,7 +106,16 @@ extension LogWriter {
         if end == segmentBytes { spares.append(name) }
     }
 
-    private static func zeros(_ count: Int) -> [UInt8] { [UInt8](repeating: 0, count: count) }
+    private static let zeros = Bytes([UInt8](repeating: 0, count: LogLimits.sparePieceBytes))
+
+    private func writeZeros(_ range: Range<Int>, to name: String) throws(FileError) {
+        for offset in stride(from: range.lowerBound, to: range.upperBound, by: Self.zeros.count) {
+            let piece = Self.zeros.slice(0..<min(Self.zeros.count, range.upperBound - offset))
+            try unsafe piece.withUnsafeBytes { (data) throws(FileError) in
+                try unsafe files.write(name, at: offset, data)
+            }
+        }
+    }
 
     func newSpareName() -> String {
         defer { nextSpare += 1 }

@@ -231,7 +231,7 @@ package final class LogWriter: @unchecked Sendable {
         buffer.removeAll(keepingCapacity: true)
         let tag = sealRecords(group, in: current)
         precondition(offset + buffer.count <= segmentBytes, "a batch passed its segment")
-        let name = current.header.name
+        let name = current.name
         let end = offset + buffer.count
         fillPage(from: end)
         try withFileErrors(name) { () throws(FileError) in
@@ -268,7 +268,8 @@ package final class LogWriter: @unchecked Sendable {
             firstOrdinal: nextOrdinal, previousOrdinal: ordinal, previousFile: file, previousTag: tag,
             salt: random.next(), commitment: fileKey.commitment, bytes: segmentBytes, voidFrom: voidFrom)
         let segment = SegmentSeal(header, fileKey)
-        buffer = header.page
+        buffer.removeAll(keepingCapacity: true)
+        buffer += header.page
         let tag = sealRecords(group, in: segment)
         let end = buffer.count
         precondition(end <= segmentBytes, "a batch passed its segment")

@@ -8,12 +8,14 @@ final class SegmentSeal {
     private static let domain = "conclave/log/v1".utf8 + [0]
 
     let header: SegmentHeader
+    let name: String
     private let key: CommittedKey
     /// Domain, hash of the header, then room for the record's clear bytes and the previous tag: 148 bytes.
     private var associated: [UInt8]
 
     init(_ header: SegmentHeader, _ key: consuming CommittedKey) {
         self.header = header
+        name = header.name
         self.key = key
         associated = [UInt8](repeating: 0, count: 148)
         associated.replaceSubrange(0..<16, with: Self.domain)

@@ -131,10 +131,12 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// Seals the gathered bytes as a chunk.
     private func flushChunk() throws(LogError) {
         guard !gathered.isEmpty else { return }
-        let text = Bytes(gathered)
-        let isRaw = hasRaw
+        try compressAndSeal(Bytes(gathered), isRaw: hasRaw)
         gathered.removeAll(keepingCapacity: true)
         hasRaw = false
+    }
+
+    private func compressAndSeal(_ text: Bytes, isRaw: Bool) throws(LogError) {
         hash?.update(text)
         if skippedChunks > 0 {
             skippedChunks -= 1

@@ -69,41 +69,48 @@ package struct Records: Sendable {
     /// - Throws: `LinkError` for an impossible length, or anything but the next record.
     package mutating func open(_ bytes: Bytes) throws(LinkError) -> Bytes {
         if buffer.isEmpty { buffer = bytes.array } else { buffer += bytes }
-        var start = 0
-        var plain: [UInt8] = []
-        // Reserve everything at once: a growing array would leave plaintext in freed memory.
-        plain.reserveCapacity(buffer.count)
-        while buffer.count - start >= 2 {
-            let length = Int(buffer[start]) << 8 | Int(buffer[start + 1])
-            guard length > TransportCipher.tagBytes, length <= Self.plainBytes + TransportCipher.tagBytes else {
-                throw .tooLarge
-            }
-            guard buffer.count - start >= 2 + length else { break }
-            let from = start + 2
-            let count = length - TransportCipher.tagBytes
-            let first = plain.count
-            plain.appendZeros(count)
-            var isForged = false
-            unsafe buffer.withUnsafeBytes { input in
-                unsafe plain.withUnsafeMutableBytes { output in
-                    do throws(NoiseError) {
-                        try unsafe receive.open(
-                            UnsafeRawBufferPointer(rebasing: input[from..<(from + length)]),
-                            into: UnsafeMutableRawBufferPointer(rebasing: output[first...]))
-                    } catch {
-                        isForged = true
+        var (start, failure) = (0, LinkError?.none)
+        let input = buffer
+        // One allocation: a growing array would leave plaintext in freed memory.
+        let plain = unsafe [UInt8](unsafeUninitializedCapacity: input.count) { output, count in
+            unsafe input.withUnsafeBytes { input in
+                do throws(LinkError) {
+                    while let opened = try unsafe openRecord(
+                        .init(rebasing: input[start...]),
+                        into: .init(rebasing: UnsafeMutableRawBufferPointer(output)[count...]))
+                    {
+                        start += 2 + opened + TransportCipher.tagBytes
+                        count += opened
                     }
+                } catch {
+                    failure = error
                 }
             }
-            if isForged {
-                Bytes(plain).wipe()
-                throw .damaged
-            }
-            start += 2 + length
+        }
+        if let failure {
+            Bytes(plain).wipe()
+            throw failure
         }
         // The remainder is less than a record; an idle link keeps no buffer at all.
         buffer = Array(buffer[start...])
         return Bytes(plain)
+    }
+
+    /// Opens the record at the start of `input`, and returns the length of its plaintext; `nil`: it is incomplete.
+    private mutating func openRecord(_ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer)
+        throws(LinkError) -> Int?
+    {
+        guard input.count >= 2 else { return nil }
+        let length = unsafe Int(input[0]) << 8 | Int(input[1])
+        let count = length - TransportCipher.tagBytes
+        guard (1...Self.plainBytes).contains(count) else { throw .tooLarge }
+        guard input.count >= 2 + length else { return nil }
+        do throws(NoiseError) {
+            try unsafe receive.open(.init(rebasing: input[2..<2 + length]), into: .init(rebasing: output[..<count]))
+        } catch {
+            throw .damaged
+        }
+        return count
     }
 }
 

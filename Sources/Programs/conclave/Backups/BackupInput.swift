@@ -189,7 +189,7 @@ final class BackupOutput {
 
     func writeChunk(_ portion: Bytes) throws(Failure) {
         do throws(SystemError) {
-            if let file { try file.write([portion], at: count) } else { try StandardOutput.write(portion, to: stream) }
+            if let file { try file.write(portion, at: count) } else { try StandardOutput.write(portion, to: stream) }
         } catch {
             throw failure(error)
         }

@@ -174,7 +174,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         }
     }
 
-    fileprivate static func borrow(
+    private static func borrow(
         _ bytes: Bytes, _ body: (UnsafeRawBufferPointer) throws(FileError) -> Void
     ) throws(FileError) {
         try unsafe bytes.withUnsafeBytes(body)
@@ -200,15 +200,9 @@ private final class SimulatedOpenFile: OpenFile, @unchecked Sendable {
         }
     }
 
-    func write(_ pieces: [Bytes], at offset: UInt64) throws(SystemError) {
-        var place = Int(offset)
-        for piece in pieces {
-            try SimulatedFiles.translate("write", path) { () throws(FileError) in
-                unsafe try SimulatedFiles.borrow(piece) { (bytes) throws(FileError) in
-                    unsafe try disk.write(file, at: place, bytes)
-                }
-            }
-            place += piece.count
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: UInt64) throws(SystemError) {
+        try SimulatedFiles.translate("write", path) { () throws(FileError) in
+            try unsafe disk.write(file, at: Int(offset), bytes)
         }
     }
 
