@@ -199,6 +199,12 @@ import Wire
         #expect(map.map(\.key) == before.map(\.key))
         #expect(map.map(\.value) == before.map(\.value))
         #expect(map.count == model.count)
+        for keys in [
+            Array(0..<700 as Range<UInt64>), (0..<700).shuffled(using: &generator),
+            before.flatMap { [$0.key, $0.key] },
+        ] {
+            #expect(map.values(of: keys) == keys.compactMap { model[$0] })
+        }
         for key in 0..<700 as Range<UInt64> { map[key] = nil }
         #expect(map.isEmpty && Array(map).isEmpty)
         #expect(copy.map(\.value) == before.map(\.value))

@@ -180,8 +180,8 @@ extension RequestPlanner {
             {
             case .confirmed: shown.confirmed += 1
             case .failed: shown.failed += 1
-            case .behind(let reason):
-                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, reason)) }
+            case .behind(let lag):
+                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, lag.text)) }
             }
         }
     }

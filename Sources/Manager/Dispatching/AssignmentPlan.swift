@@ -15,7 +15,9 @@ struct AssignmentPlan {
     }
 
     private let node: NodeID
-    private let session: WorkerSession
+    /// What the node was last sent.
+    private let sent: WorkerSession.Content
+    private let sealKey: Bytes
     private let store: ReplicatedStore
     /// The content that the node will hold.
     private(set) var content = WorkerSession.Content()
@@ -48,7 +50,8 @@ struct AssignmentPlan {
     ) {
         self.allowance = allowance
         self.node = node
-        self.session = session
+        sent = session.sent
+        sealKey = session.sealKey
         self.store = store
         let live = store.taskIDs(on: node).compactMap(store.sharedTask).filter { !$0.value.hasEnded }
         for row in live where !row.value.networks.isEmpty { networks.formUnion(row.value.addresses.map(\.networkID)) }
@@ -102,7 +105,7 @@ struct AssignmentPlan {
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {
-        task.isOfGrant && task.needsValues && session.sent.revisions[task.id] != task.serviceRevision
+        task.isOfGrant && task.needsValues && sent.revisions[task.id] != task.serviceRevision
     }
 
     /// Adds a folder whose node may have another spec of its grant. The way back is not verified.
@@ -118,10 +121,10 @@ struct AssignmentPlan {
 
     private mutating func add(_ task: StoredTask, withSpec: Bool = true) {
         if task.isOfGrant {
-            content.revisions[task.id] = withSpec ? task.serviceRevision : session.sent.revisions[task.id]
+            content.revisions[task.id] = withSpec ? task.serviceRevision : sent.revisions[task.id]
         }
         content.tasks[task.id] = task.desired
-        if withSpec || session.sent.tasks[task.id] != task.desired {
+        if withSpec || sent.tasks[task.id] != task.desired {
             tasks.append(.task(withSpec ? task : task.withoutSpec))
         }
     }
@@ -129,7 +132,7 @@ struct AssignmentPlan {
     private mutating func addFiles(of task: StoredTask) {
         guard let versions = due[task.id], !versions.isEmpty else { return }
         addContents(versions, of: task.id)
-        guard versions.isNews(after: session.sent.versions[task.id], for: task) || owesSpec(task) else { return }
+        guard versions.isNews(after: sent.versions[task.id], for: task) || owesSpec(task) else { return }
         directions.append(.ready(AssignmentChange(.versions(store.assignedVersions(versions, of: task)))))
     }
 
@@ -149,7 +152,7 @@ struct AssignmentPlan {
     private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
         guard isThere else { return refused.append((task.id, reason)) }
         add(task, withSpec: false)
-        let sent = session.sent.versions[task.id]
+        let sent = sent.versions[task.id]
         if let sent { addContents(sent, of: task.id) }
         for given in (due[task.id] ?? []).map(\.offered) where given.version != sent?[given.source]?.offered.version {
             var held = HeldVersion {
@@ -165,17 +168,17 @@ struct AssignmentPlan {
     }
 
     private mutating func addValue(_ key: WorkerSession.ValueKey) {
-        guard content.values.insert(key).inserted, !session.sent.values.contains(key),
+        guard content.values.insert(key).inserted, !sent.values.contains(key),
             let envelope = store.envelope(of: key.secret, version: key.version)
         else { return }
         let request = Dispatcher.SealRequest(
             node: node, task: key.task, secret: key.secret, version: key.version, envelope: envelope,
-            sealKey: session.sealKey)
+            sealKey: sealKey)
         things.append(.value(request))
     }
 
     private mutating func addConfig(_ key: WorkerSession.ConfigKey) {
-        guard content.configs.insert(key).inserted, !session.sent.configs.contains(key),
+        guard content.configs.insert(key).inserted, !sent.configs.contains(key),
             let version = store.config(key.config)?[version: key.version]
         else { return }
         let assigned = AssignedConfig {
@@ -188,10 +191,10 @@ struct AssignmentPlan {
 
     /// The steps in order: values and configs, the tasks that need them, their versions, then removals.
     var steps: [Step] {
-        let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
+        let removedTasks = sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
             Step.ready(AssignmentChange(.removedTask(RemovedTask { $0.taskID = id })))
         }
-        let removedConfigs = session.sent.configs.subtracting(content.configs).sorted().map { key in
+        let removedConfigs = sent.configs.subtracting(content.configs).sorted().map { key in
             Step.ready(
                 AssignmentChange(
                     .removedConfig(

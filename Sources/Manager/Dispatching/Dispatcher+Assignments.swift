@@ -13,16 +13,17 @@ extension Dispatcher {
     mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
         func flushDue(_ node: NodeID) {
             settleReturn(of: node, store, &effects)
-            while sessions[node]?.isDue == true, !isDown(node, store) {
+            while sessions.isDue(node), !isDown(node, store) {
                 if sessions[node]?.outgoing == nil {
                     guard pacing.admitAssignment(of: node) else { return }
                     if takeNews(of: node, store) { sessions[node]?.isDirty = true }
-                    guard sessions[node]?.isDue == true else { return }
+                    guard sessions.isDue(node) else { return }
                 }
                 flushAssignment(node, store, time, &effects)
             }
         }
         pacing.advanceTurn(to: now)
+        noticeVersions(store)
         while let node = pacing.resumeDeferred() { flushDue(node) }
         while let node = pacing.resumePostponed() {
             markDirty(node)
@@ -45,8 +46,8 @@ extension Dispatcher {
     }
 
     /// Notes the tasks that may be due other versions; `takeNews` looks at them when their nodes have their turn.
-    mutating func noticeVersions(of sources: [Source], _ store: ReplicatedStore) {
-        for (task, node) in sources.flatMap(store.placements(using:)) {
+    private mutating func noticeVersions(_ store: ReplicatedStore) {
+        for (task, node) in pacing.takePlacements(store.placements(using:)) {
             sessions[node]?.unchecked.insert(task)
             unsettled.insert(node)
         }
@@ -58,16 +59,21 @@ extension Dispatcher {
         sessions[node]?.unchecked = []
         return sessions[node]?.isDirty == true
             || unchecked.contains { id in
-                guard let task = store.sharedTask(id), task.value.needsValues else { return false }
-                return store.versions(for: task.value).isNews(after: sessions[node]?.sent.versions[id], for: task.value)
+                store.sharedTask(id).map { hasNews(for: $0.value, on: node, store) } ?? false
             }
+    }
+
+    @inline(never)
+    private func hasNews(for task: StoredTask, on node: NodeID, _ store: ReplicatedStore) -> Bool {
+        task.needsValues && store.versions(for: task).isNews(after: sessions[node]?.sent.versions[task.id], for: task)
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.
     private mutating func flushAssignment(
         _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
-        guard var session = sessions[node], session.channel != nil else { return }
+        // The session is taken out meanwhile, or each change would copy one of its tables.
+        guard sessions[node]?.channel != nil, var session = sessions.lendSession(of: node) else { return }
         if session.outgoing == nil { session.workItem = store.workItem(sendingTo: node) }
         quarantine.performUnlessOmitted(session.workItem) {
             if session.outgoing == nil { beginAssignment(&session, node, store, time, &effects) }
@@ -77,7 +83,7 @@ extension Dispatcher {
             session.isDirty = false
             session.feed = nil
         }
-        sessions[node] = session
+        sessions.takeBack(session, of: node)
     }
 
     private mutating func beginAssignment(

@@ -188,7 +188,7 @@ package struct Dispatcher {
         case .renewing(let node): excuseRoleChange(of: node, store, now)
         case .changed(let nodes):
             for node in nodes { markDirty(node) }
-        case .sourcesChanged(let sources): noticeVersions(of: sources, store)
+        case .sourcesChanged(let sources): pacing.noticeSources(sources)
         case .objectsChanged(let objects):
             directory.noticeChanges(objects, store)
             noticeGrants(among: objects, store)

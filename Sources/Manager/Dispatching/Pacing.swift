@@ -17,6 +17,8 @@ struct Pacing {
     static let rest = Duration.milliseconds(50)
     /// About 10 ms of work.
     static let assignmentsPerTurn = 128
+    /// About 2 ms of work, and as many tasks as a node can have.
+    static let placementsPerTurn = 1024
 
     /// The bytes left in this turn. The last task may exceed them.
     var allowance = bytesPerTurn
@@ -27,11 +29,17 @@ struct Pacing {
     private var postponed = NodeQueue()
     /// Nodes whose assignments found their turn full.
     private var deferred = NodeQueue()
+    /// The secrets and configs that have changed since `placements` was listed.
+    private var sources: Set<Source> = []
+    /// The tasks that may be due other versions, and whose nodes are yet to be told.
+    private var placements: ArraySlice<(task: TaskID, node: NodeID)> = []
+    private var placementsLeft = placementsPerTurn
 
     mutating func advanceTurn(to now: Moment) {
         guard now > turn else { return }
         turn = now
         assignmentsLeft = Self.assignmentsPerTurn
+        placementsLeft = Self.placementsPerTurn
         if allowance <= 0, restEnds == nil { restEnds = now + Self.rest }
         guard now >= restEnds ?? now else { return }
         allowance = Self.bytesPerTurn
@@ -48,7 +56,24 @@ struct Pacing {
         return true
     }
 
-    var hasDeferred: Bool { !deferred.isEmpty }
+    mutating func noticeSources(_ changed: [Source]) { sources.formUnion(changed) }
+
+    /// This turn's share of the tasks that use a changed secret or config.
+    mutating func takePlacements(_ list: (Source) -> [(task: TaskID, node: NodeID)]) -> ArraySlice<
+        (task: TaskID, node: NodeID)
+    > {
+        if placements.isEmpty {
+            guard !sources.isEmpty else { return [] }
+            placements = sources.sorted().flatMap(list)[...]
+            sources = []
+        }
+        let share = placements.prefix(placementsLeft)
+        placements = share.count == placements.count ? [] : placements.dropFirst(share.count)
+        placementsLeft -= share.count
+        return share
+    }
+
+    var hasDeferred: Bool { !deferred.isEmpty || !placements.isEmpty || !sources.isEmpty }
 
     mutating func resumeDeferred() -> NodeID? { assignmentsLeft > 0 ? deferred.popFirst() : nil }
 
@@ -58,7 +83,7 @@ struct Pacing {
     mutating func resumePostponed() -> NodeID? { allowance > 0 ? postponed.popFirst() : nil }
 
     var nextWake: Moment? {
-        guard deferred.isEmpty else { return turn + .milliseconds(1) }
+        guard !hasDeferred else { return turn + .milliseconds(1) }
         return allowance > 0 ? nil : restEnds ?? turn + .milliseconds(1)
     }
 }

@@ -16,6 +16,17 @@ struct SessionTable {
         }
     }
 
+    func isDue(_ node: NodeID) -> Bool {
+        places[node].map { slots[$0]!.isDue } ?? false
+    }
+
+    /// Moves a session out of the table, where it is missing until `takeBack`.
+    mutating func lendSession(of node: NodeID) -> WorkerSession? { slots[places[node] ?? 0].take() }
+
+    mutating func takeBack(_ session: consuming WorkerSession, of node: NodeID) {
+        slots[places[node]!] = consume session
+    }
+
     private mutating func addOrRemove(_ node: NodeID) {
         if let place = places.removeValue(forKey: node) { return free.append(place) }
         if free.isEmpty { slots.append(nil) }

@@ -66,6 +66,7 @@ struct WorkerSession: Sendable {
     }
 
     /// Whether there may be something to send, and nothing to wait for.
+    @inline(__always)
     var isDue: Bool {
         channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty || feed?.isDue == true)
     }

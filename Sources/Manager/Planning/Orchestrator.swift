@@ -45,7 +45,7 @@ struct Orchestrator {
         let firstChange = plan.changes.count
         defer { drainStoppedTasks(of: service, from: firstChange) }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
-        for occupied in positions.values.sorted(by: { $0.position < $1.position }) {
+        for occupied in positions.values.filter(\.hasPast).sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.tasksToRemove(
                 occupied, keeping: history, and: supervisor.firstAttempt(occupied), isCurrent: supervisor.isCurrent)
             {
@@ -56,9 +56,7 @@ struct Orchestrator {
         guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
         for position in wanted {
             guard !plan.isFull else { return false }
-            var occupied = positions[position] ?? Occupied(position)
-            fillPosition(&occupied, service, supervisor)
-            positions[position] = occupied
+            fillPosition(&positions[position, default: Occupied(position)], service, supervisor)
         }
         return advanceUpdate(wanted.compactMap { positions[$0] }, service, supervisor)
     }
@@ -86,8 +84,11 @@ extension Orchestrator {
     ) -> [Position: Occupied]? {
         var positions: [Position: Occupied] = [:]
         let constraints = spec.constraints
-        for var task in view.store.tasks(of: service.id) {
+        let rows = view.store.sharedTasks(of: service.id)
+        positions.reserveCapacity(rows.count)
+        for row in rows {
             guard !plan.isFull else { return nil }
+            var task = row.value
             plan.lookedTasks += 1
             if !task.hasEnded { evictIfNeeded(&task, spec, constraints) }
             if task.isActive, mustStop(task) { stopTask(&task) }
@@ -106,8 +107,8 @@ extension Orchestrator {
         case .drained: return stopTask(&task)
         case nil: break
         }
-        guard task.desired <= .running, let node = view.store.node(task.nodeID) else { return }
-        if ConstraintEnforcer.violates(task, constraints, of: spec, on: node) || crowdedOut.contains(task.id) {
+        guard task.desired <= .running, let node = view.store.sharedNode(task.nodeID) else { return }
+        if ConstraintEnforcer.violates(task, constraints, of: spec, on: node.value) || crowdedOut.contains(task.id) {
             return stopTask(&task, because: ConstraintEnforcer.reason)
         }
         switch TimeLimits.checkTimeLimit(task, view) {
@@ -206,8 +207,8 @@ extension Orchestrator {
     private mutating func wantedNodes(_ spec: TaskSpec, _ positions: inout [Position: Occupied]) -> [Position]? {
         let wanted = view.suitingNodes(spec, positions)
         let isWanted = Set(wanted)
-        for occupied in positions.values.sorted(by: { $0.position < $1.position })
-        where !isWanted.contains(occupied.position) && !(occupied.isVacant && occupied.isLeaving) {
+        let unwanted = positions.values.filter { !isWanted.contains($0.position) && !($0.isVacant && $0.isLeaving) }
+        for occupied in unwanted.sorted(by: { $0.position < $1.position }) {
             let node = view.store.node(occupied.position.node)
             if node != nil, occupied.active.isEmpty { continue }
             guard !plan.isFull else { return nil }
@@ -280,7 +281,8 @@ extension Orchestrator {
             stopExtraTasks(occupied, supervisor)
         }
         let positions = positions.filter { occupied in
-            occupied.position.slot > 0 || view.store.node(occupied.position.node)?.spec?.availability != .pause
+            occupied.position.slot > 0
+                || view.store.sharedNode(occupied.position.node)?.value.spec?.availability != .pause
         }
         let decision = supervisor.decideUpdate(positions)
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")

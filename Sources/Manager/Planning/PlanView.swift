@@ -43,7 +43,7 @@ struct PlanView {
     /// The positions of a global service.
     func suitingNodes(_ spec: TaskSpec, _ positions: [Position: Occupied]) -> [Position] {
         let constraints = spec.constraints
-        return store.allNodes.compactMap { node in
+        return store.nodes.compactMap { _, node in
             let position = Position(node: node.id)
             return GlobalNodes.includes(node, spec, constraints, task: positions[position]?.active.first)
                 ? position : nil

@@ -189,10 +189,10 @@ extension Planner {
         }
         // Ended tasks show up as changes of the store.
         for id in news {
-            guard let task = store.sharedTask(id)?.value else { continue }
-            let service = task.serviceID
+            guard let task = store.sharedTask(id) else { continue }
+            let service = task.value.serviceID
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false
-            if isNewImage || watched.contains(service) || store.isOutdated(task) { due.insert(service) }
+            if isNewImage || watched.contains(service) || store.isOutdated(task.value) { due.insert(service) }
         }
     }
 }

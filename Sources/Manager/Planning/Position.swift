@@ -38,7 +38,8 @@ struct Occupied {
         Self.insert(task, into: &tasks)
         guard !task.hasEnded else { return }
         if task.desired <= .running {
-            Self.insert(task, into: &active)
+            // The usual single task is stored once, for both lists.
+            if tasks.count == 1 { active = tasks } else { Self.insert(task, into: &active) }
         } else if task.nodeID != .none {
             Self.insert(task, into: &stopping)
         }
@@ -55,7 +56,9 @@ struct Occupied {
     private static func age(_ task: StoredTask) -> (Revision, TaskID) { (task.meta?.specRevision ?? .zero, task.id) }
 
     /// Whether the position was scaled away and is to be removed.
-    var isLeaving: Bool { !tasks.isEmpty && tasks.allSatisfy { $0.desired == .remove } }
+    var isLeaving: Bool { active.isEmpty && !tasks.isEmpty && tasks.allSatisfy { $0.desired == .remove } }
+    /// Whether any task is neither active nor stopping.
+    var hasPast: Bool { tasks.count > active.count + stopping.count }
     var isVacant: Bool { active.isEmpty && stopping.isEmpty }
     /// Whether a second task may begin.
     var hasRoomBeside: Bool { active.count == 1 && stopping.isEmpty }

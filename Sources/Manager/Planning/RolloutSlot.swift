@@ -28,7 +28,7 @@ struct RolloutSlot {
     static func all(of service: ServiceID, following sources: Set<Source>, _ view: PlanView, created: [StoredTask])
         -> [RolloutSlot]
     {
-        var rows = view.store.taskIDs(of: service).compactMap(view.store.sharedTask)
+        var rows = view.store.sharedTasks(of: service)
         rows += created.filter { $0.serviceID == service }.map { Shared($0) }
         let positions = rows.map { Position($0.value) }
         var (slots, follows, last) = ([RolloutSlot](), [Revision: Bool](), Position?.none)

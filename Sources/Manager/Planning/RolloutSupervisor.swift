@@ -117,6 +117,7 @@ struct RolloutSupervisor {
     private mutating func superviseBatches() {
         var verdicts: [Verdict] = []
         verdicts.reserveCapacity(slots.count)
+        behind.reserveCapacity(slots.count)
         for slot in slots {
             if let batch = rollout.batch(of: slot.position) { verdicts.append(evaluateSlot(slot, in: batch)) }
         }
@@ -230,13 +231,17 @@ struct RolloutSupervisor {
         }
         verdict.batch = (batch.index, batch.settled != .zero)
         verdict.monitorStart = settleTime(of: batch)
-        for row in slot.followers where !verdict.isBehind && row.value.isPlaced {
-            verdict.monitorStart = max(
-                verdict.monitorStart, monitorStart(of: row.value, in: batch, isWatched: ends.isOpen))
-        }
+        for row in slot.followers where !verdict.isBehind { monitorIfPlaced(row.value, in: batch, &verdict) }
         guard !rollout.troubles.isEmpty else { return verdict }
         verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.followers[0].value.name }
         return verdict
+    }
+
+    @inline(never)
+    private func monitorIfPlaced(_ task: StoredTask, in batch: RolloutBatch, _ verdict: inout Verdict) {
+        guard task.isPlaced else { return }
+        verdict.monitorStart = max(
+            verdict.monitorStart, monitorStart(of: task, in: batch, isWatched: verdict.ends.isOpen))
     }
 
     /// A replacement is waited for through a restart delay of up to `milliseconds`, and then as long as any task

@@ -93,6 +93,8 @@ struct UpdateSupervisor {
     func decideUpdate(_ positions: [Occupied]) -> Decision {
         var decision = Decision(batches: Batches(config, at: view.time))
         guard !isPaused else { return decision }
+        // Without an update or an old task, no position can be dirty.
+        guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty

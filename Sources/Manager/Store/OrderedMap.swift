@@ -71,19 +71,27 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         return place.found ? leaves[place.leaf][place.at].box : nil
     }
 
+    /// The values of those `keys` that have one, in the same order and without copies. A key is first looked for right after
+    /// the last one: the tasks of a large service are mostly neighbours.
+    func shared(_ keys: [Key]) -> [Shared<Value>] {
+        var rows: [Shared<Value>] = []
+        rows.reserveCapacity(keys.count)
+        var last = (leaf: 0, at: 0, found: false)
+        for key in keys {
+            last.at += 1
+            if !last.found || last.at == leaves[last.leaf].count || leaves[last.leaf][last.at].key != key {
+                last = place(of: key)
+            }
+            if last.found { rows.append(leaves[last.leaf][last.at].box) }
+        }
+        return rows
+    }
+
     /// A part of a value, without a copy of the whole: rows have dozens of references.
     func read<Part>(_ key: Key, _ part: (borrowing Value) -> Part) -> Part? { shared(key).map { part($0.value) } }
 
     /// The values of those `keys` that have one, in the same order.
-    func values(of keys: [Key]) -> [Value] {
-        var values: [Value] = []
-        values.reserveCapacity(keys.count)
-        for key in keys {
-            let place = place(of: key)
-            if place.found { values.append(leaves[place.leaf][place.at].box.value) }
-        }
-        return values
-    }
+    func values(of keys: [Key]) -> [Value] { shared(keys).map(\.value) }
 
     private mutating func insert(_ pair: Pair, leaf: Int, at: Int) {
         count += 1

@@ -90,6 +90,8 @@ extension ReplicatedStore {
         tasks.values(of: taskIDs(of: service))
     }
 
+    package func sharedTasks(of service: ServiceID) -> [Shared<StoredTask>] { tasks.shared(taskIDs(of: service)) }
+
     package func taskIDs(of service: ServiceID, from first: TaskID = .none) -> [TaskID] {
         indexes.tasks.byService.secondKeys(of: service, from: first)
     }
@@ -105,7 +107,7 @@ extension ReplicatedStore {
 
     /// The IDs and nodes of `tasks(using:)`; much cheaper than their rows.
     package func placements(using source: Source) -> [(task: TaskID, node: NodeID)] {
-        taskIDs(using: source).compactMap { tasks.read($0) { ($0.id, $0.nodeID) } }.filter { $0.node != .none }
+        tasks.shared(taskIDs(using: source)).map { ($0.value.id, $0.value.nodeID) }.filter { $0.node != .none }
     }
 
     package func hasTasks(using source: Source) -> Bool { indexes.tasks.servicesBySource[source] != nil }

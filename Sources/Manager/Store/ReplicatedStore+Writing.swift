@@ -8,7 +8,7 @@ extension ReplicatedStore {
     /// Stores the object with a new revision, updates the indexes, and notifies the watchers.
     ///
     /// - Parameter spec: whether the spec's revision changes too; that of a new object always does.
-    mutating func put<Object: StoredObject>(_ object: Object, _ at: ApplyContext, spec: Bool = false) {
+    mutating func put<Object: StoredObject>(_ object: consuming Object, _ at: ApplyContext, spec: Bool = false) {
         var object = object
         let old = Object.rows(in: self).shared(object.rowKey)
         var meta = Self.meta(old?.value.meta, at, spec: spec)

@@ -3,8 +3,23 @@ import Wire
 
 /// How far a task has come with the versions that are due at its position, by its lines of the ledger.
 package enum DeliveryStatus: Equatable, Sendable {
-    /// With what the task has yet to do.
-    case behind(String)
+    /// What a task has yet to do. It is worded only for people: the planner judges thousands of tasks in one turn.
+    package enum Lag: Equatable, Sendable, ExpressibleByStringLiteral {
+        case task(String)
+        case file(name: String, version: UInt64, stage: DeliveryStage?)
+
+        package init(stringLiteral text: String) { self = .task(text) }
+
+        package var text: String {
+            switch self {
+            case .task(let text): text
+            case .file(let name, let version, let stage?): "\(name)@\(version) is \(stage.word)"
+            case .file(let name, let version, nil): "its node has not reported \(name)@\(version)"
+            }
+        }
+    }
+
+    case behind(Lag)
     case confirmed
     case failed(String)
 }
@@ -26,29 +41,24 @@ extension ReplicatedStore {
         guard task.nodeID != .none else { return .behind("it has no node yet") }
         if let verdict = folderVerdict(of: sources, by: task, status, ledger: ledger) { return verdict }
         var deliveryStatus = status.state == .running ? DeliveryStatus.confirmed : .behind("it is not running yet")
-        var followed: [(source: Source, name: String)] = []
+        var failure: String?
         task.spec.forEachFile { source, pin, name in
-            if pin == 0, sources.contains(source) { followed.append((source, name)) }
-        }
-        for reference in followed {
-            guard let due = dueVersion(of: reference.source, for: task) else { continue }
+            guard failure == nil, pin == 0, sources.contains(source), let due = dueVersion(of: source, for: task) else {
+                return
+            }
             let line = ledger.line(answering: due)
-            if let line, line.stage == .failed {
-                return .failed(line.failureText)
-            }
-            if let frozen = task.frozen[reference.source], frozen.version != due.version {
-                let state = services[task.serviceID]?.updateStatus?.state
+            if line?.stage == .failed {
+                failure = line?.failureText
+            } else if let frozen = task.frozen[source], frozen.version != due.version {
+                let state = services.read(task.serviceID) { $0.updateStatus?.state }
                 let isStuck = task.isActive && (state == .paused || state == .rollbackPaused)
-                if isStuck { return .failed("it can't be restarted while the update of its service is paused") }
+                if isStuck { failure = "it can't be restarted while the update of its service is paused" }
                 deliveryStatus = .behind("it has to be restarted")
-            } else if let line {
-                if !line.confirmed {
-                    deliveryStatus = .behind("\(reference.name)@\(due.version) is \(line.stage.word)")
-                }
-            } else {
-                deliveryStatus = .behind("its node has not reported \(reference.name)@\(due.version)")
+            } else if line?.confirmed != true {
+                deliveryStatus = .behind(.file(name: name, version: due.version, stage: line?.stage))
             }
         }
+        if let failure { return .failed(failure) }
         return status.state == .starting ? .behind("it is still starting") : deliveryStatus
     }
 

@@ -60,7 +60,7 @@ extension ReplicatedStore {
 
     mutating func recordExposures(to source: Source) {
         guard case .secret = source else { return }
-        for task in taskIDs(using: source).compactMap(tasks.shared) { recordExposures(of: task.value, to: source) }
+        for task in tasks.shared(taskIDs(using: source)) { recordExposures(of: task.value, to: source) }
     }
 
     /// - Parameter source: `nil`: every secret of the task.
@@ -81,9 +81,9 @@ extension ReplicatedStore {
             // Such a task may be asked to verify the due version without a further entry.
             let mayVerify = task.frozen[given.source] != nil && task.spec.verifiesBeforeRestart
             let due = mayVerify ? dueVersion(of: given.source, for: task) : nil
+            let numbers: InlineArray = [given.version, given.previous, given.next, due?.version ?? 0]
             var isNew = false
-            for number in [given.version, given.previous, given.next, due?.version ?? 0]
-            where exposure.addVersion(number) { isNew = true }
+            for place in numbers.indices where exposure.addVersion(numbers[place]) { isNew = true }
             if isNew { exposures[key] = exposure }
         }
     }

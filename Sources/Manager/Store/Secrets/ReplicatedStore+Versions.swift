@@ -95,6 +95,7 @@ extension ReplicatedStore {
         return advance(due, by: rollout.value, for: task)
     }
 
+    @inline(__always)
     private func advance(_ completed: SourceVersion, by rollout: Rollout, for task: StoredTask) -> SourceVersion {
         var due = completed
         let source = due.source

@@ -55,13 +55,18 @@ struct SecretIndexes: Sendable {
     /// By the folded name of each seed.
     var bySeed = OrderedMap<CompositeKey<String, SecretID>, Present>()
 
-    fileprivate mutating func countEpochs(of versions: [StoredVersion], _ sign: Int) {
+    /// Most updates replace a version with one of the same epoch, and change no count.
+    fileprivate mutating func countEpochs(of new: [StoredVersion], replacing old: [StoredVersion]) {
         var run: (epoch: UInt32, count: Int) = (0, 0)
-        for place in versions.indices {
-            let epoch = ValueEnvelope.epoch(of: versions[place].sealed)
-            if epoch != run.epoch, run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
-            run = (epoch, epoch == run.epoch ? run.count + sign : sign)
+        func count(_ versions: [StoredVersion], _ sign: Int) {
+            for place in versions.indices {
+                let epoch = ValueEnvelope.epoch(of: versions[place].sealed)
+                if epoch != run.epoch, run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
+                run = (epoch, epoch == run.epoch ? run.count + sign : sign)
+            }
         }
+        count(old, -1)
+        count(new, 1)
         if run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
     }
 
@@ -83,14 +88,16 @@ extension Indexes {
         }
         if let old { markSecret(old, nil) }
         if let new { markSecret(new, Present()) }
+        secrets.countEpochs(of: new?.versions ?? [], replacing: old?.versions ?? [])
     }
 
+    @inline(__always)
     private mutating func markSecret(_ secret: Secret, _ mark: Present?) {
         let sign = mark == nil ? -1 : 1
         footprint.countSpec(secret.spec, sign)
         markVersioned(secret, mark)
         if secret.mayRotate { secrets.markRotation(of: secret, mark) }
         if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
-        secrets.countEpochs(of: secret.versions, sign)
+
     }
 }

@@ -1,7 +1,7 @@
 // Properties that follow from the objects' fields, for managers, workers and clients alike.
 
 extension Secret {
-    public var name: String { spec?.name ?? "" }
+    @inlinable public var name: String { spec?.name ?? "" }
 }
 
 extension Config {
@@ -27,33 +27,33 @@ extension TaskSpec? {
 
 extension TaskState {
     /// Whether the task has stopped for good.
-    public var hasEnded: Bool { self >= .complete }
+    @inlinable public var hasEnded: Bool { self >= .complete }
 }
 
 extension TaskState: Comparable {
-    public static func < (left: TaskState, right: TaskState) -> Bool { left.rawValue < right.rawValue }
+    @inlinable public static func < (left: TaskState, right: TaskState) -> Bool { left.rawValue < right.rawValue }
 }
 
 extension StoredTask {
     /// The stored state; the leader's observations are newer.
-    public var state: TaskState { status?.state ?? .unspecified }
-    public var hasEnded: Bool { state.hasEnded }
+    @inlinable public var state: TaskState { status?.state ?? .unspecified }
+    @inlinable public var hasEnded: Bool { state.hasEnded }
     /// Whether the task holds, or may come to hold, its secrets and configs: not ended, and not given up before it had
     /// a node.
-    package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
+    @inlinable package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
     /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
     public var name: String { isOfGrant ? folderName : "\(serviceName).\(position)" }
     /// The part of the name behind the dot: the slot, or the node of a global service's task.
     package var position: String { slot > 0 ? "\(slot)" : boundNode.description }
 
     /// Whether the task is meant to run and has not ended.
-    public var isActive: Bool { !hasEnded && desired <= .running }
+    @inlinable public var isActive: Bool { !hasEnded && desired <= .running }
 
     /// Whether the task's node may be sent the values of its secrets (D1).
-    package var needsValues: Bool { isActive }
+    @inlinable package var needsValues: Bool { isActive }
 
     /// The later of the stored status and `observed`, which the task's agent reported to the leader.
-    package func status(observed: TaskStatus?) -> TaskStatus {
+    @inlinable package func status(observed: TaskStatus?) -> TaskStatus {
         guard !hasEnded, let observed, observed.state >= state else { return status ?? TaskStatus() }
         return observed
     }

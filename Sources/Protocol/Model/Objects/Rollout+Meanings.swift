@@ -44,7 +44,8 @@ extension Rollout {
 
     /// The batch that has reached a position; `nil`: none has.
     package func batch(of position: RolloutPosition) -> RolloutBatch? {
-        guard let listed = listed(position) ?? listed(RolloutPosition(allOf: position.serviceID)) else {
+        guard !reached.isEmpty, let listed = listed(position) ?? listed(RolloutPosition(allOf: position.serviceID))
+        else {
             return reachesAll ? batches.last : nil
         }
         return Int(listed.batch) < batches.count ? batches[Int(listed.batch)] : nil
@@ -73,7 +74,7 @@ extension RolloutStep {
 }
 
 extension RolloutPosition {
-    package init(_ task: borrowing StoredTask) {
+    @inlinable package init(_ task: borrowing StoredTask) {
         self.init()
         serviceID = task.serviceID
         slot = task.slot

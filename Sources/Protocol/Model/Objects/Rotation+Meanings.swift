@@ -32,10 +32,10 @@ extension Secret {
     package var driverName: String { spec?.driver?.name ?? "" }
 
     /// Whether a driver gives the values, its own or that of its set.
-    package var isObtained: Bool { spec?.driver != nil || !head.isEmpty }
+    @inlinable package var isObtained: Bool { spec?.driver != nil || !head.isEmpty }
 
     /// `false`: the secret has no driver, schedule, seeds or set, and never had a rotation.
-    package var mayRotate: Bool { isObtained || spec?.rotation?.schedule != nil || rotation?.turn != nil }
+    @inlinable package var mayRotate: Bool { isObtained || spec?.rotation?.schedule != nil || rotation?.turn != nil }
 
     /// How a rotation generates a value; not in a way that tasks have refused, if another is known.
     package var rotationRecipe: String {

@@ -13,9 +13,9 @@ public protocol Versioned: Sendable {
 }
 
 extension Secret: Versioned {
-    public var source: Source { .secret(id) }
-    public var keep: UInt32 { spec?.keep ?? 0 }
-    public var hook: String { spec?.hook ?? "" }
+    @inlinable public var source: Source { .secret(id) }
+    @inlinable public var keep: UInt32 { spec?.keep ?? 0 }
+    @inlinable public var hook: String { spec?.hook ?? "" }
 }
 
 extension Config: Versioned {
