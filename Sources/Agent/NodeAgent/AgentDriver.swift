@@ -251,7 +251,7 @@ package final class AgentDriver {
 
     /// Runs `body` so that a crash in it counts against the task's service.
     func working<Value, Failed>(on task: TaskID?, _ body: () throws(Failed) -> Value) throws(Failed) -> Value {
-        let workItem = task.flatMap { agent.task($0) }.map { WorkItem(.running, $0.task) }
+        let workItem = task.flatMap { agent.workItem(of: $0) }
         // A task whose work item is skipped is only rejected.
         guard let workItem, !environment.quarantine.omits(workItem) else { return try body() }
         return try environment.quarantine.during(workItem, body)

@@ -11,13 +11,14 @@ enum SmallFile {
         guard file >= 0 else { return nil }
         defer { close(file) }
         var all: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
+        var chunk = [UInt8](repeating: 0, count: 4096)
         while true {
             let got = unsafe read(file, &chunk, chunk.count)
             if got < 0 && errno == EINTR { continue }
             guard got >= 0, all.count + got <= most else { return nil }
             if got == 0 { return all }
             all += chunk[..<got]
+            if got == chunk.count, got < 65_536 { chunk += chunk }
         }
     }
 

@@ -251,6 +251,10 @@ extension Agent {
 
     package func task(_ id: TaskID) -> HeldTask? { tasks[id] }
 
+    package func workItem(of id: TaskID) -> WorkItem? {
+        (tasks[id]?.task.serviceID).map { WorkItem(.running, $0, tasks[id]?.task.serviceRevision) }
+    }
+
     /// - Parameter concerned: the tasks to check; checking all for each of thousands of values would outlast the lease.
     func checkInvariants(of concerned: [TaskID]) {
         for id in concerned {

@@ -6,8 +6,7 @@ import Text
 package enum LogLevel: String, CaseIterable, Comparable, Sendable {
     case debug, info, warning, error
 
-    package static func < (left: LogLevel, right: LogLevel) -> Bool { left.rank < right.rank }
-    private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+    package static func < (left: LogLevel, right: LogLevel) -> Bool { left.priority > right.priority }
 
     /// The severity as syslog numbers it.
     var priority: Int {
@@ -137,6 +136,8 @@ package final class Logger: Sendable {
     }
 
     static func escaped(_ text: String, quotesSpaces: Bool) -> String {
+        let lowest = UInt8(ascii: quotesSpaces ? "#" : " ")
+        if !text.isEmpty, text.utf8.allSatisfy({ $0 >= lowest && $0 < 0x7f }) { return text }
         var result = ""
         var needsQuotes = text.isEmpty && quotesSpaces
         for scalar in text.unicodeScalars {

@@ -15,6 +15,8 @@ package final class MemoryTaskFiles: TaskFiles {
     private var staged: [TaskID: [FileTree: UInt64]] = [:]
     private var timer: (any Platform.Timer)?
     private var timerDue = Moment.zero
+    /// Read once in a turn, which may report a thousand tasks.
+    private var hostSwap: (exists: Bool, seen: Moment)?
 
     fileprivate struct Config: Equatable {
         var path: String
@@ -69,7 +71,8 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     package func maySwap(process pid: Int32) -> Bool {
-        MemoryMount.hasSwap && SwapLimit(process: pid)?.isSwapless == false
+        if hostSwap?.seen != time.now { hostSwap = (MemoryMount.hasSwap, time.now) }
+        return hostSwap?.exists == true && SwapLimit(process: pid)?.isSwapless == false
     }
 
     package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
