@@ -199,10 +199,8 @@ import Wire
         #expect(map.map(\.key) == before.map(\.key))
         #expect(map.map(\.value) == before.map(\.value))
         #expect(map.count == model.count)
-        for keys in [
-            Array(0..<700 as Range<UInt64>), (0..<700).shuffled(using: &generator),
-            before.flatMap { [$0.key, $0.key] },
-        ] {
+        let all = [UInt64](0..<700)
+        for keys in [all, all.shuffled(using: &generator), (all + all).sorted()] {
             #expect(map.values(of: keys) == keys.compactMap { model[$0] })
         }
         for key in 0..<700 as Range<UInt64> { map[key] = nil }

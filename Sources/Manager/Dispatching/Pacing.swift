@@ -11,6 +11,8 @@ import Model
 /// One entry may also change the assignments of ten thousand nodes. Those beyond a turn's share follow in the next
 /// turns, without a rest: it is enough that consensus and heartbeats are served in between.
 struct Pacing {
+    typealias PlacedTask = (task: TaskID, node: NodeID)
+
     /// Bytes of plain specs; the work for placeholders is counted in the same unit.
     static let bytesPerTurn = 1 << 20
     /// One tick of consensus.
@@ -32,7 +34,7 @@ struct Pacing {
     /// The secrets and configs that have changed since `placements` was listed.
     private var sources: Set<Source> = []
     /// The tasks that may be due other versions, and whose nodes are yet to be told.
-    private var placements: ArraySlice<(task: TaskID, node: NodeID)> = []
+    private var placements: ArraySlice<PlacedTask> = []
     private var placementsLeft = placementsPerTurn
 
     mutating func advanceTurn(to now: Moment) {
@@ -59,9 +61,7 @@ struct Pacing {
     mutating func noticeSources(_ changed: [Source]) { sources.formUnion(changed) }
 
     /// This turn's share of the tasks that use a changed secret or config.
-    mutating func takePlacements(_ list: (Source) -> [(task: TaskID, node: NodeID)]) -> ArraySlice<
-        (task: TaskID, node: NodeID)
-    > {
+    mutating func takePlacements(_ list: (Source) -> [PlacedTask]) -> ArraySlice<PlacedTask> {
         if placements.isEmpty {
             guard !sources.isEmpty else { return [] }
             placements = sources.sorted().flatMap(list)[...]

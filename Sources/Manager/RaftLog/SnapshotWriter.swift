@@ -131,9 +131,11 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// Seals the gathered bytes as a chunk.
     private func flushChunk() throws(LogError) {
         guard !gathered.isEmpty else { return }
+        defer {
+            gathered.removeAll(keepingCapacity: true)
+            hasRaw = false
+        }
         try compressAndSeal(Bytes(gathered), isRaw: hasRaw)
-        gathered.removeAll(keepingCapacity: true)
-        hasRaw = false
     }
 
     private func compressAndSeal(_ text: Bytes, isRaw: Bool) throws(LogError) {

@@ -98,6 +98,5 @@ extension Indexes {
         markVersioned(secret, mark)
         if secret.mayRotate { secrets.markRotation(of: secret, mark) }
         if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
-
     }
 }
