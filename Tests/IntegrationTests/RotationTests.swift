@@ -49,7 +49,7 @@ struct RotationTests {
         #expect(try cluster.ask("secret wait db --level notified").code == 0)
         #expect(try eventually { try cluster.said("web").count { $0 == "second-value" } == 3 })
 
-        let bad = try cluster.ask("secret update --wait db", input: "bad-canary-4711")
+        let bad = try cluster.ask("secret create --or-update --wait db", input: "bad-canary-4711")
         #expect(bad.code == 11 && bad.errors.contains("verify failed: exit code 1: ***"), "\(bad.all)")
         #expect(try cluster.ask("secret wait db").code == 11)
         #expect(try cluster.said("web").count == 6 && cluster.pids() == pids)

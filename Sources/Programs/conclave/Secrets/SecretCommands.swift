@@ -48,7 +48,7 @@ enum SecretCommands {
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
             .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
-            RolloutFlags.force, CommandValues.flag, TemplateFlag.flag,
+            RolloutFlags.force, RolloutFlags.wait, CommandValues.flag, TemplateFlag.flag,
         ] + RolloutFlags.version + RotationFlags.create + RolloutFlags.pace + [RotateCommand.detach],
         arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
