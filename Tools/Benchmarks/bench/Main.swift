@@ -96,10 +96,8 @@ struct Bench {
         let words = Array(CommandLine.arguments.dropFirst())
         if words.count == 2, words[0] == "watch" { return Rotate.watchFolder(of: words[1]) }
         if words.count == 2, words[0] == "watch-signal" { return Rotate.watchSignal(for: words[1]) }
-        guard let bench = Bench(words) else {
-            Show.note(help)
-            exit(words.contains("--help") || words.contains("-h") ? 0 : 2)
-        }
+        if words.contains("--help") || words.contains("-h") { return Show.note(help) }
+        let bench = Bench(words)
         guard getuid() == 0 else {
             Show.note("bench: daemons need to be root")
             exit(4)
@@ -112,8 +110,13 @@ struct Bench {
         }
     }
 
-    /// Returns `nil` if the arguments are invalid, or ask for help.
-    private init?(_ words: [String]) {
+    private static func refuseUsage(_ reason: String) -> Never {
+        Show.note("bench: \(reason)\n    try: Tools/bench --help")
+        exit(2)
+    }
+
+    /// Ends the process if the arguments are invalid.
+    private init(_ words: [String]) {
         var path = [CChar](repeating: 0, count: 4096)
         let count = unsafe readlink("/proc/self/exe", &path, path.count)
         program = String(decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -124,8 +127,9 @@ struct Bench {
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
                 "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide", "--bytes", "--keys":
                 let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
-                guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
-                    return nil
+                let most = word == "--bytes" ? StoreLimits.secretBytes - 1 : 100_000_000
+                guard let number = rest.popFirst().flatMap({ Int($0) }), (least...most).contains(number) else {
+                    Self.refuseUsage("\(word) takes a number from \(least) to \(most)")
                 }
                 if word == "--seconds" { seconds = number }
                 if word == "--bytes" { valueBytes = number }
@@ -144,9 +148,11 @@ struct Bench {
                 if word == "--sessions" { sessions = min(number, StoreLimits.workers) }
                 if word == "--entries" { entries = max(number, 5000) }
             case "--dir":
-                guard let path = rest.popFirst(), path.hasPrefix("/") else { return nil }
+                guard let path = rest.popFirst(), path.hasPrefix("/") else {
+                    Self.refuseUsage("--dir takes an absolute path")
+                }
                 parent = path
-            default: return nil
+            default: Self.refuseUsage("\(word) is neither a measurement nor an option")
             }
         }
         if wanted.isEmpty { wanted = Self.all }
