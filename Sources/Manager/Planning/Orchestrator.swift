@@ -19,6 +19,8 @@ struct Orchestrator {
     var plan = Plan()
     /// Tasks that the plan creates, for the scheduler.
     var created: [StoredTask] = []
+    /// Those of them that replace an outdated task, and so have the first claim to the room that it has left.
+    private(set) var replacements: Set<TaskID> = []
     /// Whether the service that was planned last is waiting for its tasks to make progress.
     var awaitsTasks = false
     /// Includes the folders that the plan creates.
@@ -235,7 +237,10 @@ extension Orchestrator {
     private mutating func fillPosition(_ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard occupied.isVacant else { return }
         guard let last = occupied.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
-            return createTask(service, &occupied)
+            let leftRoom = occupied.tasks.last.map { $0.nodeID != .none } ?? false
+            createTask(service, &occupied)
+            if leftRoom { replacements.formUnion(occupied.active.map(\.id)) }
+            return
         }
         restartTask(last, &occupied, service, supervisor)
     }

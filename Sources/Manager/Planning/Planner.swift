@@ -212,13 +212,15 @@ extension Planner {
             }
                 ?? true
         }
-        var rest = (stored: stored.filter { !stopped.contains($0) }[...], created: orchestrator.created[...])
-        while let task = rest.stored.popFirst().flatMap(view.store.task) ?? rest.created.popFirst() {
-            guard plan.changes.count < 2 * PlanLimits.changes else {
-                plan.isPartial = true
-                return
+        func placeTasks(_ tasks: some Sequence<StoredTask>) {
+            for task in tasks {
+                guard plan.changes.count < 2 * PlanLimits.changes else { return plan.isPartial = true }
+                quarantine.performUnlessOmitted(workItem(task)) { scheduler.placeTask(task, &plan) }
             }
-            quarantine.performUnlessOmitted(workItem(task)) { scheduler.placeTask(task, &plan) }
         }
+        placeTasks(orchestrator.created.filter { orchestrator.replacements.contains($0.id) })
+        scheduler.forgetGroups()
+        placeTasks(stored.filter { !stopped.contains($0) }.lazy.compactMap(view.store.task))
+        placeTasks(orchestrator.created.filter { !orchestrator.replacements.contains($0.id) })
     }
 }

@@ -60,6 +60,8 @@ struct Occupied {
     /// Whether any task is neither active nor stopping.
     var hasPast: Bool { tasks.count > active.count + stopping.count }
     var isVacant: Bool { active.isEmpty && stopping.isEmpty }
+    /// Whether every node has refused the position's only live task.
+    var isRefused: Bool { hasRoomBeside && active[0].nodeID == .none && active[0].status?.error.isEmpty == false }
     /// Whether a second task may begin.
     var hasRoomBeside: Bool { active.count == 1 && stopping.isEmpty }
 }

@@ -51,6 +51,9 @@ struct Scheduler {
         groups[key] = group
     }
 
+    /// Needed before tasks of an earlier spec are placed after those of a later one: a group counts only its own placements.
+    mutating func forgetGroups() { groups = [:] }
+
     /// Holds a choice against the node itself, not against the group's cached view of it.
     private func checkPlacement(of task: StoredTask, on index: Int) {
         let node = nodes[index]

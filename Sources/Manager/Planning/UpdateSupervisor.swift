@@ -95,6 +95,7 @@ struct UpdateSupervisor {
         guard !isPaused else { return decision }
         // Without an update or an old task, no position can be dirty.
         guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
+        let positions = withoutRoomless(positions)
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty
@@ -126,6 +127,20 @@ struct UpdateSupervisor {
     /// Whether a position's task would be replaced only for versions that it has not accepted.
     private func awaitsVerification(_ occupied: Occupied) -> Bool {
         occupied.active.contains { view.awaitsVerification($0) && isOfSpec($0) && !hasAnotherImage($0) }
+    }
+
+    /// Leaves out the positions for which no node had room even before the change: they can neither try it nor fail by it. A
+    /// position that an earlier update left without a node still counts, or each bad update would cost another replica.
+    private func withoutRoomless(_ positions: [Occupied]) -> [Occupied] {
+        guard positions.contains(where: \.isRefused) else { return positions }
+        var oldSpecs: [Revision: TaskSpec?] = [:]
+        for task in positions.flatMap(\.active) where !isOfSpec(task) { oldSpecs[task.serviceRevision] = task.spec }
+        let counted = positions.filter { occupied in
+            guard occupied.isRefused, occupied.active.allSatisfy(isCurrent) else { return true }
+            guard let before = occupied.tasks.dropLast().last else { return isRunning || !oldSpecs.isEmpty }
+            return before.nodeID != .none || oldSpecs.values.contains { $0 != before.spec }
+        }
+        return counted.isEmpty ? positions : counted
     }
 
     // MARK: - Stages

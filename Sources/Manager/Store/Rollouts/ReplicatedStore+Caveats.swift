@@ -13,7 +13,8 @@ extension ReplicatedStore {
             case .service(let id) where change.name.grantName != nil: services[id].map(grantCaveats) ?? []
             case .service(let id):
                 services[id].map {
-                    portCaveats($0) + loginCaveats($0) + (blindVerificationCaveat($0).map { [$0] } ?? [])
+                    portCaveats($0) + loginCaveats($0)
+                        + [blindVerificationCaveat($0), crowdingCaveat($0)].compactMap(\.self)
                 } ?? []
             case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
@@ -22,6 +23,22 @@ extension ReplicatedStore {
         }
         var said: Set<String> = []
         return (lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
+    }
+
+    /// As in Swarm, a lower limit of replicas per node replaces no task.
+    private func crowdingCaveat(_ service: Service) -> String? {
+        guard let limit = service.spec?.task?.placement?.maxReplicas, limit > 0,
+            limit != service.previousSpec?.task?.placement?.maxReplicas
+        else { return nil }
+        var counts: [NodeID: Int] = [:]
+        for task in tasks(of: service.id)
+        where task.isActive && task.nodeID != .none && service.isRun(by: task, task.status) {
+            counts.addCount(1, of: task.nodeID)
+        }
+        guard let most = counts.values.max(), most > limit else { return nil }
+        return
+            "a node runs \(most) tasks of service \(service.name), and the limit of \(limit) applies only to new tasks; "
+            + "to replace them: conclave service update --force \(service.name)"
     }
 
     private func blindVerificationCaveat(_ service: Service) -> String? {
