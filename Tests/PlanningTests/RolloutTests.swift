@@ -343,10 +343,11 @@ import Wire
         #expect(world.rollout.state == .completed)
     }
 
-    @Test func `a task that is lost in a reboot does not fail a version`() throws {
+    @Test(arguments: [nil, -1] as [Int32?])
+    func `a task that is lost in a reboot, or with its monitor, does not fail a version`(code: Int32?) throws {
         var world = World(replicas: 1)
         world.roll()
-        world.finish(world.running, as: .failed, isLost: true)
+        world.finish(world.running, as: .failed, failureCode: code)
         #expect(world.rollout.state == .running)
         for _ in 0..<3 {
             world.now = world.now.adding(milliseconds: 10_000)

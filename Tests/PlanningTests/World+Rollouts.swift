@@ -60,12 +60,12 @@ extension World {
     mutating func fail(slot: UInt64) { finish(running.filter { $0.slot == slot }, as: .failed) }
 
     /// The tasks end by themselves.
-    mutating func finish(_ tasks: [StoredTask], as state: TaskState = .complete, isLost: Bool = false) {
+    mutating func finish(_ tasks: [StoredTask], as state: TaskState = .complete, failureCode: Int32? = 1) {
         let changes = tasks.map { task in
             var status = TaskStatus {
                 ($0.state, $0.since, $0.error) = (state, now, state == .failed ? "exit code 1" : "")
             }
-            if !isLost { status.exitCode = state == .failed ? 1 : 0 }
+            status.exitCode = state == .failed ? failureCode : 0
             if let seen = observed[task.id], seen.state == .running { status.started = seen.since }
             return TaskChange { ($0.id, $0.status) = (task.id, status) }
         }

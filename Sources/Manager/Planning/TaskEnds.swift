@@ -68,9 +68,9 @@ struct TaskEnds {
             }
             if task.state != .complete {
                 guard isWatched || !wasFailing(task, among: tasks) else { continue }
-                // Without an exit code, the task was lost, as in a reboot.
+                // Without an exit code the task was lost, as in a reboot; with -1, it was killed together with its monitor.
                 let provesNothing =
-                    isOlderThanBatch(task) && !hasRun(task) || task.status?.exitCode == nil && !isWatched
+                    isOlderThanBatch(task) && !hasRun(task) || task.status?.exitCode ?? -1 == -1 && !isWatched
                 guard provesNothing, task.state != .rejected, isReplaced(task) else {
                     return .failed(task, "it ended: \(task.status?.error ?? "")")
                 }
