@@ -283,6 +283,17 @@ struct RotationTests {
                 == cluster.ask("secret inspect db@1 -f {{.SelectedVersion.PublicKey}}").lines.first, "\(derived.all)")
     }
 
+    @Test func `labels that are added at the same time all arrive`() throws {
+        let cluster = try TestCluster("rotation")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        try cluster.must("m1", "secret", "create", "db", input: "value")
+        let update = "\(productsFolder.path)/conclave --host \(cluster.socket("m1")) secret update"
+        for round in 1...4 { try cluster.shell("seq 8 | xargs -P 8 -I % \(update) --label-add \(round).%=raced db") }
+        #expect(try cluster.must("m1", "secret", "inspect", "db").ranges(of: "raced").count == 32)
+        #expect(try cluster.ask("secret update --revision 1 --label-add a=b db").code == 5)
+    }
+
     @Test func `the same value makes no version, even after the payload key has rotated`() throws {
         let cluster = try TestCluster("rotation")
         defer { cluster.tearDown() }

@@ -80,7 +80,7 @@ extension APIError {
     /// The protocol has one code for what Docker tells apart.
     private static func conflict(_ failure: Failure) -> APIError {
         let message = failure.message
-        if failure.why.hasPrefix("it is at revision") { return .outOfSequence }
+        if failure.isOfStaleRevision { return .outOfSequence }
         if message.hasPrefix("network with name") { return APIError(409, failure.explanation) }
         if message.hasSuffix("already exists") { return rpc(409, "AlreadyExists", message) }
         if message.hasPrefix("secret '") || message.hasPrefix("config '") { return invalid(message) }

@@ -50,9 +50,18 @@ final class Session {
         {
             try operation.checkLevel(status.level)
         }
-        let reply = try client().sendRequest(operation, stale: parsed.has("stale"))
+        let reply = try sendAgainIfOvertaken(operation)
         for line in reply.warning.split(separator: "\n") { printWarning(String(line)) }
         return reply
+    }
+
+    private func sendAgainIfOvertaken(_ operation: Operation, tries: Int = 10) throws(Failure) -> Reply {
+        do throws(Failure) {
+            return try client().sendRequest(operation, stale: parsed.has("stale"))
+        } catch {
+            guard tries > 1, error.isOfStaleRevision, operation.editsAnyRevision else { throw error }
+            return try sendAgainIfOvertaken(operation, tries: tries - 1)
+        }
     }
 
     // MARK: - Output
@@ -127,5 +136,18 @@ final class Session {
     /// The failure for an option's invalid value.
     func invalid(_ value: String, _ flag: String, _ reason: String) -> Failure {
         Failure(.invalid, "invalid argument \"\(value.printable)\" for \"--\(flag)\" flag: \(reason)")
+    }
+}
+
+extension Operation {
+    /// Whether the leader edits the spec that it finds, and refuses the result if another change is committed first.
+    fileprivate var editsAnyRevision: Bool {
+        switch self {
+        case .replaceSecret(let replace): replace.expected == .zero
+        case .replaceConfig(let replace): replace.expected == .zero
+        case .replaceService(let replace): replace.expected == .zero
+        case .changeNode(let change): change.expected == .zero
+        default: false
+        }
     }
 }

@@ -122,3 +122,8 @@ extension Failure {
             try: "check the current state before you retry")
     }
 }
+
+extension Failure {
+    /// Whether a change was refused because another one came first. Every release words that alike.
+    package var isOfStaleRevision: Bool { why.hasPrefix("it is at revision") }
+}
