@@ -204,7 +204,7 @@ import Wire
         world.roll { $0.parallelism = 2 }
         world.settle()
         #expect(world.versions == [2, 2, 1, 1, 1])
-        world.report()
+        world.passTrial()
         #expect(world.versions == [2, 2, 2, 2, 1])
         world.report()
         world.report()
@@ -231,7 +231,7 @@ import Wire
     @Test func `a failure rolls back, and that ends only when every task has answered the rollback`() {
         var world = World(replicas: 3)
         world.roll()
-        world.report()
+        world.passTrial()
         world.report(failing: [2])
         world.settle()
         #expect(world.rollout.state == .rollingBack && world.versions == [1, 1, 1])
@@ -267,7 +267,7 @@ import Wire
         #expect(world.rollout.state == .paused && world.versions == [2, 1, 1])
         world.steer(.resume)
         #expect(world.rollout.state == .running && world.versions == [2, 1, 1])
-        world.report()
+        world.passTrial()
         #expect(world.versions == [2, 2, 1])
     }
 

@@ -9,17 +9,9 @@ import Wire
 struct RoomlessTests {
     private var world = World(replicas: 4, Reaction { $0.restart = true }) { $0.placement?.maxReplicas = 1 }
 
-    private mutating func pass(seconds: UInt64) {
-        let end = world.now.adding(milliseconds: seconds * 1000)
-        while world.now < end {
-            world.step()
-            world.report()
-        }
-    }
-
     @Test mutating func `a version reaches the running replicas, which keep their nodes`() {
         world.roll { $0.monitorMilliseconds = 0 }
-        pass(seconds: 30)
+        world.pass(milliseconds: 30_000)
         #expect(world.versions == [2, 2] && world.running.map(\.slot).sorted() == [1, 2])
         #expect(world.rollout.state == .completed)
     }
@@ -27,25 +19,25 @@ struct RoomlessTests {
     @Test mutating func `one update after another reaches the running replicas`() {
         for force in 1...2 as ClosedRange<UInt64> {
             world.forceRun()
-            pass(seconds: 30)
+            world.pass(milliseconds: 30_000)
             #expect(world.running.map(\.spec?.forceUpdate) == [force, force] && world.status?.state == .completed)
         }
     }
 
     @Test mutating func `an update passes the replica of a lost node`() {
         world.scale(2)
-        pass(seconds: 5)
+        world.pass(milliseconds: 5_000)
         world.set(2, NodeState.down)
-        pass(seconds: 10)
+        world.pass(milliseconds: 10_000)
         world.forceRun()
-        pass(seconds: 30)
+        world.pass(milliseconds: 30_000)
         #expect(world.running.map(\.spec?.forceUpdate) == [1] && world.status?.state == .completed)
     }
 
     @Test mutating func `updates that no node takes cost one replica in all`() {
         for zone in ["x", "y", "z"] {
             world.editSpec { $0.task?.placement?.constraints = ["node.labels.zone==\(zone)"] }
-            pass(seconds: 100)
+            world.pass(milliseconds: 100_000)
             #expect(world.running.count == 1 && world.status?.state == .paused)
         }
     }

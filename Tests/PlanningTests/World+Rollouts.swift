@@ -57,6 +57,21 @@ extension World {
         plan()
     }
 
+    /// The first batch takes its version, and lives with it until the second begins.
+    mutating func passTrial() {
+        report()
+        settle(6)
+    }
+
+    /// Lets time pass, in which tasks take their versions.
+    mutating func pass(milliseconds: UInt64) {
+        let end = now.adding(milliseconds: milliseconds)
+        while now < end {
+            step()
+            report()
+        }
+    }
+
     mutating func fail(slot: UInt64) { finish(running.filter { $0.slot == slot }, as: .failed) }
 
     /// The tasks end by themselves.

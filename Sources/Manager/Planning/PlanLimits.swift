@@ -36,6 +36,14 @@ package enum PlanLimits {
     /// The same for Caddy, which polls every 30 s.
     static let caddyDrainMilliseconds: UInt64 = 35_000
 
+    // MARK: Trials, in milliseconds
+
+    /// How long a service's first new program runs before others are replaced. A program counts as running long before
+    /// it has read its settings, and meanwhile a change could stop every replica.
+    static let startTrialMilliseconds: UInt64 = 5000
+    /// The same for a running program that takes a new version, and may die of it or of its signal.
+    static let reloadTrialMilliseconds: UInt64 = 500
+
     // MARK: Schedules
 
     /// A clock that is set back by more than this was wrong, and schedules follow the new time at once, as in cron.

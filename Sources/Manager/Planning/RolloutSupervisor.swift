@@ -155,10 +155,28 @@ struct RolloutSupervisor {
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
             }
-        } else if !dirty.isEmpty, batches.countBusy(stages) == 0 {
+        } else if !dirty.isEmpty, batches.countBusy(stages) == 0, !isOnTrial(verdicts, before: dirty) {
             if canary == 0 || tried.contains(where: { $0 != last }) || batches.isMonitored(stages) {
                 reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
             }
+        }
+    }
+
+    /// Whether a service with dirty positions has only just tried the version. Each service has its own trial, since
+    /// one program may fail by a value that another accepts.
+    private mutating func isOnTrial(_ verdicts: [Verdict], before dirty: [RolloutSlot]) -> Bool {
+        var firsts: [ServiceID: (slot: RolloutSlot, verdict: Verdict)] = [:]
+        let reached = slots.filter { rollout.batch(of: $0.position) != nil }
+        for (slot, verdict) in zip(reached, verdicts) where verdict.hasLiveTask && verdict.failure == nil {
+            let id = slot.position.serviceID
+            if firsts[id].map({ verdict.monitorStart < $0.verdict.monitorStart }) ?? true {
+                firsts[id] = (slot, verdict)
+            }
+        }
+        return dirty.contains { waiting in
+            guard let (slot, verdict) = firsts.removeValue(forKey: waiting.position.serviceID) else { return false }
+            let isNew = slot.tasks.contains { $0.isPlaced && $0.creation >= verdict.batch.index }
+            return batches.isOnTrial(since: verdict.monitorStart, isNewProgram: isNew)
         }
     }
 

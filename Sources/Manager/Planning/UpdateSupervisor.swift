@@ -118,10 +118,17 @@ struct UpdateSupervisor {
         let room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !positions[$0].active.contains(where: view.runs) }
-        let rest = dirty.filter { positions[$0].active.contains(where: view.runs) }
+        let rest = isOnTrial(stages, &decision) ? [] : dirty.filter { positions[$0].active.contains(where: view.runs) }
         decision.replace = (first + rest).filter { !awaitsVerification(positions[$0]) }.prefix(room)
             .map { positions[$0].position }
         return decision
+    }
+
+    /// A rollback has no trial, and tasks that are replaced for a version have their rollout's.
+    private func isOnTrial(_ stages: [Stage], _ decision: inout Decision) -> Bool {
+        let starts = stages.compactMap { if case .settled(let since, runs: true) = $0 { since } else { nil } }
+        guard state == .updating, let first = starts.min() else { return false }
+        return decision.batches.isOnTrial(since: first, isNewProgram: true)
     }
 
     /// Whether a position's task would be replaced only for versions that it has not accepted.
