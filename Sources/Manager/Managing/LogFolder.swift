@@ -55,14 +55,7 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
     package func create(_ name: String, bytes: Int) throws(FileError) {
         let file = try Self.mappingErrors { () throws(SystemError) in try files.open(path(name), create: true) }
         open[name] = file
-        let zeros = Bytes([UInt8](repeating: 0, count: min(bytes, LogLimits.sparePieceBytes)))
-        var offset = 0
-        // Written, not only reserved: later writes of the log then change no metadata, and their sync is cheaper.
-        while offset < bytes {
-            let piece = zeros.slice(0..<min(zeros.count, bytes - offset))
-            try Self.mappingErrors { () throws(SystemError) in try file.write(piece, at: UInt64(offset)) }
-            offset += piece.count
-        }
+        try writeZeros(0..<bytes, to: name)
     }
 
     package func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {

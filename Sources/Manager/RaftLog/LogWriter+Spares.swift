@@ -76,7 +76,7 @@ extension LogWriter {
             if stored == 0 {
                 try files.create(name, bytes: segmentBytes)
             } else {
-                try writeZeros(stored..<segmentBytes, to: name)
+                try files.writeZeros(stored..<segmentBytes, to: name)
             }
             try files.sync(name)
             try files.syncFolder()
@@ -92,7 +92,7 @@ extension LogWriter {
         let end = min(segmentBytes, stored + LogLimits.sparePieceBytes)
         do throws(FileError) {
             if stored == 0 { try files.create(name, bytes: 0) }
-            try writeZeros(stored..<end, to: name)
+            try files.writeZeros(stored..<end, to: name)
             try files.sync(name)
             if end == segmentBytes { try files.syncFolder() }
         } catch {
@@ -104,17 +104,6 @@ extension LogWriter {
         }
         growing = end < segmentBytes ? (name, end) : nil
         if end == segmentBytes { spares.append(name) }
-    }
-
-    private static let zeros = Bytes([UInt8](repeating: 0, count: LogLimits.sparePieceBytes))
-
-    private func writeZeros(_ range: Range<Int>, to name: String) throws(FileError) {
-        for offset in stride(from: range.lowerBound, to: range.upperBound, by: Self.zeros.count) {
-            let piece = Self.zeros.slice(0..<min(Self.zeros.count, range.upperBound - offset))
-            try unsafe piece.withUnsafeBytes { (data) throws(FileError) in
-                try unsafe files.write(name, at: offset, data)
-            }
-        }
     }
 
     func newSpareName() -> String {

@@ -25,6 +25,18 @@ package protocol SegmentFiles: AnyObject {
     func syncFolder() throws(FileError)
 }
 
+private let zeros = Bytes([UInt8](repeating: 0, count: LogLimits.sparePieceBytes))
+
+extension SegmentFiles {
+    /// Space is written, not only reserved: later writes of the log then change no metadata, and their sync is cheaper.
+    package func writeZeros(_ range: Range<Int>, to name: String) throws(FileError) {
+        for offset in stride(from: range.lowerBound, to: range.upperBound, by: zeros.count) {
+            let piece = zeros.slice(0..<min(zeros.count, range.upperBound - offset))
+            try unsafe piece.withUnsafeBytes { (data) throws(FileError) in try unsafe write(name, at: offset, data) }
+        }
+    }
+}
+
 /// The failure of an operation on a folder.
 package enum FileError: Error, Equatable {
     /// No space (`ENOSPC`, `EDQUOT`).
