@@ -70,12 +70,14 @@ enum SecretCommands {
         put.change = try RolloutFlags.versionChange(session)
         if spec.driver == nil { put.value = try newValue(session) }
         // A refused creation would be a warning in every manager's log, and a record in the audit trail.
-        if session.parsed.has("or-update"), try isTaken(spec.name, session) { return try updateExisting(put, session) }
+        if session.parsed.has("or-update"), let old = try secret(named: spec.name, session) {
+            return try updateExisting(old, put, session)
+        }
         let reply: Reply
         do throws(Failure) {
             reply = try session.askDaemon(.putSecret(put))
         } catch  where error.code == .conflict && session.parsed.has("or-update") {
-            return try updateExisting(put, session)
+            return try updateExisting(findSecret(spec.name, session), put, session)
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
         }
@@ -87,23 +89,25 @@ enum SecretCommands {
         return reply.rolloutID == .none ? 0 : try RolloutWatch.followRollout(reply.rolloutID, isQuiet: true, session)
     }
 
-    private static func isTaken(_ name: String, _ session: Session) throws(Failure) -> Bool {
+    private static func secret(named name: String, _ session: Session) throws(Failure) -> ShownSecret? {
         do throws(Failure) {
-            return try findSecret(name, session).secret?.name == name
+            let found = try findSecret(name, session)
+            return found.secret?.name == name ? found : nil
         } catch  where error.code == .notFound || error.code == .invalid {
-            return false
+            return nil
         } catch {
             throw error
         }
     }
 
     /// `create --or-update` for a secret that exists.
-    private static func updateExisting(_ put: PutSecret, _ session: Session) throws(Failure) -> Int32 {
+    private static func updateExisting(_ old: ShownSecret, _ put: PutSecret, _ session: Session) throws(Failure)
+        -> Int32
+    {
         var replace = try settingsRequest(session)
         replace.value = put.value
         replace.change = put.change
         replace.labelsAdded = put.spec?.labels ?? [:]
-        let old = try findSecret(replace.reference, session)
         try TemplateFlag.checkUnchanged(old.secret?.spec, session)
         if let rotation = try RotationUpdate(of: replace.reference, session) {
             rotation.addSettings(to: &replace)
