@@ -99,6 +99,13 @@ func `a task that ended for good ends the wait, in a global service and after a 
     #expect(shown.progress().outcome == .running(verifyMilliseconds: 5000))
 }
 
+@Test(arguments: [2, 3] as [UInt64])
+func `no line has a number beyond the total while slots are scaled away`(replicas: UInt64) {
+    var shown = Shown(replicas: replicas)
+    for slot in [1, 4, 6] as [UInt64] { shown.add(slot, .running) }
+    #expect(shown.progress().lines.map(\.head) == ["1/3", "2/3", "3/3"])
+}
+
 @Test func `the state of the update decides the outcome`() {
     func outcome(_ state: UpdateState, wasAsked: Bool = false) -> ServiceProgress.Outcome {
         var shown = Shown(replicas: 1, update: state, message: "why")

@@ -63,9 +63,12 @@ struct ServiceProgress {
         let service = shown.service ?? Service()
         total = Int(clamping: shown.desired)
         let current = Self.decisive(tasks, service, total: total)
+        let numbers = Self.lineNumbers(of: current, total: total)
         for task in current {
             if Self.hasConverged(task.task, service) { done += 1 }
-            lines.append(Self.line(of: task, total: total, tasks, now: now))
+            var line = Self.line(of: task, total: total, tasks, now: now)
+            if let number = numbers[task.task?.slot ?? 0] { line.head = "\(number)/\(max(total, current.count))" }
+            lines.append(line)
         }
         let status = service.updateStatus ?? UpdateStatus()
         let isWhole = done == total && current.count == done
@@ -118,6 +121,12 @@ struct ServiceProgress {
             room -= 1
             return true
         }
+    }
+
+    /// Numbers slots by their order if some lie beyond the total, as they do during and after scaling down.
+    private static func lineNumbers(of tasks: [ShownTask], total: Int) -> [UInt64: Int] {
+        let slots = Set(tasks.compactMap(\.task?.slot)).sorted()
+        return slots.last ?? 0 > total ? Dictionary(uniqueKeysWithValues: zip(slots, 1...)) : [:]
     }
 
     static func line(of shown: ShownTask, total: Int, _ tasks: [ShownTask], now: Int64) -> Line {
