@@ -106,6 +106,16 @@ func `no line has a number beyond the total while slots are scaled away`(replica
     #expect(shown.progress().lines.map(\.head) == ["1/3", "2/3", "3/3"])
 }
 
+@Test func `a global task that waits for its retry is shown under its node's name`() {
+    var shown = Shown(replicas: 1)
+    shown.add(0, .pending)
+    shown.add(0, .failed, desired: .shutdown)
+    for index in 0...1 { shown.tasks[index].task?.boundNode = NodeID(high: 1, low: 1) }
+    shown.tasks[1].task?.nodeID = NodeID(high: 1, low: 1)
+    shown.tasks[1].nodeName = "w1"
+    #expect(shown.progress().lines.map(\.head) == ["w1"])
+}
+
 @Test func `the state of the update decides the outcome`() {
     func outcome(_ state: UpdateState, wasAsked: Bool = false) -> ServiceProgress.Outcome {
         var shown = Shown(replicas: 1, update: state, message: "why")

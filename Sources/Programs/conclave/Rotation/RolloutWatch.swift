@@ -33,7 +33,8 @@ struct RolloutWatch {
             if last.state.hasEnded || last.state == .paused || last.state == .staged { return nil }
             return shown.waiting.first.map(describe) ?? "it is \(last.state.word)"
         }
-        let inspect = "conclave secret rollout inspect --pretty \(id.short)"
+        let command = "conclave \(last.steps.first?.source.kind ?? "secret") rollout"
+        let inspect = "\(command) inspect --pretty \(id.short)"
         if let missing {
             throw Failure(
                 .timedOut, "the rollout of \(last.name) is not over yet, and goes on", why: missing, try: inspect)
@@ -65,7 +66,7 @@ struct RolloutWatch {
             return Convergence.rolledBack
         case .superseded: throw Failure(.conflict, "the rollout of \(last.name) was superseded", why: last.message)
         default:
-            let advice = "conclave secret rollout resume \(id.short), or conclave secret rollout abort \(id.short)"
+            let advice = "\(command) resume \(id.short), or \(command) abort \(id.short)"
             session.reportFailure(
                 Failure(
                     .unspecified, "the rollout of \(last.name) is \(last.state.word)", why: last.message, try: advice))

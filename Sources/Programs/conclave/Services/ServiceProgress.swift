@@ -131,7 +131,7 @@ struct ServiceProgress {
 
     static func line(of shown: ShownTask, total: Int, _ tasks: [ShownTask], now: Int64) -> Line {
         let task = shown.task ?? StoredTask()
-        let head = task.slot == 0 ? node(shown) : "\(task.slot)/\(total)"
+        let head = task.slot == 0 ? node(shown, tasks) : "\(task.slot)/\(total)"
         var told = task
         if task.awaitsRetry, task.status?.error.isEmpty != false {
             let earlier = tasks.compactMap(\.task).drop { $0.id != task.id }.dropFirst()
@@ -214,7 +214,9 @@ struct ServiceProgress {
         return policy.condition == .none || policy.maxAttempts > 0 && task.failures >= policy.maxAttempts
     }
 
-    private static func node(_ shown: ShownTask) -> String {
-        shown.nodeName.isEmpty ? shown.task?.boundNode.short ?? "" : shown.nodeName
+    /// A task that waits for its node is not shown with the node's name, but its predecessors are.
+    private static func node(_ shown: ShownTask, _ tasks: [ShownTask]) -> String {
+        guard shown.nodeName.isEmpty, let node = shown.task?.boundNode else { return shown.nodeName }
+        return tasks.first { $0.task?.nodeID == node && !$0.nodeName.isEmpty }?.nodeName ?? node.short
     }
 }
