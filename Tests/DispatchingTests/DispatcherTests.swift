@@ -97,6 +97,15 @@ import Wire
         #expect(bench.correction(of: bench.one)?.status?.state == .down)
     }
 
+    @Test func `a node is silent after half a lease, or without a link`() {
+        var bench = Bench()
+        _ = bench.register(bench.one, 1)
+        #expect(!bench.dispatcher.isSilent(bench.one, at: bench.now + .milliseconds(1500)))
+        #expect(bench.dispatcher.isSilent(bench.one, at: bench.now + .milliseconds(1501)))
+        _ = bench.step(.channelLost(bench.one, 1))
+        #expect([bench.one, bench.two].allSatisfy { bench.dispatcher.isSilent($0, at: bench.now) })
+    }
+
     @Test func `nodes that the last leader saw have two leases to come back`() {
         var bench = Bench(ready: true)
         bench.now = Moment(milliseconds: 5_999)

@@ -29,6 +29,81 @@ struct TrialTests {
         #expect(world.running.count { $0.spec?.forceUpdate == 0 } == 6 - parallelism)
     }
 
+    @Test(arguments: [0, 1, 2] as [UInt64])
+    func `with start-first such a program costs no task`(parallelism: UInt64) {
+        var world = updating { ($0.order, $0.parallelism) = (.startFirst, parallelism) }
+        world.pass(milliseconds: 2000)
+        for task in world.running where task.spec?.forceUpdate == 1 {
+            world.finish([task], as: .failed)
+            world.pass(milliseconds: 200)
+        }
+        world.pass(milliseconds: 20_000)
+        #expect(world.status?.state == .paused && world.running.count { $0.spec?.forceUpdate == 0 } == 6)
+    }
+
+    @Test(arguments: [true, false])
+    func `a rollback has a trial unless a task of its spec still runs`(isComplete: Bool) {
+        var world = updating()
+        while updatedSlots(world).count < (isComplete ? 6 : 3) { world.step() }
+        world.rollBack()
+        world.pass(milliseconds: 4500)
+        #expect(updatedSlots(world).count == (isComplete ? 5 : 0))
+    }
+
+    @Test(arguments: [("TERM", true), ("SIGKILL", true), ("HUP", false)])
+    func `a signal that ends programs is warned of`(signal: String, isWarned: Bool) {
+        var world = World(replicas: 2, Reaction { $0.signal = signal })
+        let before = world.store.index
+        world.forceRun()
+        #expect(
+            world.store.caveats(of: world.store.changes(after: before) ?? []).contains("on-change=restart") == isWarned)
+    }
+
+    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    func `a new label does not end the trial`(steps: UInt64) {
+        var world = updating()
+        world.pass(milliseconds: 100 * steps)
+        world.editSpec { $0.labels["a"] = "b" }
+        world.pass(milliseconds: 3000)
+        #expect(world.running.count { $0.spec?.forceUpdate == 0 } == 5)
+    }
+
+    @Test(arguments: [true, false])
+    func `a task on a silent node passes no trial until the node is heard`(isUpdate: Bool) {
+        var world = World(replicas: 6, Reaction { $0.restart = true })
+        let old = Set(world.running.map(\.id))
+        world.editSpec { $0.update = UpdateConfig() }
+        if isUpdate { world.forceRun() } else { world.roll() }
+        world.pass(milliseconds: 3000)
+        world.overdue = Set(world.running.filter { !old.contains($0.id) }.map(\.nodeID))
+        world.pass(milliseconds: 6000)
+        #expect(world.running.count { old.contains($0.id) } == 5)
+        world.overdue = []
+        world.pass(milliseconds: 20_000)
+        #expect(world.running.count { !old.contains($0.id) } == 6)
+    }
+
+    @Test func `a failure that is reported after the monitoring period is tried again at its own position`() {
+        var world = updating()
+        world.overdue = Set(world.running.map(\.nodeID))
+        world.pass(milliseconds: 8000)
+        world.overdue = []
+        world.fail(slot: 1)
+        world.pass(milliseconds: 4000)
+        #expect(world.status?.state == .updating && world.running.count { $0.spec?.forceUpdate == 0 } == 5)
+    }
+
+    @Test func `tolerated failures do not hold the trial for ever`() {
+        var world = World(replicas: 6) { $0.restart = RestartPolicy { $0.delayMilliseconds = 0 } }
+        world.editSpec { $0.update = UpdateConfig { $0.maxFailureRatio = 0.5 } }
+        world.forceRun()
+        for _ in 0..<15 {
+            world.pass(milliseconds: 2000)
+            world.fail(slot: 1)
+        }
+        #expect(updatedSlots(world) == [2, 3, 4, 5, 6])
+    }
+
     @Test func `an update has one trial of five seconds, however long it is monitored`() {
         var world = updating { $0.monitorMilliseconds = 600_000 }
         world.pass(milliseconds: 15_000)

@@ -113,8 +113,7 @@ import Wire
         #expect(world.store.task(failed)?.hasEnded == true)
         world.settle(600)
         #expect(world.status?.state == .paused)
-        // A new task that ran for a moment let the update move on to the next position.
-        #expect(world.running.filter { $0.spec == spec.task }.count >= 2)
+        #expect(world.running.filter { $0.spec == spec.task }.count == 3)
     }
 
     @Test func `a paused update resumes when a new spec or the same one is submitted`() {

@@ -22,6 +22,7 @@ extension World {
     /// Compares the idle planner with a fresh one: a planner that examines only changes must overlook nothing, and
     /// sleep no longer.
     mutating func checkRest() {
+        guard overdue == nil else { return }
         var fresh = Planner(generator: SplitMix(seed: 5))
         fresh.begun = planner.begun
         let plan = fresh.plan(store, observed: reported, ledger: ledger, at: now)
@@ -57,7 +58,7 @@ extension World {
     }
 
     /// Checks that a running task is not stopped for a time limit, and that a paused update replaces nothing: a task
-    /// that is asked to stop then has to leave its node, or has failed.
+    /// that is asked to stop then has to leave its node, is scaled away, or has failed.
     private mutating func checkStop(of task: StoredTask, _ earlier: World) {
         if earlier.observed[task.id]?.state == .running, let error = store.task(task.id)?.status?.error,
             error.contains("for more than")
@@ -69,6 +70,8 @@ extension World {
             let node = store.node(task.nodeID), node.status?.state == .ready, node.spec?.availability != .drain,
             task.boundNode == .none || spec.task?.constraints.allSatisfy({ $0.matches(node) }) == true
         else { return }
+        let slots = Set(earlier.store.tasks(of: task.serviceID).filter { $0.desired != .remove }.map(\.slot))
+        if store.task(task.id)?.desired == .remove, slots.count > spec.replicated?.replicas ?? .max { return }
         // Stopping one of the two tasks that start-first allowed is fine.
         let beside = earlier.store.tasks(of: task.serviceID).filter {
             $0.slot == task.slot && $0.boundNode == task.boundNode && !$0.hasEnded && $0.desired <= .running

@@ -41,6 +41,8 @@ struct World {
     var failing: Set<NodeID> = []
     /// Nodes that are cut off: their programs keep running, but they send no reports.
     var silent: Set<NodeID> = []
+    /// The nodes that the planner is told are silent; `nil`: there never were any. It polls for their return.
+    var overdue: Set<NodeID>?
     /// Nodes that have not reported their tasks to this leader yet, and when they will.
     private var unheard: [NodeID: Timestamp] = [:]
     /// Programs that really run, by node.
@@ -264,7 +266,10 @@ extension World {
     /// Runs the planner until it has no more changes.
     mutating func plan() {
         for _ in 0..<100 {
-            let plan = planner.plan(store, observed: reported, ledger: ledger, demands: demands, news: news, at: now)
+            let plan = planner.plan(
+                store, observed: reported, ledger: ledger, demands: demands, news: news,
+                isSilent: (overdue ?? []).contains,
+                at: now)
             if let rule = planner.brokenInvariant(store, observed: reported, ledger: ledger, at: now) { fault(rule) }
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)

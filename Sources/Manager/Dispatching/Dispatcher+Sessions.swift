@@ -184,6 +184,11 @@ extension Dispatcher {
         if !down.isEmpty { effects.append(.presenceChanged(down)) }
     }
 
+    /// Whether a node has no link, or has missed a heartbeat.
+    package func isSilent(_ node: NodeID, at now: Moment) -> Bool {
+        sessions[node]?.channel == nil || sessions[node]?.lapse ?? now < now + lease / 2 + Self.leaseMargin
+    }
+
     package func presence(of node: NodeID) -> Presence {
         if let claims = sessions[node]?.claims {
             return .registered(address: claims.address, claims.description?.value, kept: sessions[node]?.kept ?? [])

@@ -156,7 +156,8 @@ extension Leadership {
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
             news: dispatcher.takeChangedTasks(),
-            zones: manager.zones, at: manager.wallClock)
+            zones: manager.zones, isSilent: { self.dispatcher.isSilent($0, at: self.manager.now) },
+            at: manager.wallClock)
         if let reportViolation,
             let rule = planner.brokenInvariant(
                 manager.store, observed: dispatcher.observed, ledger: dispatcher.held, at: manager.wallClock)

@@ -280,16 +280,17 @@ extension Orchestrator {
     private mutating func advanceUpdate(
         _ positions: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor
     ) -> Bool {
-        for occupied in positions where occupied.active.count > 1 {
-            guard !plan.isFull else { return false }
-            awaitsTasks = true
-            stopExtraTasks(occupied, supervisor)
-        }
+        let doubled = positions.filter { $0.active.count > 1 }
         let positions = positions.filter { occupied in
             occupied.position.slot > 0
                 || view.store.sharedNode(occupied.position.node)?.value.spec?.availability != .pause
         }
         let decision = supervisor.decideUpdate(positions)
+        for occupied in doubled {
+            guard !plan.isFull else { return false }
+            awaitsTasks = true
+            stopExtraTasks(occupied, supervisor, isOnTrial: decision.isOnTrial)
+        }
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
         if let wake = decision.batches.wakeAt { plan.wake(at: wake) }
@@ -309,12 +310,12 @@ extension Orchestrator {
         return true
     }
 
-    /// Reduces a position to one task: the up-to-date one, once it runs or if no other task may run beside it.
-    private mutating func stopExtraTasks(_ occupied: Occupied, _ supervisor: UpdateSupervisor) {
+    /// Reduces a position to one task: the up-to-date one, once it runs past any trial, or if no other may run beside it.
+    private mutating func stopExtraTasks(_ occupied: Occupied, _ supervisor: UpdateSupervisor, isOnTrial: Bool) {
         let current = occupied.active.filter(supervisor.isCurrent)
         let kept = current.first(where: view.runs) ?? current.last ?? occupied.active.first(where: view.runs)
         guard let kept = kept ?? occupied.active.last else { return }
-        let mayWait = supervisor.startsFirst && !view.runs(kept) && supervisor.isCurrent(kept)
+        let mayWait = supervisor.startsFirst && (isOnTrial || !view.runs(kept)) && supervisor.isCurrent(kept)
         let old = occupied.active.filter { !supervisor.isCurrent($0) }
         let beside = mayWait ? old.first(where: view.runs) ?? old.last : nil
         for task in occupied.active where task.id != kept.id && task.id != beside?.id { stopTask(task) }

@@ -15,6 +15,8 @@ struct PlanView {
     var zones: (any ZoneDatabase)?
     /// The folders that nodes with a session ask for.
     var demands: [NodeID: GrantDemands] = [:]
+    /// Whether a node is out of touch, so that its tasks may have ended unseen. No event tells when that changes.
+    var isSilent: (NodeID) -> Bool = { _ in false }
 
     /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {

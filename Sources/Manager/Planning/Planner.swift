@@ -52,7 +52,7 @@ package struct Planner: Sendable {
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
         demands: [NodeID: GrantDemands] = [:], news: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil,
-        at time: Timestamp
+        isSilent: @escaping (NodeID) -> Bool = { _ in false }, at time: Timestamp
     ) -> Plan {
         noticeStoreChanges(store)
         noticeObservations(news, observed, store)
@@ -62,7 +62,8 @@ package struct Planner: Sendable {
         let begun = self.begun ?? time
         self.begun = begun
         let view = PlanView(
-            store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones, demands: demands)
+            store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones, demands: demands,
+            isSilent: isSilent)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
         planDueServices(&orchestrator)
         generator = orchestrator.generator

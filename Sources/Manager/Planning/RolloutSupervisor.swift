@@ -35,12 +35,16 @@ struct RolloutSupervisor {
     private var progress: RolloutProgress
     private let services: [ServiceID]
     private var behind: Set<TaskID> = []
+    private var hasSilentNode = false
 
     /// The next deadline that will change the decision.
     var wakeAt: Timestamp? { batches.wakeAt }
 
     /// What the rollout waits for, after a decision without progress.
-    var wait: RolloutWait { RolloutWait(sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt) }
+    var wait: RolloutWait {
+        RolloutWait(
+            sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt, hasSilentNode: hasSilentNode)
+    }
 
     /// - Parameter created: the tasks that the same plan creates.
     init(_ rollout: Rollout, _ view: PlanView, created: [StoredTask] = []) {
@@ -165,18 +169,20 @@ struct RolloutSupervisor {
     /// Whether a service with dirty positions has only just tried the version. Each service has its own trial, since
     /// one program may fail by a value that another accepts.
     private mutating func isOnTrial(_ verdicts: [Verdict], before dirty: [RolloutSlot]) -> Bool {
-        var firsts: [ServiceID: (slot: RolloutSlot, verdict: Verdict)] = [:]
+        var firsts: [ServiceID: (since: Timestamp, isNew: Bool)] = [:]
         let reached = slots.filter { rollout.batch(of: $0.position) != nil }
         for (slot, verdict) in zip(reached, verdicts) where verdict.hasLiveTask && verdict.failure == nil {
-            let id = slot.position.serviceID
-            if firsts[id].map({ verdict.monitorStart < $0.verdict.monitorStart }) ?? true {
-                firsts[id] = (slot, verdict)
+            guard let task = slot.followers.last(where: { $0.value.isPlaced })?.value else { continue }
+            let isSilent = view.isSilent(task.nodeID)
+            if isSilent { hasSilentNode = true }
+            let since = isSilent ? view.time : verdict.monitorStart
+            if firsts[task.serviceID].map({ since < $0.since }) ?? true {
+                firsts[task.serviceID] = (since, task.creation >= verdict.batch.index)
             }
         }
-        return dirty.contains { waiting in
-            guard let (slot, verdict) = firsts.removeValue(forKey: waiting.position.serviceID) else { return false }
-            let isNew = slot.tasks.contains { $0.isPlaced && $0.creation >= verdict.batch.index }
-            return batches.isOnTrial(since: verdict.monitorStart, isNewProgram: isNew)
+        return dirty.contains { slot in
+            guard let first = firsts.removeValue(forKey: slot.position.serviceID) else { return false }
+            return batches.isOnTrial(since: first.since, isNewProgram: first.isNew)
         }
     }
 

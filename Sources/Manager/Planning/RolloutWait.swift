@@ -11,6 +11,8 @@ struct RolloutWait: Sendable {
     /// The tasks that keep the rollout from its next step.
     var behind: Set<TaskID>
     let wakeAt: Timestamp?
+    /// Whether the decision depended on a silent node, whose return brings no news.
+    let hasSilentNode: Bool
     /// Whether a plan has relied on this wait instead of asking the supervisor.
     var isReused = false
 
@@ -18,6 +20,7 @@ struct RolloutWait: Sendable {
     /// unchanged.
     mutating func lasts(after news: Set<TaskID>, _ view: PlanView) -> Bool {
         if let wakeAt, wakeAt <= view.time { return false }
+        if hasSilentNode { return false }
         var hasNews = false
         for id in news {
             guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }

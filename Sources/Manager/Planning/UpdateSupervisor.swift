@@ -21,6 +21,8 @@ struct UpdateSupervisor {
         var batches: Batches
         /// Whether the progress of tasks can change the decision too.
         var awaitsTasks = false
+        /// Whether the spec's first task has only just started, so that no running task may give way yet.
+        var isOnTrial = false
     }
 
     /// A position is under way while its old task stops or its new one starts, and settles when that runs or ends.
@@ -92,6 +94,9 @@ struct UpdateSupervisor {
 
     func decideUpdate(_ positions: [Occupied]) -> Decision {
         var decision = Decision(batches: Batches(config, at: view.time))
+        if let first = trialStart(positions) {
+            decision.isOnTrial = decision.batches.isOnTrial(since: first, isNewProgram: true)
+        }
         guard !isPaused else { return decision }
         // Without an update or an old task, no position can be dirty.
         guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
@@ -118,17 +123,29 @@ struct UpdateSupervisor {
         let room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !positions[$0].active.contains(where: view.runs) }
-        let rest = isOnTrial(stages, &decision) ? [] : dirty.filter { positions[$0].active.contains(where: view.runs) }
+        let rest =
+            decision.isOnTrial && config.effectiveParallelism != 0
+            ? [] : dirty.filter { positions[$0].active.contains(where: view.runs) }
         decision.replace = (first + rest).filter { !awaitsVerification(positions[$0]) }.prefix(room)
             .map { positions[$0].position }
         return decision
     }
 
-    /// A rollback has no trial, and tasks that are replaced for a version have their rollout's.
-    private func isOnTrial(_ stages: [Stage], _ decision: inout Decision) -> Bool {
-        let starts = stages.compactMap { if case .settled(let since, runs: true) = $0 { since } else { nil } }
-        guard state == .updating, let first = starts.min() else { return false }
-        return decision.batches.isOnTrial(since: first, isNewProgram: true)
+    /// Since when the oldest task of the spec is known to run, or now if none is yet. `nil`: no trial is awaited; tasks
+    /// that are replaced only for a version have their rollout's.
+    private func trialStart(_ positions: [Occupied]) -> Timestamp? {
+        guard positions.contains(where: { (!isPaused || $0.active.count > 1) && !$0.active.allSatisfy(isOfSpec) })
+        else { return nil }
+        return positions.lazy.flatMap(\.active).filter(triesSpec)
+            .map { view.runs($0) && !view.isSilent($0.nodeID) ? view.status($0).since : view.time }.min()
+    }
+
+    /// Leaves out the tasks that could hold an update for ever: retries of tolerated failures, and those that get no node soon.
+    private func triesSpec(_ task: StoredTask) -> Bool {
+        guard isOfSpec(task), task.failures == 0 || config.maxFailureRatio == 0 else { return false }
+        return task.nodeID != .none
+            || task.status?.error.isEmpty != false
+                && task.startAfter <= view.time.adding(milliseconds: PlanLimits.pendingMilliseconds)
     }
 
     /// Whether a position's task would be replaced only for versions that it has not accepted.

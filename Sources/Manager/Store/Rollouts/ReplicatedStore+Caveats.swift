@@ -14,7 +14,7 @@ extension ReplicatedStore {
             case .service(let id):
                 services[id].map {
                     portCaveats($0) + loginCaveats($0)
-                        + [blindVerificationCaveat($0), crowdingCaveat($0)].compactMap(\.self)
+                        + [blindVerificationCaveat($0), crowdingCaveat($0), fatalSignalCaveat($0)].compactMap(\.self)
                 } ?? []
             case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
@@ -39,6 +39,15 @@ extension ReplicatedStore {
         return
             "a node runs \(most) tasks of service \(service.name), and the limit of \(limit) applies only to new tasks; "
             + "to replace them: conclave service update --force \(service.name)"
+    }
+
+    /// A delivered signal confirms a version, so the rollout would not wait for each task's successor.
+    private func fatalSignalCaveat(_ service: Service) -> String? {
+        let fatal = ["TERM", "KILL"].map { SignalName.number($0) }
+        let signals = (service.spec?.task).files.compactMap(\.reaction?.signal).filter { !$0.isEmpty }
+        return signals.first { fatal.contains(SignalName.number($0)) }.map {
+            "on-change=signal:\($0) may end all tasks of service \(service.name) at once; on-change=restart replaces them in turn"
+        }
     }
 
     private func blindVerificationCaveat(_ service: Service) -> String? {

@@ -48,8 +48,11 @@ extension ReplicatedStore {
         if service.isGrant { return try updateGrant(service, to: spec, at) }
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
-            service.replaceSpec(by: spec, at)
-            service.updateStatus = nil
+            let isHalfway = at.level >= FeatureLevel.pausedUpdates && isPausedHalfway(service)
+            // Scaling down removes the failed tasks first, so a resumed update would stop a sound one.
+            let staysPaused = isHalfway && service.isOnlyScaledDown(by: spec)
+            service.replaceSpec(by: spec, keepsPrevious: isHalfway && service.canRollBack, at)
+            if !staysPaused { service.updateStatus = nil }
             updateJobStatus(of: &service, at)
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
@@ -63,6 +66,12 @@ extension ReplicatedStore {
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)
+    }
+
+    /// Whether an update has paused, and the service still lives on tasks of the previous spec.
+    private func isPausedHalfway(_ service: Service) -> Bool {
+        service.updateStatus?.state == .paused && service.isBeingUpdated
+            && tasks(of: service.id).contains { $0.isActive && $0.spec == service.previousSpec?.task }
     }
 
     /// Swaps the spec with the previous one, so that a second rollback undoes the first.

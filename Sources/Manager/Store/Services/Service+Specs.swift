@@ -19,19 +19,32 @@ extension Service {
         return ImageName(container.image).digest == nil
     }
     /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.
-    mutating func replaceSpec(by new: ServiceSpec, _ at: ApplyContext) {
+    ///
+    /// - Parameter keepsPrevious: the replaced spec has failed, and is nothing to go back to.
+    mutating func replaceSpec(by new: ServiceSpec, keepsPrevious: Bool = false, _ at: ApplyContext) {
         if isBeingUpdated, !at.isOfFirstLevel, new.task == spec?.task {
             // Scaled during an update: a rollback still returns to the task spec from before the update.
             previousSpec?.replicated = new.replicated
             spec = new
             return
         }
-        previousSpec = spec
-        previousImageDigest = imageDigest
-        // The objects that the current spec names were in use until now, so they exist.
-        previousUnusable = false
+        if !keepsPrevious {
+            previousSpec = spec
+            previousImageDigest = imageDigest
+            // The objects that the current spec names were in use until now, so they exist.
+            previousUnusable = false
+        }
         if new.task?.isOfSameImage(as: spec?.task) != true { imageDigest = "" }
         spec = new
+    }
+
+    /// Whether `new` has fewer replicas, but some, and differs in nothing else.
+    func isOnlyScaledDown(by new: ServiceSpec) -> Bool {
+        guard var scaled = spec, let from = scaled.replicated?.replicas, let to = new.replicated?.replicas else {
+            return false
+        }
+        scaled.replicated = new.replicated
+        return 0 < to && to < from && scaled == new
     }
 
     mutating func swapSpecs() {
