@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Store
 import Testing
@@ -102,6 +103,15 @@ struct TrialTests {
             world.fail(slot: 1)
         }
         #expect(updatedSlots(world) == [2, 3, 4, 5, 6])
+    }
+
+    @Test func `a new leader spares the tasks that it has not heard of yet`() {
+        var world = updating()
+        world.pass(milliseconds: 2000)
+        let tried = world.running.filter { $0.slot == 1 }.map(\.id)
+        var planner = Planner(generator: SplitMix(seed: 1))
+        let plan = planner.plan(world.store, observed: world.observed.filter { tried.contains($0.key) }, at: world.now)
+        #expect(tried.count == 1 && plan.isEmpty)
     }
 
     @Test func `an update has one trial of five seconds, however long it is monitored`() {

@@ -14,7 +14,7 @@ extension Orchestrator {
         let time = spec.statedDrainMilliseconds ?? proxyDrainMilliseconds(spec)
         guard time > 0 else { return }
         let stopped = Set(stops.map { plan.changes[$0].id })
-        let serving = Set(view.store.tasks(of: service.id).filter(mayServe).map(\.id))
+        let serving = Set(view.store.tasks(of: service.id).filter(view.mayServe).map(\.id))
         guard !serving.isSubset(of: stopped) else { return }
         for index in stops where serving.contains(plan.changes[index].id) {
             plan.changes[index].drainMilliseconds = time
@@ -32,15 +32,6 @@ extension Orchestrator {
         }
         if hasProxy == nil { hasProxy = view.store.services.contains { $0.1.usesGateway } }
         return hasProxy != true ? 0 : isOfCaddy ? PlanLimits.caddyDrainMilliseconds : PlanLimits.drainMilliseconds
-    }
-
-    /// Whether a task runs, or may well: its node has not reported it to this leader yet.
-    private func mayServe(_ task: StoredTask) -> Bool {
-        guard task.isPlaced, view.loss(task) != .gone, view.store.node(task.nodeID)?.isCompromised != true else {
-            return false
-        }
-        let status = view.status(task)
-        return status.state == .running || status.state == .assigned && status.since < view.begun
     }
 }
 

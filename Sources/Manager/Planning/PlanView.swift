@@ -31,6 +31,15 @@ struct PlanView {
     func state(_ task: StoredTask) -> TaskState { status(task).state }
     func runs(_ task: StoredTask) -> Bool { state(task) == .running }
 
+    /// Whether a task runs, or may well: its node has not reported it to this leader yet.
+    func mayServe(_ task: StoredTask) -> Bool {
+        guard task.isPlaced, loss(task) != .gone, store.node(task.nodeID)?.isCompromised != true else {
+            return false
+        }
+        let status = status(task)
+        return status.state == .running || status.state == .assigned && status.since < begun
+    }
+
     /// Whether a task is a grant's folder without a consumer, which can't vouch for a version (G3).
     func isUnattended(_ task: StoredTask) -> Bool { task.isOfGrant && status(task).folder?.count ?? 0 == 0 }
 

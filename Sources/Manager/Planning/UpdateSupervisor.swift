@@ -122,10 +122,10 @@ struct UpdateSupervisor {
         }
         let room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
-        let first = dirty.filter { !positions[$0].active.contains(where: view.runs) }
+        let first = dirty.filter { !positions[$0].active.contains(where: view.mayServe) }
         let rest =
             decision.isOnTrial && config.effectiveParallelism != 0
-            ? [] : dirty.filter { positions[$0].active.contains(where: view.runs) }
+            ? [] : dirty.filter { positions[$0].active.contains(where: view.mayServe) }
         decision.replace = (first + rest).filter { !awaitsVerification(positions[$0]) }.prefix(room)
             .map { positions[$0].position }
         return decision
