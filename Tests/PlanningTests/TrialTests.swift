@@ -114,6 +114,15 @@ struct TrialTests {
         #expect(tried.count == 1 && plan.isEmpty)
     }
 
+    @Test func `a short trial of an unproven task lets the planner rest`() throws {
+        var world = updating { $0.monitorMilliseconds = 1 }
+        world.overdue = Set(world.running.map(\.nodeID))
+        world.pass(milliseconds: 3000)
+        world.news = Set(world.running.map(\.id))
+        world.plan()
+        #expect(try #require(world.wakeAt) > world.now.adding(milliseconds: 100) && updatedSlots(world) == [1])
+    }
+
     @Test func `an update has one trial of five seconds, however long it is monitored`() {
         var world = updating { $0.monitorMilliseconds = 600_000 }
         world.pass(milliseconds: 15_000)

@@ -55,7 +55,7 @@ struct Batches {
 
     /// Whether a service's other positions must wait, because its first one took the change only at `since`.
     mutating func isOnTrial(since: Timestamp, isNewProgram: Bool) -> Bool {
-        guard config.failureAction != .continue else { return false }
+        guard config.failureAction != .continue, config.effectiveMonitorMilliseconds > 0 else { return false }
         let trial = isNewProgram ? PlanLimits.startTrialMilliseconds : PlanLimits.reloadTrialMilliseconds
         return isBefore(since.adding(milliseconds: min(trial, config.effectiveMonitorMilliseconds)))
     }

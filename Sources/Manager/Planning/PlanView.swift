@@ -40,6 +40,9 @@ struct PlanView {
         return status.state == .running || status.state == .assigned && status.since < begun
     }
 
+    /// Stands for the start of a trial whose task is not known to run. It lies ahead, or a short trial would keep the planner busy.
+    var unprovenStart: Timestamp { time.adding(milliseconds: PlanLimits.reloadTrialMilliseconds) }
+
     /// Whether a task is a grant's folder without a consumer, which can't vouch for a version (G3).
     func isUnattended(_ task: StoredTask) -> Bool { task.isOfGrant && status(task).folder?.count ?? 0 == 0 }
 

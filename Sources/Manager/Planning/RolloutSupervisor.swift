@@ -175,7 +175,7 @@ struct RolloutSupervisor {
             guard let task = slot.followers.last(where: { $0.value.isPlaced })?.value else { continue }
             let isSilent = view.isSilent(task.nodeID)
             if isSilent { hasSilentNode = true }
-            let since = isSilent ? view.time : verdict.monitorStart
+            let since = isSilent ? view.unprovenStart : verdict.monitorStart
             if firsts[task.serviceID].map({ since < $0.since }) ?? true {
                 firsts[task.serviceID] = (since, task.creation >= verdict.batch.index)
             }

@@ -131,13 +131,13 @@ struct UpdateSupervisor {
         return decision
     }
 
-    /// Since when the oldest task of the spec is known to run, or now if none is yet. `nil`: no trial is awaited; tasks
+    /// Since when the oldest task of the spec is known to run. `nil`: no trial is awaited; tasks
     /// that are replaced only for a version have their rollout's.
     private func trialStart(_ positions: [Occupied]) -> Timestamp? {
         guard positions.contains(where: { (!isPaused || $0.active.count > 1) && !$0.active.allSatisfy(isOfSpec) })
         else { return nil }
         return positions.lazy.flatMap(\.active).filter(triesSpec)
-            .map { view.runs($0) && !view.isSilent($0.nodeID) ? view.status($0).since : view.time }.min()
+            .map { view.runs($0) && !view.isSilent($0.nodeID) ? view.status($0).since : view.unprovenStart }.min()
     }
 
     /// Leaves out the tasks that could hold an update for ever: retries of tolerated failures, and those that get no node soon.
