@@ -45,7 +45,7 @@ struct TrialTests {
     @Test(arguments: [true, false])
     func `a rollback has a trial unless a task of its spec still runs`(isComplete: Bool) {
         var world = updating()
-        while updatedSlots(world).count < (isComplete ? 6 : 3) { world.step() }
+        #expect(world.settle(within: 600) { updatedSlots($0).count == (isComplete ? 6 : 3) })
         world.rollBack()
         world.pass(milliseconds: 4500)
         #expect(updatedSlots(world).count == (isComplete ? 5 : 0))

@@ -33,7 +33,7 @@ struct PlanView {
 
     /// Whether a task runs, or may well: its node has not reported it to this leader yet.
     func mayServe(_ task: StoredTask) -> Bool {
-        guard task.isPlaced, loss(task) != .gone, store.node(task.nodeID)?.isCompromised != true else {
+        guard task.isPlaced, loss(task) != .gone, store.sharedNode(task.nodeID)?.value.isCompromised != true else {
             return false
         }
         let status = status(task)

@@ -10,7 +10,7 @@ import Wire
 ///                                                           └──too many failed──▶ rollback paused
 ///
 /// All state is read from the tasks and from `Service.updateStatus`, so that a new leader carries on where the old one
-/// stopped. Only a new spec resumes a paused update. Rules and messages are Swarm's.
+/// stopped. Only apply resumes a paused update. Messages are Swarm's, and so are the rules, but for the trial.
 struct UpdateSupervisor {
     /// The update's next steps.
     struct Decision {
@@ -94,12 +94,12 @@ struct UpdateSupervisor {
 
     func decideUpdate(_ positions: [Occupied]) -> Decision {
         var decision = Decision(batches: Batches(config, at: view.time))
+        // Without an update or an old task, no position can be dirty.
+        guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
         if let first = trialStart(positions) {
             decision.isOnTrial = decision.batches.isOnTrial(since: first, isNewProgram: true)
         }
         guard !isPaused else { return decision }
-        // Without an update or an old task, no position can be dirty.
-        guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
         let positions = withoutRoomless(positions)
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
