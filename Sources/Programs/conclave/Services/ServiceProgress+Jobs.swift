@@ -25,8 +25,9 @@ extension ServiceProgress {
         let current = Self.tasks(ofRun: run, tasks, service)
         total = isLatest || service.spec?.global == nil ? Int(clamping: shown.totalCompletions) : current.count
         done = current.count { $0.task?.state == .complete }
+        let names = Self.nodeNames(in: tasks)
         lines = current.map { task in
-            var line = Self.line(of: task, total: total, tasks, now: now)
+            var line = Self.line(of: task, total: total, tasks, names, now: now)
             if line.state == .complete { line.reason = "" }
             return line
         }

@@ -64,9 +64,10 @@ struct ServiceProgress {
         total = Int(clamping: shown.desired)
         let current = Self.decisive(tasks, service, total: total)
         let numbers = Self.lineNumbers(of: current, total: total)
+        let names = Self.nodeNames(in: tasks)
         for task in current {
             if Self.hasConverged(task.task, service) { done += 1 }
-            var line = Self.line(of: task, total: total, tasks, now: now)
+            var line = Self.line(of: task, total: total, tasks, names, now: now)
             if let number = numbers[task.task?.slot ?? 0] { line.head = "\(number)/\(max(total, current.count))" }
             lines.append(line)
         }
@@ -129,9 +130,11 @@ struct ServiceProgress {
         return slots.last ?? 0 > total ? Dictionary(uniqueKeysWithValues: zip(slots, 1...)) : [:]
     }
 
-    static func line(of shown: ShownTask, total: Int, _ tasks: [ShownTask], now: Int64) -> Line {
+    static func line(of shown: ShownTask, total: Int, _ tasks: [ShownTask], _ nodeNames: [NodeID: String], now: Int64)
+        -> Line
+    {
         let task = shown.task ?? StoredTask()
-        let head = task.slot == 0 ? node(shown, tasks) : "\(task.slot)/\(total)"
+        let head = task.slot == 0 ? node(shown, nodeNames) : "\(task.slot)/\(total)"
         var told = task
         if task.awaitsRetry, task.status?.error.isEmpty != false {
             let earlier = tasks.compactMap(\.task).drop { $0.id != task.id }.dropFirst()
@@ -215,8 +218,14 @@ struct ServiceProgress {
     }
 
     /// A task that waits for its node is not shown with the node's name, but its predecessors are.
-    private static func node(_ shown: ShownTask, _ tasks: [ShownTask]) -> String {
+    static func nodeNames(in tasks: [ShownTask]) -> [NodeID: String] {
+        Dictionary(tasks.lazy.filter { !$0.nodeName.isEmpty }.map { ($0.task?.nodeID ?? .none, $0.nodeName) }) {
+            first, _ in first
+        }
+    }
+
+    private static func node(_ shown: ShownTask, _ names: [NodeID: String]) -> String {
         guard shown.nodeName.isEmpty, let node = shown.task?.boundNode else { return shown.nodeName }
-        return tasks.first { $0.task?.nodeID == node && !$0.nodeName.isEmpty }?.nodeName ?? node.short
+        return names[node] ?? node.short
     }
 }
