@@ -166,11 +166,10 @@ let targets: [Target] = [
     module("Sources/Simulation/Linearizability"),
     module("Sources/Simulation/Adversaries", "Bytes", "Model", "Wire"),
 
-    module("Tools/Support/DaemonTools", "Linux", "Model", "Platform"),
-    module("Tools/Support/NetworkHosts"),
+    module("Tools/Support/DaemonTools", "Linux", "Model", "Platform", "Wire"),
     program(
         "Tools/Benchmarks/bench", "Bytes", "Client", "Containers", "Cryptography", "DaemonTools", "Dispatching", "HTTP",
-        "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model", "NetworkHosts",
+        "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model",
         "Planning", "Platform", "Raft", "RaftLog", "Runners", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
     program("Tools/Checks/arrows"),
     module("Tools/Checks/expectations/Library", named: "Expectations"),
@@ -179,7 +178,7 @@ let targets: [Target] = [
     program("Tools/Faults/mutants/Program", "Mutants", named: "mutants"),
     program("Tools/Faults/simulate", "Model", "Simulator"),
     program(
-        "Tools/Faults/torture", "Bytes", "Client", "DaemonTools", "Linearizability", "Linux", "Model", "NetworkHosts",
+        "Tools/Faults/torture", "Bytes", "Client", "DaemonTools", "Linearizability", "Linux", "Model",
         "Platform", "TestSupport", "Wire"),
     module(
         "Tools/Protocol/WireTools", "Bytes", "Identity", "Link", "Model", "Noise", "Raft", "RaftLog", "Sealing",
@@ -227,8 +226,8 @@ let targets: [Target] = [
     tests("HostChecks", "HostChecks"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(
-        "Integration", "Bytes", "CommandLine", "Cryptography", "Identity", "Link", "Linux", "Managing", "Model",
-        "NetworkHosts", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
+        "Integration", "Bytes", "CommandLine", "Cryptography", "DaemonTools", "Identity", "Link", "Linux", "Managing",
+        "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
         "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway", "conclave-net",
         "conclave-volumes",
         "conclave-web", "conclaved",

@@ -1,3 +1,4 @@
+import DaemonTools
 import Foundation
 import Testing
 
@@ -184,7 +185,7 @@ struct BackupsTests {
             [
                 "--state-dir", state, "--socket", cluster.socket("m1"), "--run-dir",
                 cluster.folder("m1").appending(path: "run").path, "--listen", cluster.address("m1"),
-            ], environment: TestCluster.withoutNetworking)
+            ], environment: DaemonLauncher.withoutNetworking)
         #expect(refused.code == 9 && refused.errors.contains("--accept-data-loss"), "\(refused.all)")
         let done = try recover(cluster, "m1", "--accept-data-loss", "--yes")
         #expect(done.code == 0 && done.output.contains("It will continue with"), "\(done.all)")

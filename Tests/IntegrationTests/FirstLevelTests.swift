@@ -1,12 +1,12 @@
 import Bytes
 import Cryptography
+import DaemonTools
 import Foundation
 import Identity
 import Link
 import Linux
 import Managing
 import Model
-import NetworkHosts
 import RaftLog
 import Sealing
 import Storage

@@ -1,5 +1,5 @@
+import DaemonTools
 import Foundation
-import NetworkHosts
 import Testing
 
 /// Three hosts in network namespaces, during and after a partition.

@@ -1,3 +1,4 @@
+import DaemonTools
 import Foundation
 import TestSupport
 import Testing
@@ -13,7 +14,7 @@ struct LaptopTests {
         func withNode(_ options: [String], _ body: () throws -> Void) throws {
             let dev = try Running(
                 "/usr/bin/nohup", [program, "dev", "--dir", cluster.folder("dev").path] + options,
-                environment: TestCluster.withoutNetworking)
+                environment: DaemonLauncher.withoutNetworking)
             defer {
                 kill(dev.pid, SIGINT)
                 #expect(dev.wait().code == 0)

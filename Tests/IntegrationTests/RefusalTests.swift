@@ -1,4 +1,5 @@
 import Bytes
+import DaemonTools
 import Foundation
 import TestSupport
 import Testing
@@ -116,7 +117,7 @@ struct RefusalTests {
                 "--listen", "127.0.0.1:0", "--state-dir", cluster.folder("m1").appending(path: "state").path,
                 "--run-dir", cluster.base.appending(path: "other").path, "--socket",
                 cluster.base.appending(path: "other.sock").path,
-            ], environment: TestCluster.withoutNetworking)
+            ], environment: DaemonLauncher.withoutNetworking)
         #expect(second.code == 5, "\(second.all)")
         #expect(second.errors.contains("state"), "\(second.all)")
     }

@@ -1,7 +1,7 @@
 import Bytes
+import DaemonTools
 import Foundation
 import Model
-import NetworkHosts
 import TestSupport
 import Testing
 import Wire

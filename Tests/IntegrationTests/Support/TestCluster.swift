@@ -1,3 +1,4 @@
+import DaemonTools
 import Foundation
 import Testing
 
@@ -60,14 +61,6 @@ final class TestCluster: @unchecked Sendable {
     /// Gives a node another port from its next start on; nothing answers at the old one.
     func move(_ node: String) { ports[node] = nil }
 
-    private func wrapped(_ node: String, _ program: String, _ arguments: [String]) -> (String, [String]) {
-        guard let namespace = namespaces[node] else { return (program, arguments) }
-        return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)
-    }
-
-    /// The variables of a daemon in this machine's own network namespace, whose firewall and links no test may touch.
-    static let withoutNetworking = ["CONCLAVED_NETWORKING": "off"]
-
     /// The options that every daemon gets in addition to its own addresses and paths.
     var flags: [String] = []
     /// Variables for the daemon of a node, and for the commands that are run on its host.
@@ -78,17 +71,11 @@ final class TestCluster: @unchecked Sendable {
     /// - Parameter launcher: a command that changes the daemon's surroundings and then executes its further arguments.
     func start(_ node: String, _ extra: [String] = [], through launcher: [String] = []) throws {
         try FileManager.default.createDirectory(at: folder(node), withIntermediateDirectories: true)
-        let shell =
-            "exec \"$0\" \"$@\" >>\(folder(node).appending(path: "log").path) 2>&1"
-        let (program, arguments) = wrapped(
-            node, "/bin/sh",
-            [
-                "-c", shell, productsFolder.appending(path: "conclaved").path, "--name", node, "--listen",
-                address(node), "--advertise", address(node), "--state-dir", folder(node).appending(path: "state").path,
-                "--run-dir", folder(node).appending(path: "run").path, "--socket", socket(node),
-            ] + flags + extra)
-        let words = launcher + [program] + arguments
-        let environment = variables(node).merging(namespaces[node] == nil ? Self.withoutNetworking : [:]) { $1 }
+        let daemon = DaemonLauncher(node, in: base.path, address: address(node), namespace: namespaces[node])
+        let words =
+            launcher + ["/bin/sh", "-c", "exec \"$0\" \"$@\" >>\(daemon.log) 2>&1"]
+            + daemon.commandLine(productsFolder.appending(path: "conclaved").path, options: flags + extra)
+        let environment = variables(node).merging(daemon.variables) { $1 }
         daemons[node] = try Running(words[0], Array(words.dropFirst()), environment: environment)
         // A daemon that has exited will not come up.
         let isUp = try eventually { try !isAlive(node) || conclave(node, "status", "--local").code != 6 }

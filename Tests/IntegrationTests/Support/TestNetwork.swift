@@ -1,5 +1,5 @@
+import DaemonTools
 import Foundation
-import NetworkHosts
 
 typealias TestNetwork = NetworkHosts<any Error>
 

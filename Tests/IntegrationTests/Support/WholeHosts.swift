@@ -1,5 +1,5 @@
+import DaemonTools
 import Foundation
-import NetworkHosts
 import TestSupport
 
 /// Hosts on which commands run as a user types them, with no option for paths or ports: `host1` at 10.0.0.11, and so on.
@@ -56,12 +56,12 @@ final class WholeHosts: Hosts {
             echo up
             while :; do sleep 1000 & wait; done
             """
-        let holder = try Running(
-            "/usr/bin/nsenter",
-            [
-                "--net=/run/netns/\(network.namespace(host))", "unshare", "--mount", "--uts", "--pid", "--kill-child",
-                "--mount-proc", "bash", "-ec", script, Repository.root.path, productsFolder.path,
-            ])
+        let words =
+            enteringNetwork(network.namespace(host)) + [
+                "unshare", "--mount", "--uts", "--pid", "--kill-child", "--mount-proc", "bash", "-ec", script,
+                Repository.root.path, productsFolder.path,
+            ]
+        let holder = try Running(words[0], Array(words.dropFirst()))
         holders.append(holder)
         guard eventually({ !holder.output.isEmpty || !holder.isRunning }), holder.isRunning else {
             throw TestFailure("host\(host) did not come up: \(holder.errors)")

@@ -3,7 +3,6 @@ import DaemonTools
 import Glibc
 import Linux
 import Model
-import NetworkHosts
 import Platform
 import Wire
 
@@ -11,26 +10,22 @@ import Wire
 final class Cluster {
     /// One daemon, running or not.
     final class Node {
-        let name: String
-        let folder: String
-        let port: UInt16
+        fileprivate let launcher: DaemonLauncher
         /// The node's host among the cluster's hosts, from 1; `nil`: this machine.
         fileprivate let host: Int?
-        private let ip: String
         fileprivate(set) var process: (any ProcessHandle)?
         fileprivate var connection: ControlConnection?
 
-        fileprivate init(_ name: String, _ folder: String, _ port: UInt16, host: Int?, ip: String) {
-            self.name = name
-            self.folder = folder
-            self.port = port
+        fileprivate init(_ launcher: DaemonLauncher, host: Int?) {
+            self.launcher = launcher
             self.host = host
-            self.ip = ip
         }
 
-        var socket: String { "\(folder)/control.sock" }
-        var address: String { "\(ip):\(port)" }
-        var log: String { "\(folder)/log" }
+        var name: String { launcher.name }
+        var folder: String { launcher.folder }
+        var socket: String { launcher.socket }
+        var address: String { launcher.address }
+        var log: String { launcher.log }
     }
 
     let loop: Loop
@@ -69,32 +64,15 @@ final class Cluster {
         } else {
             let host = hosts.map { nodes.count % $0.count + 1 }
             let ip = host.flatMap { hosts?.address($0) } ?? "127.0.0.1"
-            node = Node(name, "\(base)/\(name)", try freePort(), host: host, ip: ip)
+            let namespace = host.flatMap { hosts?.namespace($0) }
+            let launcher = DaemonLauncher(name, in: base, address: "\(ip):\(try freePort())", namespace: namespace)
+            node = Node(launcher, host: host)
             unsafe mkdir(node.folder, 0o755)
             nodes.append(node)
         }
-        var request = SpawnRequest(
-            program: program,
-            arguments: [
-                "conclaved", "--name", name, "--listen", node.address, "--advertise", node.address, "--state-dir",
-                "\(node.folder)/state", "--run-dir", "\(node.folder)/run", "--socket", node.socket, "--log-level",
-                logLevel, "--engine", name.hasPrefix("w") ? engine?.address ?? "none" : "none",
-            ], environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"] + variables)
-        if let host = node.host, let hosts {
-            let words = ["nsenter", "--net=/run/netns/\(hosts.namespace(host))", program]
-            request = SpawnRequest(
-                program: "/usr/bin/nsenter", arguments: words + request.arguments.dropFirst(),
-                environment: request.environment)
-        } else {
-            request.environment.append("CONCLAVED_NETWORKING=off")
-        }
-        // A benchmark that is killed leaves no daemons behind.
-        request.diesWithParent = true
+        let options = ["--log-level", logLevel, "--engine", name.hasPrefix("w") ? engine?.address ?? "none" : "none"]
         do throws(SystemError) {
-            let log = try loop.openFile(node.log, append: true)
-            defer { loop.closeDescriptor(log) }
-            request.descriptors = [(1, log), (2, log)]
-            node.process = try loop.spawn(request)
+            node.process = try node.launcher.spawnDaemon(program, options: options, environment: variables, on: loop)
         } catch {
             throw Failure(.unspecified, "\(name) can't be started", why: "\(error)")
         }
@@ -277,16 +255,10 @@ extension Cluster {
     /// Joins a started node through the first node; the first letter of its name gives its role.
     func join(_ node: Node) throws(Failure) {
         let isManager = node.name.hasPrefix("m")
-        let get = GetJoinToken { $0.role = isManager ? .manager : .worker }
-        guard case .token(let token)? = try ask(nodes[0], .getJoinToken(get)).result else {
-            throw Failure(.integrity, "no token")
-        }
-        let join = JoinCluster {
-            $0.token = token.token
-            $0.managers = [nodes[0].address]
-            $0.availability = isManager ? .drain : .active
-        }
-        try ask(node, .joinCluster(join), timeout: .seconds(30))
+        let join = try nodes[0].launcher.joinRequest(
+            as: isManager ? .manager : .worker, availability: isManager ? .drain : .active
+        ) { request throws(Failure) in try ask(nodes[0], request) }
+        try ask(node, join, timeout: .seconds(30))
     }
 
     /// Waits until every manager votes, is reached and has the whole log.

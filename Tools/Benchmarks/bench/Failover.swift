@@ -3,7 +3,6 @@ import DaemonTools
 import Glibc
 import Linux
 import Model
-import NetworkHosts
 import Wire
 
 /// The latency of a write that is sent through a follower just after the leader was lost.
@@ -31,10 +30,7 @@ struct Failover {
             var times = Sample()
             switch loss {
             case .cut:
-                let hosts = try NetworkHosts("cnclb-\(getpid())", subnet: "10.214.0", count: 3) {
-                    words throws(Failure) in
-                    try bench.loop.runToEnd(["/usr/sbin/ip"] + words)
-                }
+                let hosts = try NetworkHosts("cnclb-\(getpid())", subnet: "10.214.0", count: 3, on: bench.loop)
                 defer { hosts.tearDown() }
                 try measure(loss, hosts, &times)
             case .killed, .stopped: try measure(loss, nil, &times)

@@ -2,7 +2,6 @@ import DaemonTools
 import Glibc
 import Linux
 import Model
-import NetworkHosts
 import TestSupport
 import Wire
 

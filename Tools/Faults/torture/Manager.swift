@@ -3,17 +3,15 @@ import DaemonTools
 import Glibc
 import Linux
 import Model
-import NetworkHosts
 import Platform
 import TestSupport
 import Wire
 
 /// A real daemon on a host and a disk of its own, started again as systemd would.
 final class Manager {
-    let name: String
+    let launcher: DaemonLauncher
     /// Its host's number, from 1.
     let host: Int
-    let folder: String
     private(set) var disk: ScratchDisk?
     private(set) var process: (any ProcessHandle)?
     /// Whether the daemon should be running: if it exits then, it did so by itself.
@@ -27,32 +25,24 @@ final class Manager {
     private(set) var fault: String?
 
     private let loop: Loop
-    private let start: SpawnRequest
+    private let program: String
     private var connection: ControlConnection?
     private var stalling: (any ProcessHandle)?
 
-    var socket: String { "\(folder)/control.sock" }
-    var state: String { "\(folder)/state" }
-    var log: String { "\(folder)/log" }
-    let address: String
+    var name: String { launcher.name }
+    var folder: String { launcher.folder }
+    var socket: String { launcher.socket }
+    var state: String { launcher.state }
+    var log: String { launcher.log }
 
     init(_ loop: Loop, _ number: Int, in base: String, on hosts: NetworkHosts<Failure>, daemon: String) throws {
         self.loop = loop
-        name = "m\(number)"
         host = number
-        folder = "\(base)/\(name)"
-        address = "\(hosts.address(number)):7377"
+        program = daemon
+        launcher = DaemonLauncher(
+            "m\(number)", in: base, address: "\(hosts.address(number)):7377", namespace: hosts.namespace(number))
         unsafe mkdir(folder, 0o755)
-        unsafe mkdir("\(folder)/state", 0o700)
-        var request = SpawnRequest(
-            program: "/usr/bin/nsenter",
-            arguments: [
-                "nsenter", "--net=/run/netns/\(hosts.namespace(number))", daemon, "--name", name, "--listen", address,
-                "--advertise", address, "--state-dir", "\(folder)/state", "--run-dir", "\(folder)/run", "--socket",
-                "\(folder)/control.sock", "--engine", "none",
-            ], environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
-        request.diesWithParent = true
-        start = request
+        unsafe mkdir(state, 0o700)
         disk = try ScratchDisk(at: state)
     }
 
@@ -69,11 +59,7 @@ final class Manager {
     func lookAfter() {
         guard isWanted, process == nil, loop.now >= due else { return }
         do throws(SystemError) {
-            var request = start
-            let output = try loop.openFile(log, append: true)
-            defer { loop.closeDescriptor(output) }
-            request.descriptors = [(1, output), (2, output)]
-            let process = try loop.spawn(request)
+            let process = try launcher.spawnDaemon(program, options: ["--engine", "none"], on: loop)
             self.process = process
             process.onExit { [weak self] status in self?.ended(status) }
         } catch {

@@ -3,7 +3,6 @@ import Glibc
 import Linearizability
 import Linux
 import Model
-import NetworkHosts
 import Platform
 import TestSupport
 import Wire
@@ -151,9 +150,7 @@ final class Torture {
             throw Failure(.unspecified, "no folder can be made in \(options.parent)")
         }
         base = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        let hosts = try NetworkHosts(
-            "cncl-\(getpid())", subnet: "10.215.0", count: options.managers
-        ) { [loop] words throws(Failure) in try loop.runToEnd(["/usr/sbin/ip"] + words) }
+        let hosts = try NetworkHosts("cncl-\(getpid())", subnet: "10.215.0", count: options.managers, on: loop)
         self.hosts = hosts
         for number in 1...options.managers {
             do {
@@ -182,15 +179,8 @@ final class Torture {
     func join(_ manager: Manager, through other: Manager) throws(Failure) {
         // An answer may have been lost.
         guard try manager.status().role != .manager else { return }
-        let get = GetJoinToken { $0.role = .manager }
-        guard case .token(let token)? = try other.ask(.getJoinToken(get)).result else {
-            throw Failure(.integrity, "there is no join token")
-        }
-        let join = JoinCluster {
-            $0.token = token.token
-            $0.managers = [other.address]
-        }
-        try manager.ask(.joinCluster(join), timeout: .seconds(20))
+        let join = try other.launcher.joinRequest(as: .manager) { request throws(Failure) in try other.ask(request) }
+        try manager.ask(join, timeout: .seconds(20))
     }
 
     // MARK: - Faults

@@ -2,6 +2,12 @@ import Linux
 import Model
 import Platform
 
+/// The `PATH` of the programs that the tools start, as an entry of an environment.
+let systemPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/// The first words of a command that runs in a named network namespace.
+package func enteringNetwork(_ namespace: String) -> [String] { ["/usr/bin/nsenter", "--net=/run/netns/\(namespace)"] }
+
 extension Loop {
     /// Runs a host program to completion; its output goes to this program's standard error.
     ///
@@ -9,9 +15,7 @@ extension Loop {
     package func runToEnd(_ words: [String], limit: Duration = .seconds(30)) throws(Failure) {
         var status: ExitStatus?
         do throws(SystemError) {
-            var request = SpawnRequest(
-                program: words[0], arguments: words,
-                environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
+            var request = SpawnRequest(program: words[0], arguments: words, environment: [systemPath])
             request.descriptors = [(1, 2), (2, 2)]
             try spawn(request).onExit { status = $0 }
         } catch {

@@ -1,3 +1,6 @@
+import Linux
+import Model
+
 /// Hosts in network namespaces of their own, behind one switch that is a namespace too.
 ///
 /// A bridge in the machine's own namespace would be subject to its firewall.
@@ -67,4 +70,13 @@ package final class NetworkHosts<E: Error> {
     }
 
     private func ip(_ words: String...) throws(E) { try run(words) }
+}
+
+extension NetworkHosts where E == Failure {
+    /// Creates hosts for a program that has a loop.
+    package convenience init(_ prefix: String, subnet: String, count: Int, on loop: Loop) throws(Failure) {
+        try self.init(prefix, subnet: subnet, count: count) { words throws(Failure) in
+            try loop.runToEnd(["/usr/sbin/ip"] + words)
+        }
+    }
 }
