@@ -13,7 +13,7 @@ struct FullManagerTests {
         defer { cluster.tearDown() }
         try mountDisk(of: "m1", megabytes: 60, in: cluster)
         try cluster.form(managers: ["m1"])
-        try cluster.shell("cat /dev/zero >m1/state/fill || true")
+        try cluster.fillDisk(of: "m1")
         let value = String(repeating: "v", count: 500_000)
         var (count, last) = (0, Finished(code: 0, output: "", errors: ""))
         while last.code == 0, count < 200 {
@@ -30,7 +30,7 @@ struct FullManagerTests {
         defer { cluster.tearDown() }
         try mountDisk(of: "m3", megabytes: 60, in: cluster)
         try cluster.form(managers: ["m1", "m2", "m3"])
-        try cluster.shell("cat /dev/zero >m3/state/fill || true")
+        try cluster.fillDisk(of: "m3")
         func expectNamed(by command: String, on node: String) throws {
             try cluster.waitUntil("\(command) on \(node) names the disk") {
                 let failed = try cluster.ask("--timeout=2s " + command, on: node)
@@ -46,7 +46,7 @@ struct FullManagerTests {
         // A running manager would still have the entries in its memory.
         for node in ["m1", "m2"] { cluster.kill(node) }
         try cluster.start("m3")
-        try cluster.shell("cat /dev/zero >>m3/state/fill || true")
+        try cluster.fillDisk(of: "m3")
         try cluster.start("m2")
         for node in ["m2", "m3"] {
             for command in ["secret ls", "node update --label-add a=b m1"] { try expectNamed(by: command, on: node) }

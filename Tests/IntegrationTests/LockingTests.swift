@@ -50,7 +50,7 @@ struct LockingTests {
         let cluster = try TestCluster("former")
         defer { cluster.tearDown() }
         try cluster.form(managers: managers, options: ["--autolock"])
-        try waitLockStored(cluster)
+        try cluster.waitLockStored()
         cluster.stop("m3")
         try cluster.copyState(of: "m3", to: "copy")
         try cluster.start("copy")
@@ -101,7 +101,7 @@ struct LockingTests {
         let old = try cluster.must("m1", "swarm", "unlock-key", "-q")
         let isShown = said.contains(old)
         #expect(isShown)
-        try waitLockStored(cluster)
+        try cluster.waitLockStored()
         #expect(!managers.contains { hasUnlockFile($0, cluster) })
 
         for secret in [old, passphrase] {
@@ -112,7 +112,7 @@ struct LockingTests {
         }
 
         let new = try cluster.must("m1", "swarm", "unlock-key", "--rotate", "-q")
-        try waitLockStored(cluster)
+        try cluster.waitLockStored()
         try restart(["m3"], cluster)
         try expectRefused(old, at: "m3", cluster)
         try cluster.must("m3", "swarm", "unlock", input: new)
@@ -120,7 +120,7 @@ struct LockingTests {
 
         try cluster.must("m1", "swarm", "update", "--autolock=false")
         try cluster.waitUntil("no keyring is locked") { managers.allSatisfy { hasUnlockFile($0, cluster) } }
-        try waitLockStored(cluster)
+        try cluster.waitLockStored()
         try restart(managers, cluster)
         try cluster.waitVoters(managers)
     }
@@ -225,14 +225,6 @@ struct LockingTests {
     private func restart(_ nodes: [String], _ cluster: TestCluster) throws {
         for node in nodes { cluster.kill(node) }
         for node in nodes { try cluster.start(node) }
-    }
-
-    /// Waits until every manager has written its keyring as the cluster's settings say.
-    private func waitLockStored(_ cluster: TestCluster, sourceLocation: SourceLocation = #_sourceLocation) throws {
-        try cluster.waitKeysSettled("m1", sourceLocation: sourceLocation)
-        try cluster.waitUntil("all managers have the lock", sourceLocation: sourceLocation) {
-            try cluster.status("m1", "{{range .Members}}{{.HasKeys}},{{end}}") == "true,true,true,"
-        }
     }
 
     private func expectRefused(

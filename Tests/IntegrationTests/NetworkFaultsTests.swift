@@ -175,7 +175,20 @@ struct NetworkFaultsTests {
 
     /// A node that can write nothing keeps its ports open, also when its daemon restarts.
     private func fillRunFolder(_ rig: Rig) throws {
-        try rig.must(on: "w1", "mount -o remount,size=8m /run; cat /dev/zero >/run/fill; true")
+        // A task that is being removed, or a write that is under way, would free pages after the fill.
+        try #require(eventually { rig.cluster.stateFiles("w1", in: "tasks").isEmpty })
+        // One page stays free for the daemon's entry in /run/conclave.d, without which it does not start.
+        try rig.must(
+            on: "w1",
+            """
+            set -e
+            daemon=$(cat \(rig.cluster.folder("w1").path)/pid)
+            kill $daemon
+            tail --pid $daemon -s 0.05 -f /dev/null
+            mount -o remount,size=8m /run
+            cat /dev/zero >/run/fill || true
+            truncate -s -$(getconf PAGESIZE) /run/fill
+            """)
         try rig.control("daemon", ["w1"])
         try expectReport(rig, "conclave status", naming: "w1", "space")
         #expect(try rig.fetch(rig.address("w1"))?.service == "web")

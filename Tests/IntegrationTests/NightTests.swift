@@ -71,6 +71,7 @@ struct NightTests {
         let cluster = try TestCluster("restart")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], options: ["--autolock"])
+        try cluster.waitLockStored()
         let (program, leader) = (productsFolder.path + "/conclave", try #require(try cluster.leader("m1")))
         let other = leader == "m1" ? "m2" : "m1"
         let follower = try Running(program, ["--host", cluster.socket(leader), "audit", "--follow"])
@@ -97,6 +98,7 @@ struct NightTests {
         let cluster = try TestCluster("asking")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], options: ["--autolock"])
+        try cluster.waitLockStored()
         let asking = "why: this manager is asking the other managers to unlock it"
         // A kill leaves no mark of a stop, so only the daemon's answer can make the client wait.
         cluster.kill("m3")

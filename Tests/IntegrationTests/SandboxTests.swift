@@ -226,7 +226,7 @@ struct SandboxTests {
         try cluster.start("w1")
         // A join that fails on a full disk leaves no row, whose name would block the next join.
         let token = try #require(try cluster.conclave("m1", "swarm", "join-token", "-q", "worker").lines.first)
-        try cluster.shell("! cat /dev/zero >w1/state/fill")
+        try cluster.fillDisk(of: "w1")
         #expect(
             try cluster.conclave("w1", "swarm", "join", "--token", token, cluster.address("m1")).errors.contains(
                 "No space left"))

@@ -147,6 +147,9 @@ final class WebTests {
         }
 
         try cluster.must("m1", "swarm", "update", "--autolock=true", "--peer-unlock=false")
+        try cluster.waitUntil("m2 has stored the lock") {
+            !cluster.stateFiles("m2").contains { $0.hasPrefix("unlock") }
+        }
         for node in ["m1", "m3"] { cluster.kill(node) }
         try waitReady("no-quorum\n503")
         cluster.stop("m2")

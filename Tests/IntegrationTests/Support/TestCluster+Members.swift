@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 // MARK: - Waiting
@@ -60,6 +61,14 @@ extension TestCluster {
         try waitUntil("all keys have rotated", sourceLocation: sourceLocation) { try areKeysSettled(asked) }
     }
 
+    /// Waits until each of three managers has stored the cluster's lock.
+    func waitLockStored(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        try waitKeysSettled("m1", sourceLocation: sourceLocation)
+        try waitUntil("all managers have the lock", sourceLocation: sourceLocation) {
+            try status("m1", "{{range .Members}}{{.HasKeys}},{{end}}") == "true,true,true,"
+        }
+    }
+
     func areKeysSettled(_ asked: String) throws -> Bool {
         let shown = try conclave(asked, "status")
         return shown.code == 0
@@ -81,6 +90,21 @@ extension TestCluster {
     func cutPower() {
         for node in daemons.keys.sorted() { kill(node) }
         for pid in sandboxes() { Glibc.kill(pid, SIGKILL) }
+    }
+
+    /// Fills the small file system of a running daemon's state with the file `fill`.
+    ///
+    /// A write that is under way frees the old file's blocks when it ends, so the fill is repeated until it stops growing.
+    func fillDisk(of node: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
+        let fill = state(node).appending(path: "fill").path
+        func topUp() throws -> String {
+            try run("/bin/sh", ["-c", "cat /dev/zero >>\"$0\"; stat -c %s \"$0\"", fill]).output
+        }
+        try waitUntil("the disk of \(node) stays full", sourceLocation: sourceLocation) {
+            let size = try topUp()
+            Thread.sleep(forTimeInterval: scaled(0.3))
+            return try !size.isEmpty && topUp() == size
+        }
     }
 
     /// Copies the state of a stopped node to another host, whose daemon is not started.
