@@ -242,7 +242,7 @@ struct StacksTests {
 
     @Test(
         .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"),
-        .disabled(if: Effort.current == .quick, "a quick run starts no engine"), arguments: RealEngine.kinds
+        arguments: RealEngine.kinds
     )
     func `a stack of containers and processes is deployed, updated and removed`(_ kind: String) throws {
         let hosts = try Rig("stack", engine: kind)

@@ -1,9 +1,11 @@
 import Foundation
 
-/// How much of a search a test makes: `$CONCLAVE_EFFORT`, which `Tools/test --quick` and `Tools/soak` set.
+/// How much of a search a test makes: `$CONCLAVE_EFFORT`, which `Tools/test` and `Tools/soak` set.
 package enum Effort: String, Sendable {
     /// One seed of each scenario, and a sample of each exhaustive loop.
     case quick
+    /// The seeds that `quick` leaves out. `Tools/Testing/seeds.py` finds the tests for which that completes a quick run.
+    case rest
     /// The seeds that a test names, and every case.
     case full
     /// As many seeds as `full`, moved by `$CONCLAVE_SEED`.
@@ -16,6 +18,7 @@ package enum Effort: String, Sendable {
     package static func seeds<Seed: FixedWidthInteger>(_ usual: some Sequence<Seed>) -> [Seed] {
         switch current {
         case .quick: Array(usual.prefix(1))
+        case .rest: Array(usual.dropFirst())
         case .full: Array(usual)
         case .soak: usual.map { $0 &+ Seed(truncatingIfNeeded: offset) }
         }

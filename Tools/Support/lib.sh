@@ -61,7 +61,7 @@ ROTATION_PACKAGES="curl postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl"
 # The shells whose completion is tested, and the programs that the manual's examples run.
-TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
+TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl inotify-tools redis-server python3-redis"
 # A user of the volume plugin.
 TEST_PACKAGES="$TEST_PACKAGES docker-compose"
 # dig, the client of the DNS responder.
@@ -70,12 +70,14 @@ TEST_PACKAGES="$TEST_PACKAGES bind9-dnsutils"
 TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
 # The programs that values are taken from, and an ACME server for certbot.
 TEST_PACKAGES="$TEST_PACKAGES age certbot pebble"
-# The databases whose passwords are rotated, beside Redis.
-TEST_PACKAGES="$TEST_PACKAGES postgresql mariadb-server-core mariadb-client-core"
 # A UDP server for the tasks, and a resolver for their hosts.
 TEST_PACKAGES="$TEST_PACKAGES socat dnsmasq-base"
-# What tests the package, its hosts under systemd, its metrics and its page.
-TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES lintian debootstrap systemd-container prometheus chromium"
+# What makes the package, and systemd's programs.
+TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES systemd-container"
+# Only for Tools/test --all: the languages of the manual's examples, the databases whose passwords are rotated beside Redis,
+# and what tests the package, its booted hosts, its metrics and its page.
+HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-server-core mariadb-client-core"
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lintian debootstrap prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.

@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-from plan import Plan, UsageError
+from plan import Plan, Scope, UsageError
 from report import say, show_end, summarise
 from steps import run_steps
 
@@ -18,20 +18,26 @@ LOGS = Path(".build/test-logs")
 
 def main(arguments: list[str]) -> int:
     begun = time.monotonic()
-    words = [word for word in arguments if word != "--quick"]
-    if "--quick" in arguments:
+    options = {scope.value for scope in Scope if scope.value and scope.value in arguments}
+    words = [word for word in arguments if word not in options]
+    if len(options) > 1:
+        raise UsageError(f"{' and '.join(sorted(options))} exclude each other")
+    scope = Scope("".join(options))
+    if scope is Scope.QUICK:
         os.environ["CONCLAVE_EFFORT"] = "quick"
     scale = os.environ["CONCLAVE_TIME_SCALE"]
     if not re.fullmatch("[1-9][0-9]*", scale):
         raise UsageError(f'CONCLAVE_TIME_SCALE is "{scale}"; it must be a whole number from 1 on')
-    plan = Plan(words, is_quick="--quick" in arguments)
-    shutil.rmtree(LOGS, ignore_errors=True)
-    LOGS.mkdir(parents=True)
+    plan = Plan(words, scope)
+    # The second part keeps the logs of the first.
+    logs = LOGS / "rest" if scope is Scope.REST else LOGS
+    shutil.rmtree(logs, ignore_errors=True)
+    logs.mkdir(parents=True)
     waiting, ended = plan.first_steps(), []
     with contextlib.closing(run_steps(waiting, int(scale))) as ends:
         for step in ends:
             ended.append(step)
-            (LOGS / re.sub(r"[^\w.]+", "-", step.name)).write_text("\n".join(step.lines) + "\n", encoding="utf-8")
+            (logs / re.sub(r"[^\w.]+", "-", step.name)).write_text("\n".join(step.lines) + "\n", encoding="utf-8")
             show_end(step)
             if step is plan.build and step.code == 0:
                 waiting += plan.steps_after_build()

@@ -1,5 +1,6 @@
 """Which steps a run has, and in which order."""
 
+import enum
 import os
 import re
 import shutil
@@ -8,22 +9,30 @@ import sys
 from collections import defaultdict
 from pathlib import Path
 
-from steps import Lane, Step
+from seeds import unfinished_tests
+from steps import Lane, Purpose, Step
 
 PRODUCTS = Path(__file__).resolve().parents[2] / ".build/debug"
 BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift-testing"]
 
 # Suites on hosts that boot Debian, and install this build's package.
-BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
-# The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
-HEAVY = [*BOOTED, "NetworkFaults", "NetworkStacks", "NetworkPages"]
+BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
+# The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
+HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode"]
 HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
-HEAVY += ["Article", "Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
-HEAVY += ["ShippedDrivers"]
+HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
+HEAVY += ["ShippedDrivers", "Race", "Logs"]
+# Single tests that need --all, in suites that otherwise do not.
+HEAVY_TESTS = ["a stack of containers and processes is deployed, updated and removed"]
+# The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
+MAIN_JOB = ["Article", "NetworkStacks"]
+# Modules that the plain run tests with all their seeds and cases.
+THOROUGH = ["Fuzz"]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Race", "Leaving", "Planning"]
+LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Lifetime", "Releases", "Watchdog", "Problems", "Roles", "Locking"]
+LONGEST += ["Runners", "KeyRotation", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. Those of memory watch a child, and would wait for others' children too.
@@ -35,6 +44,15 @@ ANY_SUITE = re.compile(r"(\w+\.\w+)/")
 
 class UsageError(Exception):
     """The command line asks for something that does not exist."""
+
+
+class Scope(enum.Enum):
+    """How much a run without words does, by its option. PLAIN and REST together make ALL."""
+
+    QUICK = "--quick"
+    PLAIN = ""
+    REST = "--rest"
+    ALL = "--all"
 
 
 def rank(name: str, listed: list[str]) -> int | None:
@@ -58,6 +76,55 @@ def pattern_of(word: str) -> re.Pattern[str]:
         raise UsageError(f"{word} is neither a module nor a regular expression: {error}") from error
 
 
+def any_of(tests: list[str]) -> str:
+    """The test library's regular expression for exactly these IDs."""
+    return "^(?:" + "|".join(rf"\Q{test}\E" for test in tests) + ")"
+
+
+def is_named(test: str, name: str) -> bool:
+    """Whether the ID `test` is that of a function `name`."""
+    return re.search(rf"[./]`?{re.escape(name)}`?\(", test) is not None
+
+
+def is_in_suites(test: str, suites: list[str]) -> bool:
+    suite = OWN_PROCESS.match(test)
+    return suite is not None and rank(suite[1], suites) is not None
+
+
+def is_heavy(test: str) -> bool:
+    return is_in_suites(test, HEAVY) or any(is_named(test, name) for name in HEAVY_TESTS)
+
+
+def is_thorough(test: str) -> bool:
+    return rank(test.partition(".")[0], THOROUGH) is not None
+
+
+def remaining_efforts(listed: list[str], root: Path = Path("Tests")) -> dict[str, str]:
+    """The tests that the plain run leaves out or unfinished, each with the effort that finishes it."""
+    efforts: dict[str, str] = {}
+    for folder in sorted(root.glob("*Tests")):
+        own = [test for test in listed if test.startswith(folder.name.replace("-", "_") + ".")]
+        for name, effort in unfinished_tests(folder).items():
+            tests = [test for test in own if not name or is_named(test, name)]
+            if not tests:
+                raise UsageError(f'"{name}" in {folder} uses Effort, but the build has no such test')
+            efforts |= {test: effort for test in tests if efforts.get(test) != "full" and not is_thorough(test)}
+    return efforts | dict.fromkeys(filter(is_heavy, listed), "full")
+
+
+def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
+    """The tests of a run without words, each with its effort; an empty effort is that of the environment."""
+    match scope:
+        case Scope.QUICK:
+            return {test: "" for test in listed if not is_heavy(test) and not is_in_suites(test, MAIN_JOB)}
+        case Scope.PLAIN:
+            return {test: "full" if is_thorough(test) else "quick" for test in listed if not is_heavy(test)}
+        case Scope.REST:
+            return remaining_efforts(listed)
+        case Scope.ALL:
+            return dict.fromkeys(listed, "")
+
+
 def isolation() -> list[str]:
     """The prefix of a command whose daemons see no others, and whose mounts and network namespaces end with it.
 
@@ -74,9 +141,13 @@ def isolation() -> list[str]:
 class Plan:
     """The steps for a command line: `first_steps`, and `steps_after_build` once the tests can be listed."""
 
-    def __init__(self, words: list[str], is_quick: bool) -> None:
+    def __init__(self, words: list[str], scope: Scope) -> None:
+        if words and scope in (Scope.REST, Scope.ALL):
+            raise UsageError(f"{scope.value} takes no module or filter; a chosen test always runs with all its seeds")
         self.words = words
-        self.is_quick = is_quick
+        self.scope = scope
+        self.has_checks = not words and scope is not Scope.REST
+        self.has_heavy_steps = scope in (Scope.REST, Scope.ALL)
         self.isolation = isolation()
         filters = [word for word in words if word not in ("torture", "fuzzers")]
         self.patterns = [pattern_of(word) for word in filters] if words else [re.compile("")]
@@ -84,19 +155,19 @@ class Plan:
         targets = known + (["conclaved", "torture"] if "torture" in words else []) if len(known) == len(filters) else []
         self.build = Step("build, warnings are errors", ["Tools/build", "debug", *targets], limit_seconds=800)
         self.build.is_live = True
-        self.packages = Step("packages", ["Tools/Testing/packages"], Lane.WAITING)
+        self.build.purpose = Purpose.BUILDING
+        install = ["Tools/Testing/packages", *(["--all"] if words or self.has_heavy_steps else [])]
+        self.packages = Step("packages", install, Lane.WAITING, purpose=Purpose.INSTALLING)
         self.system = Step("the hosts' system", ["Tools/hosts", "prepare"], Lane.WAITING, after=[self.packages])
-
-    def wants(self, word: str) -> bool:
-        return word in self.words if self.words else not self.is_quick
+        self.system.purpose = Purpose.INSTALLING
 
     @property
     def prepares_hosts(self) -> bool:
-        return not self.words and not self.is_quick and os.getuid() == 0
+        return self.has_heavy_steps and os.getuid() == 0
 
     def first_steps(self) -> list[Step]:
         steps = [self.packages, self.build]
-        if not self.words:
+        if self.has_checks:
             lint = ["swift", "format", "lint", "--strict", "--recursive", "--configuration", ".swift-format"]
             steps.append(Step("format", [*lint, "Package.swift", "Sources", "Tests", "Tools"]))
             scripts = Step("scripts", ["Tools/scripts"], after=[self.packages])
@@ -112,16 +183,17 @@ class Plan:
                 if rank(step.name, BOOTED) is not None:
                     step.after += [self.system, pack]
             steps.insert(0, pack)
-        if self.wants("fuzzers"):
+        if "fuzzers" in self.words:
             fuzz = ["Tools/fuzz", "--debug"]
-            build = Step("build for fuzzing", [*fuzz, "--list"], limit_seconds=800)
+            build = Step("build for fuzzing", [*fuzz, "--list"], limit_seconds=800, purpose=Purpose.BUILDING)
             run = Step("fuzzers", [*fuzz, "all", "--runs", "2000", "--seconds", "1", "--jobs", "2"], after=[build])
             steps[:0] = [build, run]
-        if self.wants("torture") and os.getuid() == 0:
+        has_torture = self.has_heavy_steps or "torture" in self.words
+        if has_torture and os.getuid() == 0:
             steps.append(Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING))
-        elif self.wants("torture"):
+        elif has_torture:
             print("torture is skipped: its hosts and disks need root", file=sys.stderr)
-        if not self.words:
+        if self.has_checks:
             steps[:0] = [
                 Step("arrows", [f"{PRODUCTS}/arrows"]),
                 Step("expectations", [f"{PRODUCTS}/expectations"]),
@@ -137,30 +209,38 @@ class Plan:
         for pattern in self.patterns:
             if not any(map(pattern.search, listed)):
                 raise UsageError(f"no test matches {pattern.pattern}; try a module, such as Tools/test Planning")
+        return self.steps_for(listed)
+
+    def steps_for(self, listed: list[str]) -> list[Step]:
+        if self.words:
+            efforts = {test: "" for test in listed if any(pattern.search(test) for pattern in self.patterns)}
+        else:
+            efforts = efforts_in(self.scope, listed)
         groups = defaultdict(list)
-        for test in listed:
-            if any(pattern.search(test) for pattern in self.patterns):
-                suite = (ANY_SUITE if self.words else OWN_PROCESS).match(test)
-                groups[suite[1] if suite else test.partition(".")[0]].append(test)
-        if self.is_quick and not self.words:
-            for name in [name for name in groups if "." in name and rank(name, HEAVY) is not None]:
-                del groups[name]
-        names = sorted(groups, key=lambda name: (rank(name, LONGEST) is None, rank(name, LONGEST)))
+        for test in filter(efforts.__contains__, listed):
+            suite = (ANY_SUITE if self.words else OWN_PROCESS).match(test)
+            groups[suite[1] if suite else test.partition(".")[0], efforts[test]].append(test)
         steps = []
-        for name in names:
-            shares = min(SIMULATION_SHARES if name == "SimulationTests" else 1, len(groups[name]))
+        for name, effort in sorted(groups, key=lambda key: (rank(key[0], LONGEST) is None, rank(key[0], LONGEST))):
+            tests = groups[name, effort]
+            shares = min(SIMULATION_SHARES if name == "SimulationTests" else 1, len(tests))
             for share in range(shares):
-                steps.append(self.test_step(name, groups[name][share::shares], listed))
-                steps[-1].name += f" {share + 1}/{shares}" if shares > 1 else ""
+                step = self.test_step(name, tests[share::shares], listed)
+                step.command[:0] = ["env", f"CONCLAVE_EFFORT={effort}"] if effort else []
+                step.name += ", further seeds" if effort == "rest" else ""
+                step.name += f" {share + 1}/{shares}" if shares > 1 else ""
+                steps.append(step)
         return steps
 
     def test_step(self, name: str, tests: list[str], listed: list[str]) -> Step:
         step = Step(name, [*self.isolation, *BUNDLE], tests=len(tests))
         prefix = name + ("/" if "." in name else ".")
         others = [test for test in listed if test.startswith(prefix) and test not in tests]
-        step.command += ["--filter", "^" + re.escape(prefix)]
-        if others:
-            step.command += ["--skip", "^(?:" + "|".join(rf"\Q{test}\E" for test in others) + ")"]
+        # The shorter list is named: one argument holds at most 128 KiB.
+        if len(tests) < len(others):
+            step.command += ["--filter", any_of(tests)]
+        else:
+            step.command += ["--filter", "^" + re.escape(prefix), *(["--skip", any_of(others)] if others else [])]
         if rank(name.partition(".")[0], WAITING) is not None:
             step.lane = Lane.WAITING
         if not name.startswith(("IntegrationTests", "RunnersTests.EngineTests")):

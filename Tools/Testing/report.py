@@ -4,7 +4,7 @@ import re
 import sys
 from collections import Counter
 
-from steps import Step
+from steps import Purpose, Step
 
 SLOW_UNIT_TEST_SECONDS = 2
 ROUTINE = re.compile(
@@ -48,6 +48,11 @@ def show_faults(step: Step) -> None:
         say(f"   {step.tests - len(step.verdicts)} tests have no verdict")
 
 
+def cpu_by_purpose(ended: list[Step]) -> str:
+    spent = {purpose: sum(step.cpu_seconds for step in ended if step.purpose is purpose) for purpose in Purpose}
+    return "CPU: " + ", ".join(f"{seconds:.0f} s {purpose.value}" for purpose, seconds in spent.items())
+
+
 def summarise(ended: list[Step], unbegun: list[Step], seconds: float) -> bool:
     """Returns whether all went well. Failures come last, since a build server may keep only the end of the output."""
     tests = [(step, verdict) for step in ended for verdict in step.verdicts]
@@ -62,6 +67,7 @@ def summarise(ended: list[Step], unbegun: list[Step], seconds: float) -> bool:
     for step in sorted(ended, key=lambda step: -step.cpu_seconds)[:10]:
         say(headline(step))
     say(f"{seconds:6.0f} s {sum(step.cpu_seconds for step in ended):6.0f} s CPU  in all")
+    say(cpu_by_purpose(ended))
     failed = sum(map(failures, ended))
     if failed:
         say("== failures")

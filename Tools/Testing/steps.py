@@ -34,6 +34,14 @@ class Lane(enum.Enum):
         return CORES if self is Lane.COMPUTING else min(3 * CORES, 12)
 
 
+class Purpose(enum.Enum):
+    """The sum in the summary that a step's CPU time belongs to."""
+
+    INSTALLING = "installing"
+    BUILDING = "building"
+    TESTING = "testing"
+
+
 @dataclass
 class Verdict:
     """How one test ended: `word` is passed, failed or skipped."""
@@ -60,6 +68,7 @@ class Step:
     has_unit_tests: bool = False
     # Whether its output is shown as it comes, rather than in one piece at the end.
     is_live: bool = False
+    purpose: Purpose = Purpose.TESTING
 
     code: int | None = None
     lines: list[str] = field(default_factory=list)

@@ -1,0 +1,108 @@
+"""The parts of Tools/test: together they run every test with every seed, and no step twice."""
+
+import importlib
+import os
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "Tools/Testing"))
+plan, report, steps = map(importlib.import_module, ["plan", "report", "steps"])
+
+SOURCE = """
+struct S {
+    @Test func `plain`() {
+        #expect(true)
+    }
+
+    @Test(arguments: Effort.seeds(1...12))
+    func `many seeds (twelve)`(seed: Int) {
+    }
+
+    @Test(arguments: Effort.seeds(UInt64(2)...2))
+    func `one seed`(seed: Int) {
+    }
+
+    @Test(arguments: Array(zip(Effort.seeds([0, 1]), [1, 3])))
+    func `paired`(seed: Int, managers: Int) {
+    }
+}
+
+@Test(arguments: Effort.seeds([0, 3]))
+func sampled(seed: Int) {
+    for step in Effort.cases(1...100) {}
+}
+"""
+UNIT = ["S/`plain`()", "S/`many seeds (twelve)`(seed:)", "S/`one seed`(seed:)", "S/`paired`(seed:managers:)"]
+LISTED = [f"StoreTests.{test}" for test in [*UNIT, "sampled(seed:)"]]
+LISTED += [f"IntegrationTests.{suite}Tests/`a`()" for suite in ["Problems", "Article", "SickNode", "Package"]]
+LISTED += [f"IntegrationTests.StacksTests/`{plan.HEAVY_TESTS[0]}`(_:)", "FuzzTests.CaseTests/`a`()"]
+
+
+class Parts(unittest.TestCase):
+    def setUp(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = root / "Tests/StoreTests"
+        self.folder.mkdir(parents=True)
+        (self.folder / "S.swift").write_text(SOURCE)
+        self.addCleanup(os.chdir, Path.cwd())
+        os.chdir(root)
+        self.enterContext(mock.patch.object(plan, "isolation", list))
+        self.enterContext(mock.patch.object(plan.os, "getuid", lambda: 0))
+        self.enterContext(mock.patch.object(plan.subprocess, "check_output", return_value="\n".join(LISTED)))
+
+    def names(self, scope, *words):
+        made = plan.Plan(list(words), scope)
+        return {step.name for step in made.first_steps() + made.steps_after_build()}
+
+    def test_the_second_part_finishes_what_the_first_began(self):
+        first, second = (plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST])
+        once, heavy = ("quick", None), (None, "full")
+        expected = [once, ("quick", "rest"), once, ("quick", "full"), ("quick", "full")]
+        expected += [once, once, heavy, heavy, heavy, ("full", None)]
+        self.assertEqual([(first.get(test), second.get(test)) for test in LISTED], expected)
+
+    def test_the_parts_have_the_steps_of_the_whole(self):
+        first, second, whole = map(self.names, [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.ALL])
+        self.assertEqual(first | second, whole | {"StoreTests, further seeds"})
+        self.assertEqual(first & second, {"packages", "build, warnings are errors", "StoreTests"})
+        self.assertLessEqual({"torture", "the hosts' system", "the hosts' packages"}, second)
+        self.assertEqual(first - self.names(plan.Scope.QUICK), {"IntegrationTests.ArticleTests"})
+
+    def test_the_fuzzers_are_built_only_on_request(self):
+        self.assertNotIn("fuzzers", self.names(plan.Scope.ALL))
+        self.assertIn("fuzzers", self.names(plan.Scope.PLAIN, "fuzzers"))
+
+    def test_a_chosen_test_keeps_the_effort_of_the_environment(self):
+        [step] = plan.Plan(["SickNode"], plan.Scope.PLAIN).test_steps()
+        self.assertEqual(step.command[: len(plan.BUNDLE)], plan.BUNDLE)
+
+    def test_further_seeds_run_only_their_own_tests(self):
+        [step] = [step for step in plan.Plan([], plan.Scope.REST).test_steps() if "further" in step.name]
+        selection = ["--filter", f"^(?:\\Q{LISTED[1]}\\E)"]
+        self.assertEqual(step.command, ["env", "CONCLAVE_EFFORT=rest", *plan.BUNDLE, *selection])
+
+    def test_a_helper_that_uses_seeds_repeats_its_whole_module(self):
+        (self.folder / "Helper.swift").write_text("let all = Effort.seeds(1...3)\n")
+        efforts = plan.remaining_efforts(LISTED)
+        self.assertEqual({efforts.get(test) for test in LISTED[:5]}, {"full"})
+
+    def test_a_seeded_test_that_the_build_lacks_is_an_error(self):
+        self.assertRaises(plan.UsageError, plan.remaining_efforts, LISTED[2:])
+
+
+class Repository(unittest.TestCase):
+    def test_each_listed_suite_and_test_is_found_in_the_source(self):
+        source = "".join(path.read_text() for path in (ROOT / "Tests/IntegrationTests").glob("*.swift"))
+        for name in [f"struct {suite}Tests " for suite in plan.MAIN_JOB] + plan.HEAVY_TESTS:
+            self.assertTrue(name in source, name)
+
+
+class Summary(unittest.TestCase):
+    def test_building_and_testing_are_added_up_apart(self):
+        purposes = [steps.Purpose.BUILDING, steps.Purpose.TESTING, steps.Purpose.TESTING]
+        ended = [steps.Step("step", [], purpose=purpose, cpu_seconds=3) for purpose in purposes]
+        self.assertEqual(report.cpu_by_purpose(ended), "CPU: 0 s installing, 3 s building, 6 s testing")
