@@ -123,9 +123,9 @@ import Testing
         }
         #expect(count(of: try SecretInput.read(path: "/dev/null", limit: 6)) == nil)
         let pipe = try Loop().openPipe()
-        try StandardOutput.write(Bytes(utf8: "abc"), to: pipe.write)
-        close(pipe.write)
-        #expect(count(of: try SecretInput.read(pipe.read, limit: 3)) == 3)
-        close(pipe.read)
+        try StandardOutput.write(Bytes(utf8: "abc"), to: pipe.write.number)
+        pipe.write.close()
+        #expect(count(of: try SecretInput.read(pipe.read.number, limit: 3)) == 3)
+        pipe.read.close()
     }
 }

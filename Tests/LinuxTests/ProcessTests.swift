@@ -14,7 +14,7 @@ import Testing
             $0.descriptors = [(child: 1, ours: pipe.write), (child: 2, ours: pipe.write)]
             change(&$0)
         }
-        loop.closeDescriptor(pipe.write)
+        pipe.write.close()
         let recorder = Recorder()
         try loop.openPipeStream(pipe.read).startEvents(recorder)
         #expect(loop.end(of: process) != nil)
@@ -26,17 +26,19 @@ import Testing
         let loop = Loop()
         let first = try loop.openPipe()
         let second = try loop.openPipe()
-        defer { for each in [first.read, first.write, second.read, second.write] { loop.closeDescriptor(each) } }
+        defer { for each in [first.read, first.write, second.read, second.write] { each.close() } }
         // Crossed on purpose: each wants the number that the other one has here.
         let found = try output(
-            loop, "readlink /proc/self/fd/\(first.read) /proc/self/fd/\(second.read); ls /proc/$$/fd"
+            loop, "readlink /proc/self/fd/\(first.read.number) /proc/self/fd/\(second.read.number); ls /proc/$$/fd"
         ) {
-            $0.descriptors += [(child: first.read, ours: second.read), (child: second.read, ours: first.read)]
+            $0.descriptors += [
+                (child: first.read.number, ours: second.read), (child: second.read.number, ours: first.read),
+            ]
         }
         let lines = found.split(separator: "\n").map(String.init)
-        #expect(lines.first == target(of: second.read))
-        #expect(lines.dropFirst().first == target(of: first.read))
-        let expected = [0, 1, 2, first.read, second.read].map(String.init).sorted()
+        #expect(lines.first == target(of: second.read.number))
+        #expect(lines.dropFirst().first == target(of: first.read.number))
+        let expected = [0, 1, 2, first.read.number, second.read.number].map(String.init).sorted()
         #expect(lines.dropFirst(2).sorted() == expected)
     }
 
@@ -81,7 +83,7 @@ import Testing
         let middle = try loop.shell("sleep 600 >/dev/null & echo $!") {
             $0.descriptors = [(child: 1, ours: pipe.write)]
         }
-        loop.closeDescriptor(pipe.write)
+        pipe.write.close()
         #expect(loop.end(of: middle) == .exited(0))
         #expect(loop.wait { recorder.reason != nil })
         let pid = try #require(Int32(recorder.text.dropLast()))

@@ -7,19 +7,20 @@ import Testing
 
 /// A pseudo-terminal of 24 rows and 80 columns: the user's end and the program's end.
 private struct Terminal {
-    let ours: Descriptor
-    let theirs: Descriptor
+    let ours: OwnedDescriptor
+    let theirs: OwnedDescriptor
 
     init() throws {
         // `TIOCSPTLCK` and `TIOCGPTPEER`, macros that Swift can't import.
         let (unlock, openPeer): (UInt, UInt) = (0x4004_5431, 0x5441)
-        ours = unsafe open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC)
+        let ours = unsafe open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC)
         var isLocked: Int32 = 0
         let unlocked = unsafe ioctl(ours, unlock, &isLocked)
-        theirs = ioctl(ours, openPeer, O_RDWR | O_NOCTTY | O_CLOEXEC)
+        let theirs = ioctl(ours, openPeer, O_RDWR | O_NOCTTY | O_CLOEXEC)
         var size = winsize(ws_row: 24, ws_col: 80, ws_xpixel: 0, ws_ypixel: 0)
         let sized = unsafe ioctl(ours, UInt(TIOCSWINSZ), &size)
         try #require(ours >= 0 && unlocked == 0 && theirs >= 0 && sized == 0)
+        (self.ours, self.theirs) = (OwnedDescriptor(ours), OwnedDescriptor(theirs))
     }
 }
 
@@ -30,7 +31,7 @@ private struct Terminal {
         let stream = try loop.openPipeStream(terminal.ours)
         let recorder = Recorder()
         stream.startEvents(recorder)
-        let theirs = terminal.theirs
+        let theirs = terminal.theirs.number
         #expect(TerminalMode.isTerminal(theirs))
         #expect(TerminalMode.windowSize(theirs) == WindowSize(rows: 24, columns: 80))
         var count: Int?
@@ -45,7 +46,7 @@ private struct Terminal {
         #expect(!recorder.text.contains("hunter2"))
         stream.write([Bytes(utf8: "shown\n")])
         #expect(loop.wait { recorder.text.contains("shown") })
-        loop.closeDescriptor(theirs)
+        terminal.theirs.close()
         #expect(loop.wait { recorder.reason != nil })
     }
 
@@ -56,7 +57,7 @@ private struct Terminal {
         let stream = try loop.openPipeStream(terminal.ours)
         let recorder = Recorder()
         stream.startEvents(recorder)
-        let theirs = terminal.theirs
+        let theirs = terminal.theirs.number
         var code: Int32?
         loop.job({ () -> Int32 in
             do throws(SystemError) {
@@ -69,7 +70,7 @@ private struct Terminal {
         #expect(loop.wait { recorder.text.contains("Value: ") })
         stream.write([Bytes(utf8: pasted)])
         #expect(loop.wait { code != nil } && code == EMSGSIZE)
-        loop.closeDescriptor(theirs)
+        terminal.theirs.close()
         #expect(loop.wait { recorder.reason != nil })
     }
 
@@ -77,39 +78,38 @@ private struct Terminal {
         let terminal = try Terminal()
         var shell = termios()
         var after = termios()
-        unsafe tcgetattr(terminal.theirs, &shell)
-        let mode = try TerminalMode.hidden(terminal.theirs)
+        unsafe tcgetattr(terminal.theirs.number, &shell)
+        let mode = try TerminalMode.hidden(terminal.theirs.number)
         // A shell restores its own mode when its user types Ctrl-Z, and again before it continues the process.
-        unsafe tcsetattr(terminal.theirs, TCSANOW, &shell)
+        unsafe tcsetattr(terminal.theirs.number, TCSANOW, &shell)
         kill(getpid(), SIGCONT)
         // Some thread of the process takes the signal.
         let end = ContinuousClock.now + scaled(.seconds(10))
         repeat {
-            unsafe tcgetattr(terminal.theirs, &after)
+            unsafe tcgetattr(terminal.theirs.number, &after)
         } while after.c_lflag & tcflag_t(ECHO) != 0 && ContinuousClock.now < end
         #expect(after.c_lflag & tcflag_t(ECHO) == 0)
         mode.restore()
-        unsafe tcgetattr(terminal.theirs, &after)
+        unsafe tcgetattr(terminal.theirs.number, &after)
         #expect(after.c_lflag & tcflag_t(ECHO) != 0)
-        _ = close(terminal.ours)
-        _ = close(terminal.theirs)
+        terminal.ours.close()
+        terminal.theirs.close()
     }
 
     @Test func `a raw terminal returns to its earlier mode when it is restored`() throws {
-        let loop = Loop()
         let terminal = try Terminal()
         var before = termios()
         var during = termios()
         var after = termios()
-        unsafe tcgetattr(terminal.theirs, &before)
-        let mode = try TerminalMode.raw(terminal.theirs)
-        unsafe tcgetattr(terminal.theirs, &during)
+        unsafe tcgetattr(terminal.theirs.number, &before)
+        let mode = try TerminalMode.raw(terminal.theirs.number)
+        unsafe tcgetattr(terminal.theirs.number, &during)
         mode.restore()
-        unsafe tcgetattr(terminal.theirs, &after)
+        unsafe tcgetattr(terminal.theirs.number, &after)
         #expect(during.c_lflag & tcflag_t(ECHO | ICANON | ISIG) == 0)
         #expect(after.c_lflag == before.c_lflag && after.c_iflag == before.c_iflag)
-        loop.closeDescriptor(terminal.ours)
-        loop.closeDescriptor(terminal.theirs)
+        terminal.ours.close()
+        terminal.theirs.close()
     }
 
     @Test func `standard input may be a file, and output is written before it closes`() throws {
@@ -129,10 +129,8 @@ private struct Terminal {
         writer.close()
         #expect(loop.wait { written.reason == .closed })
         #expect(try LinuxFiles().read(scratch["out"], limit: 1 << 20).text == text + "end")
-        // The descriptors stay open: the caller owns them.
-        #expect(fcntl(input, F_GETFD) >= 0 && fcntl(output, F_GETFD) >= 0)
-        loop.closeDescriptor(input)
-        loop.closeDescriptor(output)
+        // The streams have taken the descriptors over.
+        #expect(!input.isOpen && !output.isOpen)
     }
 
     @Test func `an input that is waiting for data closes at once`() throws {
@@ -143,7 +141,6 @@ private struct Terminal {
         input.startEvents(recorder)
         input.close()
         #expect(loop.wait { recorder.reason == .closed })
-        loop.closeDescriptor(pipe.read)
-        loop.closeDescriptor(pipe.write)
+        pipe.write.close()
     }
 }

@@ -145,8 +145,7 @@ import Wire
         link(source, to: node.state)
         var sandbox = Sandbox(statusDescriptor: 3, helperDescriptor: 4)
         sandbox.mounts = [bind("\(source)/tasks", "/mnt")]
-        let report = opened("\(node.scratch.path)/report", O_WRONLY | O_CREAT | O_CLOEXEC)
-        defer { close(report) }
+        let report = try node.host.processes.openFile("\(node.scratch.path)/report", append: true)
         var request = SpawnRequest(
             program: try Helper.path(on: node.host),
             arguments: ["helper", "start"] + sandbox.sourceOptions + ["--", "/bin/true", "true"], environment: [])

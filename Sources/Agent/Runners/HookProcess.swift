@@ -29,16 +29,16 @@ final class HookProcess: ConnectionEvents {
         var request = request
         let processes = host.processes
         let inward = try processes.openPipe()
-        defer { processes.closeDescriptor(inward.read) }
+        defer { inward.read.close() }
         input = try processes.openPipeStream(inward.write)
         input?.startEvents(inputEvents)
         defer { input?.close() }
         let outward = try processes.openPipe()
-        defer { processes.closeDescriptor(outward.write) }
+        defer { outward.write.close() }
         output = try processes.openPipeStream(outward.read)
         output?.startEvents(self)
         let files = launch.collected.isEmpty ? nil : try processes.openPipe()
-        defer { if let files { processes.closeDescriptor(files.write) } }
+        defer { if let files { files.write.close() } }
         if let files { collector.startCollecting(from: try processes.openPipeStream(files.read), then: finishIfOver) }
         request.descriptors = [(0, inward.read), (1, files?.write ?? outward.write), (2, outward.write)]
         process = try processes.spawn(request)

@@ -465,9 +465,8 @@ static void child(const struct cl_spawn_arguments *request, int report, pid_t pa
     refuse(report, CL_EXECUTE);
 }
 
-int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *step) {
+int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *report_end) {
     int report[2];
-    *step = CL_CLONE;
     if (request->fd_count > 16) return -E2BIG;
     if (pipe2(report, O_CLOEXEC) != 0) return -errno;
     // A handler of ours must not run in the child, on a copy of our memory.
@@ -487,18 +486,7 @@ int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *step) {
         close(report[0]);
         return -code;
     }
-    int words[2];
-    ssize_t count;
-    do count = read(report[0], words, sizeof words);
-    while (count < 0 && errno == EINTR);
-    close(report[0]);
-    if (count == (ssize_t)sizeof words) {
-        int ignored;
-        while (waitpid((pid_t)pid, &ignored, 0) < 0 && errno == EINTR) {}
-        close(fd);
-        *step = words[0];
-        return -words[1];
-    }
+    *report_end = report[0];
     *pidfd = fd;
     return (int)pid;
 }
@@ -652,6 +640,8 @@ int cl_harden(void) {
     }
     return 0;
 }
+
+int cl_thread_id(void) { return (int)syscall(SYS_gettid); }
 
 void cl_name_thread(unsigned long thread, const char *name) {
     pthread_setname_np((pthread_t)thread, name);

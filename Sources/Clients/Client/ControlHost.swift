@@ -50,7 +50,7 @@ package enum ControlHost: Equatable {
     private static func startSSH(_ url: String, _ loop: Loop) throws(Failure) -> (ControlConnection, ChildProgram) {
         do throws(SystemError) {
             let ends = try loop.openSocketPair()
-            defer { loop.closeDescriptor(ends.far) }
+            defer { ends.far.close() }
             let connection = ControlConnection(loop, over: try loop.openPipeStream(ends.near))
             let words = ChildProgram.ssh + ["--", url, "conclave", "dial-stdio"]
             return (connection, try ChildProgram(loop, words, input: ends.far, output: ends.far))

@@ -14,6 +14,8 @@ package final class HTTPExchange {
     package let method: String
     /// Without the query, and no longer percent-encoded.
     package let path: String
+    /// The client of a unix socket.
+    package let credentials: Credentials?
     package internal(set) var body: [UInt8] = []
     /// Names are in lowercase.
     var headers: [(name: String, value: String)] = []
@@ -21,19 +23,18 @@ package final class HTTPExchange {
     private(set) var response: Response?
     /// Set while the connection waits for a late response.
     var resume: (() -> Void)?
-    private let socket: Descriptor
+    /// The library's descriptor; `nil` once the library has the answer or has closed the connection.
+    var socket: Descriptor?
 
     init(method: String, path: String, socket: Descriptor) {
         self.socket = socket
+        credentials = Credentials(peerOf: socket)
         self.method = method
         self.path = path
     }
 
-    /// The client of a unix socket. Only before the answer.
-    package var credentials: Credentials? { Credentials(peerOf: socket) }
-
     /// Whether the client has closed its connection. Only before the answer.
-    package var isAbandoned: Bool { socket.hasPollEvent(POLLHUP) }
+    package var isAbandoned: Bool { socket?.hasPollEvent(POLLHUP) ?? true }
 
     /// The first header of that name, in any case.
     package func header(_ name: String) -> String? { headers.first { $0.name == name.lowercased() }?.value }
@@ -50,6 +51,11 @@ package final class HTTPExchange {
     package func respond(_ status: UInt32, headers: [(String, String)], stream: HTTPStream) {
         guard response == nil else { return stream.markClosed() }
         deliver(Response(status: status, headers: headers, body: [], stream: stream))
+    }
+
+    func connectionClosed() {
+        socket = nil
+        response?.stream?.markClosed()
     }
 
     private func deliver(_ answer: Response) {

@@ -36,14 +36,14 @@ package final class HTTPServer {
     ///   - handler: gets each whole request, and must see to it that the request is answered.
     @discardableResult
     package init(
-        _ loop: Loop, socket: Descriptor?, bodyBytes: Int, idleSeconds: UInt32 = 10,
+        _ loop: Loop, socket: OwnedDescriptor?, bodyBytes: Int, idleSeconds: UInt32 = 10,
         handler: @escaping (HTTPExchange) -> Void
     ) throws(SystemError) {
         self.loop = loop
         self.bodyBytes = bodyBytes
         self.handler = handler
         unsafe daemon = cm_start(
-            socket ?? -1, Self.maxConnections + UInt32(Self.maxStreams), idleSeconds,
+            socket?.handOver() ?? -1, Self.maxConnections + UInt32(Self.maxStreams), idleSeconds,
             { context, connection, path, method, _, piece, count, _ in
                 let server = unsafe Unmanaged<HTTPServer>.fromOpaque(context!).takeUnretainedValue()
                 let body = unsafe Array(UnsafeRawBufferPointer(start: piece, count: count!.pointee))
@@ -53,7 +53,7 @@ package final class HTTPServer {
             { context, connection, _, event in
                 let server = unsafe Unmanaged<HTTPServer>.fromOpaque(context!).takeUnretainedValue()
                 let socket = unsafe cm_socket(connection)
-                server.exchanges.removeValue(forKey: socket)?.response?.stream?.markClosed()
+                server.exchanges.removeValue(forKey: socket)?.connectionClosed()
                 server.streams.removeValue(forKey: socket)?.connectionClosed()
                 guard event == cm_started else { return server.connections.closed(socket) }
                 // The library sees the end of the stream, and closes the descriptor itself.
@@ -70,8 +70,8 @@ package final class HTTPServer {
     package var streamCount: Int { streams.count }
 
     /// Serves a connected socket, which the server owns from now on.
-    package func addConnection(_ socket: Descriptor) {
-        unsafe cm_add(daemon, socket)
+    package func addConnection(_ socket: OwnedDescriptor) {
+        unsafe cm_add(daemon, socket.handOver())
         wakeLibrary()
     }
 
@@ -132,6 +132,7 @@ package final class HTTPServer {
             return cm_yes
         }
         exchanges[socket] = nil
+        exchange.socket = nil
         guard let response = unsafe makeResponse(answer, on: connection) else { return cm_no }
         defer { unsafe MHD_destroy_response(response) }
         for (name, value) in answer.headers { unsafe MHD_add_response_header(response, name, value) }

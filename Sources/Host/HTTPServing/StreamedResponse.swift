@@ -8,9 +8,9 @@ import Platform
 @safe
 final class StreamedResponse {
     private let stream: HTTPStream
-    private var isConnected = true
     private let connection: OpaquePointer?
-    private let socket: Descriptor
+    /// The library's descriptor; `nil` once the library has closed the connection.
+    private var socket: Descriptor?
     private let loop: Loop
     /// Has the library run in a later turn.
     private let wakeLibrary: () -> Void
@@ -50,7 +50,7 @@ final class StreamedResponse {
     /// The library does not watch a connection that waits.
     private func watchForHangUp(isUpgrade: Bool) {
         loop.after(.milliseconds(500)) { [self] in
-            guard isConnected else { return }
+            guard let socket else { return }
             // The library may be waiting for a client that reads no more.
             guard !stream.isClosed else { return _ = shutdown(socket, Int32(SHUT_RDWR)) }
             let isOver =
@@ -64,7 +64,7 @@ final class StreamedResponse {
     }
 
     func connectionClosed() {
-        isConnected = false
+        socket = nil
         stream.markClosed()
     }
 
@@ -86,7 +86,9 @@ final class StreamedResponse {
             unsafe cm_end_upgrade(handle)
             wakeLibrary()
         }
-        guard !stream.isClosed, let raw = try? loop.openPipeStream(fcntl(socket, F_DUPFD_CLOEXEC, 0)) else {
+        guard !stream.isClosed, let socket, let copy = OwnedDescriptor(opened: fcntl(socket, F_DUPFD_CLOEXEC, 0)),
+            let raw = try? loop.openPipeStream(copy)
+        else {
             return release()
         }
         (stream.connection, stream.wake) = (raw, release)
@@ -96,7 +98,7 @@ final class StreamedResponse {
     /// Python's client reads the head through a buffer and the rest from the socket, so it loses what comes with the head.
     private func openOnceHeadIsRead(early: Bytes, tries: Int) {
         loop.after(.milliseconds(2)) { [self] in
-            guard let raw = stream.connection else { return }
+            guard let raw = stream.connection, let socket else { return }
             guard tries == 0 || cm_has_unread(socket) == 0 else {
                 return openOnceHeadIsRead(early: early, tries: tries - 1)
             }

@@ -21,8 +21,9 @@ final class BackgroundPolls {
 
     /// `nil`: the process is out of descriptors or memory.
     init?(_ loop: Loop) {
-        let descriptor = cl_epoll_create()
-        guard descriptor >= 0, let set = try? Poll(loop, descriptor) else { return nil }
+        guard let descriptor = OwnedDescriptor(opened: cl_epoll_create()), let set = try? Poll(loop, descriptor) else {
+            return nil
+        }
         self.loop = loop
         self.set = set
         set.ready = { [unowned self] _, _ in serveReady() }

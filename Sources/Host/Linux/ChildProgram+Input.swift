@@ -7,11 +7,11 @@ extension ChildProgram {
     package static func start(_ words: [String], reading text: String, on loop: Loop) throws(Failure) -> ChildProgram {
         do throws(SystemError) {
             let pipe = try loop.openPipe()
-            defer { loop.closeDescriptor(pipe.read) }
+            defer { pipe.read.close() }
             // A pipe holds 64 KiB.
-            _ = fcntl(pipe.write, F_SETFL, O_NONBLOCK)
-            let written = unsafe write(pipe.write, text, text.utf8.count)
-            loop.closeDescriptor(pipe.write)
+            _ = fcntl(pipe.write.number, F_SETFL, O_NONBLOCK)
+            let written = unsafe write(pipe.write.number, text, text.utf8.count)
+            pipe.write.close()
             guard written == text.utf8.count else { throw SystemError("write its input", detail: "it is too long") }
             return try ChildProgram(loop, words, input: pipe.read)
         } catch {

@@ -11,7 +11,7 @@ package final class ChildProgram {
 
     /// `nil` while the program runs.
     package private(set) var status: ExitStatus?
-    private let process: any ProcessHandle
+    private var process: (any ProcessHandle)?
     private var collectors: [Descriptor: Collector] = [:]
     private var isPastGrace = false
 
@@ -32,13 +32,14 @@ package final class ChildProgram {
     ///   - input: `nil`: the program reads nothing.
     ///   - output, errors: `nil`: the text is collected.
     package init(
-        _ loop: Loop, _ words: [String], input: Descriptor? = nil, output: Descriptor? = nil, errors: Descriptor? = nil
+        _ loop: Loop, _ words: [String], input: OwnedDescriptor? = nil, output: OwnedDescriptor? = nil,
+        errors: OwnedDescriptor? = nil
     ) throws(SystemError) {
         var request = SpawnRequest(
             program: "/usr/bin/env", arguments: ["env"] + words, environment: programEnvironment())
         request.diesWithParent = true
         var opened = [try loop.openFile("/dev/null", append: false)]
-        defer { opened.forEach(loop.closeDescriptor) }
+        defer { for each in opened { each.close() } }
         request.descriptors = [(STDIN_FILENO, input ?? opened[0])]
         for (child, given) in [(STDOUT_FILENO, output), (STDERR_FILENO, errors)] {
             if given == nil {
@@ -51,8 +52,9 @@ package final class ChildProgram {
             request.descriptors.append((child, given ?? opened[opened.count - 1]))
         }
         process = try loop.spawn(request)
-        process.onExit { [self] in
+        process?.onExit { [self] in
             status = $0
+            process = nil
             // A process that the program left behind, such as ssh's connection master, may keep the outputs open.
             loop.after(.milliseconds(500)) { self.isPastGrace = true }
         }
@@ -63,5 +65,5 @@ package final class ChildProgram {
     package var output: String { String(decoding: collectors[STDOUT_FILENO]?.bytes ?? [], as: UTF8.self) }
     package var errors: String { String(decoding: collectors[STDERR_FILENO]?.bytes ?? [], as: UTF8.self) }
 
-    package func sendSignal(_ number: Int32) { if status == nil { _ = try? process.signal(number) } }
+    package func sendSignal(_ number: Int32) { _ = try? process?.signal(number) }
 }

@@ -170,21 +170,18 @@ package final class LinuxFiles: Files {
 
 /// A file by its descriptor. The owner must use it from one thread at a time.
 final class LinuxFile: OpenFile, @unchecked Sendable {
-    private(set) var descriptor: Int32
+    var descriptor: Descriptor { owned.number }
+    private let owned: OwnedDescriptor
     private let path: String
 
     init(_ path: String, _ flags: Int32) throws(SystemError) {
         self.path = path
-        descriptor = unsafe Glibc.open(path, flags | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw SystemError("open", path, code: errno) }
+        let result = unsafe Glibc.open(path, flags | O_CLOEXEC, 0o600)
+        guard result >= 0 else { throw SystemError("open", path, code: errno) }
+        owned = OwnedDescriptor(result)
     }
 
-    deinit { close() }
-
-    func close() {
-        if descriptor >= 0 { _ = Glibc.close(descriptor) }
-        descriptor = -1
-    }
+    func close() { owned.close() }
 
     func size() throws(SystemError) -> UInt64 {
         var status = stat()

@@ -6,15 +6,16 @@ import Platform
 final class LinuxProcess: ProcessHandle {
     let pid: Int32
     let startTime: UInt64
-    var pidfd: Descriptor { poll.descriptor }
+    let pidfd: OwnedDescriptor
     private let poll: Poll
     private var handlers: [(ExitStatus) -> Void] = []
     private var status: ExitStatus?
     private let loop: Loop
 
-    init(_ loop: Loop, pid: Int32, pidfd: Descriptor, startTime: UInt64) throws(SystemError) {
+    init(_ loop: Loop, pid: Int32, pidfd: OwnedDescriptor, startTime: UInt64) throws(SystemError) {
         self.loop = loop
         self.pid = pid
+        self.pidfd = pidfd
         self.startTime = startTime
         poll = try Poll(loop, pidfd)
         poll.ready = { [self] _, _ in reap() }
@@ -23,13 +24,13 @@ final class LinuxProcess: ProcessHandle {
 
     private func reap() {
         var code: Int32 = 0
-        switch unsafe cl_reap(poll.descriptor, &code) {
+        switch unsafe cl_reap(pidfd.number, &code) {
         case 0: return
         case 1: status = .exited(code)
         case 2: status = .signalled(code)
         default: status = .unknown
         }
-        poll.close()
+        poll.stopWatching()
         let all = handlers
         handlers = []
         for each in all { each(status!) }
@@ -42,7 +43,7 @@ final class LinuxProcess: ProcessHandle {
 
     func signal(_ number: Int32) throws(SystemError) -> Bool {
         guard status == nil else { return false }
-        let code = cl_pidfd_signal(poll.descriptor, number)
+        let code = cl_pidfd_signal(pidfd.number, number)
         if code == -ESRCH { return false }
         guard code == 0 else { throw SystemError("signal", "process \(pid)", code: code) }
         return true

@@ -2,6 +2,7 @@ import CLinux
 import Glibc
 import Model
 import Platform
+import Synchronization
 
 extension Loop: Processes {
     package func spawn(_ request: SpawnRequest) throws(SystemError) -> any ProcessHandle {
@@ -10,9 +11,10 @@ extension Loop: Processes {
         let environment = CStrings(request.environment)
         let program = CStrings([request.program, request.directory ?? ""])
         var pidfd: Int32 = -1
-        var step: Int32 = 0
+        var report: Int32 = -1
         let theirs = request.descriptors.map(\.child)
-        let ours = request.descriptors.map(\.ours)
+        let ours = request.descriptors.map(\.ours.number)
+        defer { withExtendedLifetime(request) {} }
         let pid = unsafe theirs.withUnsafeBufferPointer { theirs in
             unsafe ours.withUnsafeBufferPointer { ours in
                 var raw = unsafe CLinux.cl_spawn_arguments()
@@ -24,24 +26,46 @@ extension Loop: Processes {
                 unsafe raw.our_fds = ours.baseAddress
                 unsafe raw.fd_count = Int32(theirs.count)
                 unsafe raw.dies_with_parent = request.diesWithParent
-                return unsafe cl_spawn(&raw, &pidfd, &step)
+                return unsafe cl_spawn(&raw, &pidfd, &report)
             }
         }
-        guard pid > 0 else {
-            let steps = [
-                "start", "start", "open a session for", "pass descriptors to", "enter the directory of", "execute",
-            ]
-            throw SystemError(steps[Int(step)], request.program, code: pid)
-        }
+        guard pid > 0 else { throw SystemError("start", request.program, code: pid) }
+        let child = OwnedDescriptor(pidfd)
         do throws(SystemError) {
-            return try LinuxProcess(self, pid: pid, pidfd: pidfd, startTime: Self.startTime(pid) ?? 0)
+            try awaitExecution(of: request, pid: pid, report: OwnedDescriptor(report))
+            return try LinuxProcess(self, pid: pid, pidfd: child, startTime: Self.startTime(pid) ?? 0)
         } catch {
-            // A child that can't be watched must not run. Its ID can't be reused until it is waited for.
-            var ignored: Int32 = 0
+            // A child that is not watched must not run. Its ID can't be reused until it is reaped.
+            Glibc.kill(-pid, SIGKILL)
             Glibc.kill(pid, SIGKILL)
-            while unsafe waitpid(pid, &ignored, 0) < 0 && errno == EINTR {}
+            // It is gone in a moment, unless it waits for a disk.
+            _ = cl_wait(child.number, false, -1, 1000)
+            reapAbandoned(child)
             throw error
         }
+    }
+
+    private func awaitExecution(of request: SpawnRequest, pid: Int32, report: OwnedDescriptor) throws(SystemError) {
+        diskWaits.startingChild.store(pid, ordering: .relaxed)
+        defer { diskWaits.startingChild.store(0, ordering: .relaxed) }
+        // Counted in short waits, not by a clock: a pause of the whole machine is not the child's delay.
+        let slice: UInt64 = 100
+        let waits = 0...request.startTimeout.milliseconds / slice
+        guard waits.contains(where: { _ in cl_wait(report.number, false, -1, Int32(slice)) == 1 }) else {
+            throw SystemError("start", request.program, code: ETIMEDOUT)
+        }
+        var words: [Int32] = [0, 0]
+        guard unsafe read(report.number, &words, 8) == 8 else { return }
+        let steps = [
+            "start", "start", "open a session for", "pass descriptors to", "enter the directory of", "execute",
+        ]
+        throw SystemError(steps[Int(words[0])], request.program, code: words[1])
+    }
+
+    /// Reaps a child that was killed, whenever it ends.
+    private func reapAbandoned(_ child: OwnedDescriptor) {
+        var ignored: Int32 = 0
+        if unsafe cl_reap(child.number, &ignored) == 0 { after(.seconds(1)) { self.reapAbandoned(child) } }
     }
 
     package func sealProgram(_ bytes: [UInt8], name: String) throws(SystemError) -> String {
@@ -51,11 +75,12 @@ extension Loop: Processes {
     }
 
     package func adoptProcess(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle {
-        let pidfd = cl_pidfd_open(pid)
-        guard pidfd >= 0 else { throw SystemError("find process", "\(pid)", code: pidfd) }
+        let result = cl_pidfd_open(pid)
+        guard let pidfd = OwnedDescriptor(opened: result) else {
+            throw SystemError("find process", "\(pid)", code: result)
+        }
         // The start time is read after the pidfd is open, so that both refer to the same process.
         guard let found = Self.startTime(pid), startTime == nil || startTime == found else {
-            Glibc.close(pidfd)
             throw SystemError("find process", "\(pid)", code: ESRCH)
         }
         return try LinuxProcess(self, pid: pid, pidfd: pidfd, startTime: found)
@@ -65,47 +90,46 @@ extension Loop: Processes {
         readSmall("/proc/\(pid)/task/\(pid)/children").split(separator: " ").compactMap { Int32($0) }
     }
 
-    /// Field 22 of `/proc/PID/stat`; the name before it may hold spaces and brackets.
+    /// Field 22 of `/proc/PID/stat`.
     static func startTime(_ pid: Int32) -> UInt64? {
-        let line = readSmall("/proc/\(pid)/stat")
-        guard let close = line.lastIndex(of: ")") else { return nil }
-        let fields = line[line.index(after: close)...].split(separator: " ")
+        let fields = statusFields(in: "/proc/\(pid)")
         return fields.count > 19 ? UInt64(fields[19]) : nil
     }
 
-    package func openPipe() throws(SystemError) -> (read: Descriptor, write: Descriptor) {
+    /// The fields of a process's or thread's `stat` from the third on; the name before them may hold spaces and brackets.
+    static func statusFields(in folder: String) -> [Substring] {
+        let line = readSmall("\(folder)/stat")
+        guard let close = line.lastIndex(of: ")") else { return [] }
+        return line[line.index(after: close)...].split(separator: " ")
+    }
+
+    package func openPipe() throws(SystemError) -> (read: OwnedDescriptor, write: OwnedDescriptor) {
         var ends: [Int32] = [0, 0]
         guard unsafe cl_pipe(&ends) == 0 else { throw SystemError("open a pipe", code: errno) }
-        return (ends[0], ends[1])
+        return (OwnedDescriptor(ends[0]), OwnedDescriptor(ends[1]))
     }
 
     /// Opens two connected sockets, both close-on-exec; the caller owns both.
-    package func openSocketPair() throws(SystemError) -> (near: Descriptor, far: Descriptor) {
+    package func openSocketPair() throws(SystemError) -> (near: OwnedDescriptor, far: OwnedDescriptor) {
         var ends: [Int32] = [0, 0]
         guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
             throw SystemError("open a pair of sockets", code: errno)
         }
-        return (ends[0], ends[1])
+        return (OwnedDescriptor(ends[0]), OwnedDescriptor(ends[1]))
     }
 
-    package func openFile(_ path: String, append: Bool) throws(SystemError) -> Descriptor {
+    package func openFile(_ path: String, append: Bool) throws(SystemError) -> OwnedDescriptor {
         let flags = append ? O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC : O_RDONLY | O_CLOEXEC
         let descriptor = unsafe Glibc.open(path, flags, 0o600)
         guard descriptor >= 0 else { throw SystemError("open", path, code: errno) }
-        return descriptor
+        return OwnedDescriptor(descriptor)
     }
 
-    package func closeDescriptor(_ descriptor: Descriptor) {
-        _ = Glibc.close(descriptor)
-    }
-
-    package func openPipeStream(_ descriptor: Descriptor) throws(SystemError) -> any Connection {
-        let code = cl_set_nonblocking(descriptor)
-        guard code == 0 else {
-            closeDescriptor(descriptor)
-            throw SystemError("prepare a stream", code: code)
-        }
-        let name = SocketAddress.unix(path: "descriptor \(descriptor)")
+    package func openPipeStream(_ descriptor: OwnedDescriptor) throws(SystemError) -> any Connection {
+        let descriptor = descriptor.move()
+        let code = cl_set_nonblocking(descriptor.number)
+        guard code == 0 else { throw SystemError("prepare a stream", code: code) }
+        let name = SocketAddress.unix(path: "descriptor \(descriptor.number)")
         return try Stream(self, descriptor, peer: name)
     }
 }

@@ -36,7 +36,7 @@ extension Loop: Sockets {
     /// A listening socket, which the caller owns, and its address with the port that was assigned.
     package static func openListeningSocket(
         _ address: SocketAddress, _ options: ListenOptions
-    ) throws(SystemError) -> (descriptor: Descriptor, address: SocketAddress) {
+    ) throws(SystemError) -> (descriptor: OwnedDescriptor, address: SocketAddress) {
         switch address {
         case .tcp(let host, let port):
             let found = Self.resolve(host)
@@ -45,19 +45,17 @@ extension Loop: Sockets {
             }
             let descriptor = unsafe cl_tcp_listen(number, port)
             guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
-            return (descriptor, Self.socketAddress(descriptor, peer: false))
+            return (OwnedDescriptor(descriptor), Self.socketAddress(descriptor, peer: false))
         case .unix(let path):
-            let descriptor = Self.bind(path)
-            guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
+            let result = Self.bind(path)
+            guard let descriptor = OwnedDescriptor(opened: result) else {
+                throw SystemError("listen on", address.description, code: result)
+            }
             if let group = options.group, unsafe lchown(path, uid_t.max, group) != 0 {
-                let code = errno
-                Glibc.close(descriptor)
-                throw SystemError("set the group of", path, code: code)
+                throw SystemError("set the group of", path, code: errno)
             }
             guard unsafe fchmodat(AT_FDCWD, path, options.mode, AT_SYMLINK_NOFOLLOW) == 0 else {
-                let code = errno
-                Glibc.close(descriptor)
-                throw SystemError("set the mode of", path, code: code)
+                throw SystemError("set the mode of", path, code: errno)
             }
             return (descriptor, address)
         }
@@ -103,13 +101,13 @@ extension Loop: Sockets {
     }
 
     /// A connection over a connected socket, which it owns.
-    func adoptSocket(_ descriptor: Descriptor, _ address: SocketAddress) throws(SystemError) -> Stream {
+    func adoptSocket(_ descriptor: OwnedDescriptor, _ address: SocketAddress) throws(SystemError) -> Stream {
         switch address {
         case .tcp:
-            cl_tcp_options(descriptor)
-            return try Stream(self, descriptor, peer: Self.socketAddress(descriptor, peer: true))
+            cl_tcp_options(descriptor.number)
+            return try Stream(self, descriptor, peer: Self.socketAddress(descriptor.number, peer: true))
         case .unix:
-            return try Stream(self, descriptor, peer: address, credentials: Credentials(peerOf: descriptor))
+            return try Stream(self, descriptor, peer: address, credentials: Credentials(peerOf: descriptor.number))
         }
     }
 }
@@ -120,41 +118,42 @@ final class LoopListener: Listener {
     private let poll: Poll
     private let loop: Loop
     /// Released to accept and drop one connection when descriptors run out; otherwise the loop would spin on it.
-    private var spare: Descriptor
+    private var spare: OwnedDescriptor?
     /// Connections accepted in one turn.
     private static let turnConnections = 64
 
     init(
-        _ loop: Loop, _ descriptor: Descriptor, _ address: SocketAddress, _ accepted: @escaping (any Connection) -> Void
+        _ loop: Loop, _ descriptor: OwnedDescriptor, _ address: SocketAddress,
+        _ accepted: @escaping (any Connection) -> Void
     ) throws(SystemError) {
         self.address = address
         self.loop = loop
         poll = try Poll(loop, descriptor)
-        spare = unsafe open("/dev/null", O_RDONLY | O_CLOEXEC)
+        spare = try? loop.openFile("/dev/null", append: false)
         poll.ready = { [unowned self] _, _ in accept(accepted) }
         poll.setInterest(read: true, write: false)
     }
 
     private func accept(_ accepted: (any Connection) -> Void) {
-        for _ in 0..<Self.turnConnections {
+        // `accepted` may close the listener.
+        for _ in 0..<Self.turnConnections where poll.isOpen {
             let descriptor = cl_accept(poll.descriptor)
             if descriptor == -EMFILE || descriptor == -ENFILE {
-                Glibc.close(spare)
+                spare?.close()
                 let refused = cl_accept(poll.descriptor)
                 if refused >= 0 { Glibc.close(refused) }
-                spare = unsafe open("/dev/null", O_RDONLY | O_CLOEXEC)
+                spare = try? loop.openFile("/dev/null", append: false)
                 return
             }
             if descriptor == -ECONNABORTED || descriptor == -EINTR { continue }
             guard descriptor >= 0 else { return }
-            if let stream = try? loop.adoptSocket(descriptor, address) { accepted(stream) }
+            if let stream = try? loop.adoptSocket(OwnedDescriptor(descriptor), address) { accepted(stream) }
         }
     }
 
     func close() {
         poll.close()
-        if spare >= 0 { Glibc.close(spare) }
-        spare = -1
+        spare = nil
         if case .unix(let path) = address { unsafe unlink(path) }
     }
 }
@@ -186,7 +185,8 @@ final class Dial: Dialing {
             loop.after(.zero) { [self] in
                 guard self.done != nil else { return }
                 let descriptor = unsafe cl_unix_connect(path)
-                if descriptor < 0 { finishDial(.failure(failure(descriptor))) } else { socketConnected(descriptor) }
+                guard descriptor >= 0 else { return finishDial(.failure(failure(descriptor))) }
+                socketConnected(OwnedDescriptor(descriptor))
             }
         case .tcp(let host, _):
             loop.names.lookUpHost(host) { [self] found in
@@ -213,19 +213,19 @@ final class Dial: Dialing {
         guard !left.isEmpty else { return finishDial(.failure(failure(code))) }
         let descriptor = unsafe cl_tcp_connect(left.removeFirst(), port)
         guard descriptor >= 0 else { return dialNextAddress(descriptor) }
-        guard let poll = try? Poll(loop, descriptor) else { return dialNextAddress(ENOMEM) }
+        guard let poll = try? Poll(loop, OwnedDescriptor(descriptor)) else { return dialNextAddress(ENOMEM) }
         self.poll = poll
         poll.ready = { [self] _, _ in
-            let code = cl_socket_error(descriptor)
+            let code = cl_socket_error(poll.descriptor)
             self.poll = nil
             if code != 0 {
                 poll.close()
                 return dialNextAddress(code)
             }
             // libuv can watch a descriptor only once, so the connection gets a duplicate.
-            let own = fcntl(descriptor, F_DUPFD_CLOEXEC, 3)
+            let own = OwnedDescriptor(opened: fcntl(poll.descriptor, F_DUPFD_CLOEXEC, 3))
             poll.close()
-            if own < 0 { dialNextAddress(EMFILE) } else { socketConnected(own) }
+            if let own { socketConnected(own) } else { dialNextAddress(EMFILE) }
         }
         poll.setInterest(read: false, write: true)
         guard !left.isEmpty else { return }
@@ -236,7 +236,7 @@ final class Dial: Dialing {
         }
     }
 
-    private func socketConnected(_ descriptor: Descriptor) {
+    private func socketConnected(_ descriptor: OwnedDescriptor) {
         do throws(SystemError) {
             let stream = try loop.adoptSocket(descriptor, address)
             if case .unix = address { stream.hasLocalServer = true }

@@ -8,10 +8,10 @@ extension Loop {
     /// The process's own input, output or error output as a connection, whatever it is: a file, a terminal, a pipe.
     ///
     /// Reads or writes as `descriptor` was opened, on a thread, since the kernel can't watch a file, and making a
-    /// terminal non-blocking would make it so for the shell too. `descriptor` stays open and its flags untouched. An
-    /// input closes as `ended`. Writing to an input, or pausing an output, has no effect.
-    package func standardStream(_ descriptor: Descriptor, writes: Bool) throws(SystemError) -> any Connection {
-        try StandardStream(self, descriptor, writes: writes)
+    /// terminal non-blocking would make it so for the shell too. `descriptor` is moved into the stream, and its flags
+    /// stay untouched. An input closes as `ended`. Writing to an input, or pausing an output, has no effect.
+    package func standardStream(_ descriptor: OwnedDescriptor, writes: Bool) throws(SystemError) -> any Connection {
+        try StandardStream(self, descriptor.move(), writes: writes)
     }
 }
 
@@ -22,11 +22,12 @@ final class StandardStream: Connection {
     private(set) var pendingBytes = 0
 
     private let loop: Loop
-    private let descriptor: Descriptor
+    /// Closed only after the thread has ended, like `wake.read`: the thread has their numbers.
+    private let descriptor: OwnedDescriptor
     private let writes: Bool
     private let worker: any SerialWorker
     /// Closed to make a waiting read give up.
-    private let wake: (read: Descriptor, write: Descriptor)
+    private let wake: (read: OwnedDescriptor, write: OwnedDescriptor)
     private var events: (any ConnectionEvents)?
     private var queue: [(bytes: Bytes, isSecret: Bool)] = []
     private var isPaused = true
@@ -42,11 +43,11 @@ final class StandardStream: Connection {
     /// Above this many pending bytes the writer gets `writesDrained` once they are sent.
     private static let drainBytes = 65_536
 
-    init(_ loop: Loop, _ descriptor: Descriptor, writes: Bool) throws(SystemError) {
+    init(_ loop: Loop, _ descriptor: OwnedDescriptor, writes: Bool) throws(SystemError) {
         self.loop = loop
         self.descriptor = descriptor
         self.writes = writes
-        peer = .unix(path: "descriptor \(descriptor)")
+        peer = .unix(path: "descriptor \(descriptor.number)")
         wake = try loop.openPipe()
         worker = loop.makeSerial(writes ? "output" : "input", bound: 2)
     }
@@ -99,8 +100,8 @@ final class StandardStream: Connection {
     private func submitRead() {
         guard !writes, !isBusy, !isPaused, !isClosed, events != nil else { return }
         isBusy = true
-        let descriptor = descriptor
-        let wake = wake.read
+        let descriptor = descriptor.number
+        let wake = wake.read.number
         worker.submit({ Self.readBlocking(descriptor, wake) }) { [self] taken in
             isBusy = false
             guard !isClosed else { return }
@@ -117,7 +118,7 @@ final class StandardStream: Connection {
     private func submitWrites() {
         guard !isBusy, !isClosed, !queue.isEmpty else { return }
         isBusy = true
-        let descriptor = descriptor
+        let descriptor = descriptor.number
         let pieces = queue
         queue = []
         worker.submit({ Self.writeBlocking(pieces, descriptor) }) { [self] failure in
@@ -170,8 +171,11 @@ final class StandardStream: Connection {
         pendingBytes = 0
         for piece in queue where piece.isSecret { piece.bytes.wipe() }
         queue = []
-        Glibc.close(wake.write)
-        worker.finishThread { [self] in Glibc.close(wake.read) }
+        wake.write.close()
+        worker.finishThread { [self] in
+            wake.read.close()
+            descriptor.close()
+        }
         loop.atEndOfTurn { [self] in
             let last = events
             events = nil

@@ -22,6 +22,7 @@ package final class Loop {
     private(set) lazy var diskThreads = DiskThreads(self)
     private(set) lazy var names = NameLookup(self)
     private(set) lazy var background = BackgroundPolls(self)
+    let diskWaits = DiskWaits()
     /// The one buffer that all streams of the loop use for sending and reading.
     let scratch = UnsafeMutableRawBufferPointer.allocate(byteCount: 262_144, alignment: 16)
 

@@ -6,7 +6,10 @@ import Platform
 /// Readiness of one descriptor, which it owns and closes.
 @safe
 final class Poll {
-    let descriptor: Descriptor
+    /// For one call, and only until `close`.
+    var descriptor: Descriptor { owned.number }
+    var isOpen: Bool { owned.isOpen }
+    private let owned: OwnedDescriptor
     private let loop: Loop
     /// Freed by libuv's close callback; `nil` once closing has begun.
     private var uv: UnsafeMutablePointer<uv_poll_t>?
@@ -26,16 +29,14 @@ final class Poll {
     private var isRetrying = false
     private static let retryPause = Duration.milliseconds(50)
 
-    /// Owns `descriptor` from here on: it is closed also when this throws.
-    init(_ loop: Loop, _ descriptor: Descriptor) throws(SystemError) {
+    init(_ loop: Loop, _ descriptor: OwnedDescriptor) throws(SystemError) {
         self.loop = loop
-        self.descriptor = descriptor
+        owned = descriptor
         let uv = UnsafeMutablePointer<uv_poll_t>.allocate(capacity: 1)
-        let code = unsafe uv_poll_init(loop.uv, uv, descriptor)
+        let code = unsafe uv_poll_init(loop.uv, uv, descriptor.number)
         guard code == 0 else {
             unsafe uv.deallocate()
             unsafe self.uv = nil
-            _ = Glibc.close(descriptor)
             throw SystemError("watch a descriptor", code: code)
         }
         unsafe self.uv = uv
@@ -101,8 +102,13 @@ final class Poll {
         if found & CL_DISCONNECT != 0 { disturbed?() }
     }
 
-    /// Stops and closes the descriptor, unless it is `kept`.
-    func close(keeping kept: Bool = false) {
+    func close() {
+        stopWatching()
+        owned.close()
+    }
+
+    /// Stops for good, and leaves the descriptor open.
+    func stopWatching() {
         guard let handle = unsafe uv else { return }
         watchEvents(0)
         unsafe uv = nil
@@ -110,7 +116,6 @@ final class Poll {
         disturbed = nil
         refused = nil
         unsafe handle.closeHandle()
-        if !kept { loop.closeDescriptor(descriptor) }
     }
 }
 

@@ -1,4 +1,5 @@
 import Bytes
+import CLinux
 import CUV
 import Glibc
 import Platform
@@ -14,14 +15,14 @@ extension SecretInput {
         -> (output: SecretBox?, status: ExitStatus)
     {
         var ends: [Descriptor] = [-1, -1]
-        guard unsafe pipe(&ends) == 0 else { throw SystemError("open a pipe", code: errno) }
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        defer { _ = close(ends[0]) }
-        let (pid, code) = spawnInSession(["/usr/bin/env", "-C", folder, "--"] + words, output: ends[1])
-        _ = close(ends[1])
+        guard unsafe cl_pipe(&ends) == 0 else { throw SystemError("open a pipe", code: errno) }
+        let (ours, theirs) = (OwnedDescriptor(ends[0]), OwnedDescriptor(ends[1]))
+        defer { ours.close() }
+        let (pid, code) = spawnInSession(["/usr/bin/env", "-C", folder, "--"] + words, output: theirs.number)
+        theirs.close()
         guard code == 0 else { throw SystemError("start the command", code: code) }
         do throws(SystemError) {
-            guard let output = try read(ends[0], limit: limit, subject: "the command's output") else {
+            guard let output = try read(ours.number, limit: limit, subject: "the command's output") else {
                 return (nil, awaitEnd(of: pid))
             }
             return (SecretBox(output), awaitEnd(of: pid))

@@ -45,18 +45,23 @@ final class Stream: Connection {
     private static let queueBytes = 64 << 20
 
     init(
-        _ loop: Loop, _ descriptor: Descriptor, peer: SocketAddress, credentials: Credentials? = nil
+        _ loop: Loop, _ descriptor: OwnedDescriptor, peer: SocketAddress, credentials: Credentials? = nil
     ) throws(SystemError) {
         self.loop = loop
         self.peer = peer
         self.credentials = credentials
-        isSocket = cl_is_socket(descriptor) != 0
-        canRead = cl_can_read(descriptor)
+        isSocket = cl_is_socket(descriptor.number) != 0
+        canRead = cl_can_read(descriptor.number)
         poll = try Poll(loop, descriptor)
     }
 
     // Closes a stream that was dropped without `close`; otherwise this has no effect.
     deinit { poll.close() }
+
+    var unreadBytes: Int {
+        var count: Int32 = 0
+        return unsafe !isClosed && ioctl(poll.descriptor, UInt(FIONREAD), &count) == 0 ? Int(count) : 0
+    }
 
     func startEvents(_ events: any ConnectionEvents) {
         precondition(self.events == nil, "a connection starts once")

@@ -1,9 +1,6 @@
 import Bytes
 import Model
 
-/// A file descriptor; each function that passes one says who owns it.
-package typealias Descriptor = Int32
-
 /// Rows and columns of a terminal.
 package struct WindowSize: Hashable, Sendable {
     package var rows: UInt16
@@ -27,9 +24,11 @@ package struct SpawnRequest {
     package var environment: [String]
     package var directory: String?
     /// Pairs of a descriptor in the child and the one of ours that it copies; at most 16. Ours stay open and ours.
-    package var descriptors: [(child: Descriptor, ours: Descriptor)] = []
+    package var descriptors: [(child: Descriptor, ours: OwnedDescriptor)] = []
     /// Whether the program is killed when the daemon dies.
     package var diesWithParent = false
+    /// How long the loop waits until the program is executed. That takes milliseconds, unless its disk does not answer.
+    package var startTimeout = Duration.seconds(10)
 
     package init(program: String, arguments: [String], environment: [String]) {
         self.program = program
@@ -59,7 +58,8 @@ package enum ExitStatus: Hashable, Sendable {
 package protocol Processes: AnyObject {
     /// Starts a program; returns once it runs.
     ///
-    /// - Throws: the errno of the step that failed in the child, "execute" among them.
+    /// - Throws: the errno of the step that failed in the child, "execute" among them; `ETIMEDOUT` after
+    ///   `startTimeout`, and the child is killed.
     func spawn(_ request: SpawnRequest) throws(SystemError) -> any ProcessHandle
     /// Keeps an executable in memory, where it can't be changed, until this process ends.
     ///
@@ -73,12 +73,11 @@ package protocol Processes: AnyObject {
     /// Children of `pid`, from its first thread, in the order they were made; empty when it is gone.
     func children(of pid: Int32) -> [Int32]
     /// Opens a pipe, both ends close-on-exec; the caller owns both.
-    func openPipe() throws(SystemError) -> (read: Descriptor, write: Descriptor)
+    func openPipe() throws(SystemError) -> (read: OwnedDescriptor, write: OwnedDescriptor)
     /// Opens a file for a child's descriptor; the caller owns it. `append`: write-only, created 0600 when absent.
-    func openFile(_ path: String, append: Bool) throws(SystemError) -> Descriptor
-    func closeDescriptor(_ descriptor: Descriptor)
-    /// A stream over a pipe, which it owns from now on. Back-pressure works as for a connection.
-    func openPipeStream(_ descriptor: Descriptor) throws(SystemError) -> any Connection
+    func openFile(_ path: String, append: Bool) throws(SystemError) -> OwnedDescriptor
+    /// A stream over a pipe, which is moved into it, also on failure. Back-pressure works as for a connection.
+    func openPipeStream(_ descriptor: OwnedDescriptor) throws(SystemError) -> any Connection
 }
 
 /// A process that can't be mistaken for a later one with the same ID: a pidfd. Closed when released.
@@ -86,8 +85,8 @@ package protocol ProcessHandle: AnyObject {
     var pid: Int32 { get }
     /// Clock ticks after boot; with `pid` it names a process until the next boot.
     var startTime: UInt64 { get }
-    /// The descriptor, to be passed on.
-    var pidfd: Descriptor { get }
+    /// The descriptor, to be passed on. Open as long as the handle lives, also after the process has ended.
+    var pidfd: OwnedDescriptor { get }
     /// Calls `handler` once when the process has ended, even if it already has. The handle lives until then.
     func onExit(_ handler: @escaping (ExitStatus) -> Void)
     /// - Returns: `false` when the process has already ended.

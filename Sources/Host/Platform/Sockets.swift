@@ -99,6 +99,8 @@ package protocol Connection: AnyObject {
     /// The bytes written but not yet taken by the kernel. Writers should stop near 1 MiB; above 64 MiB the connection
     /// fails.
     var pendingBytes: Int { get }
+    /// The bytes that have arrived and wait in the kernel to be read; 0 once the connection is closed.
+    var unreadBytes: Int { get }
     /// Starts delivering events; called only once.
     func startEvents(_ events: any ConnectionEvents)
     /// Queues `pieces`, to be sent in one call at the end of the turn. Dropped after `close`, `endWriting` or a failure.
@@ -124,4 +126,5 @@ extension Connection {
     /// Only connections that compete for a real processor have a use for a background.
     package func moveToBackground() {}
     package func flushNow() {}
+    package var unreadBytes: Int { 0 }
 }

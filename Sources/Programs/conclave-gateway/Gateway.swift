@@ -40,7 +40,7 @@ final class Gateway {
         execs = ExecTable(link)
     }
 
-    func startServer(on socket: Descriptor) throws(SystemError) {
+    func startServer(on socket: OwnedDescriptor) throws(SystemError) {
         let server = try HTTPServer(
             loop, socket: engine == nil ? socket : nil,
             bodyBytes: scope == .host ? APIRequest.bodyBytes : Self.taskBodyBytes,

@@ -5,7 +5,7 @@ import Platform
 
 /// The host's listening socket. It has the control socket's owner, group and mode, so the kernel admits the same users.
 struct HostSocket {
-    let descriptor: Descriptor
+    let descriptor: OwnedDescriptor
     let daemonPath: String
     private let admission: Admission
 

@@ -95,9 +95,11 @@ struct Main {
         let gateway = Gateway(DaemonLink(loop, path: try socketPath("host", parsed), task: task), engine: engine)
         do throws(SystemError) {
             try hardenProcess()
-            var socket: Descriptor = 3
-            if let path { socket = try Loop.openListeningSocket(.unix(path: path), ListenOptions()).descriptor }
-            try gateway.startServer(on: socket)
+            if let path {
+                try gateway.startServer(on: Loop.openListeningSocket(.unix(path: path), ListenOptions()).descriptor)
+            } else {
+                try gateway.startServer(on: OwnedDescriptor(3))
+            }
         } catch {
             report("can't \(error)")
             exit(1)

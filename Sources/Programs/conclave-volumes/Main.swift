@@ -75,9 +75,11 @@ struct Main {
         while true { loop.run() }
     }
 
-    private static func listeningSocket(at path: String) throws(SystemError) -> Descriptor {
+    private static func listeningSocket(at path: String) throws(SystemError) -> OwnedDescriptor {
         // sd_listen_fds(3).
-        if environmentVariable("LISTEN_PID") == "\(getpid())", environmentVariable("LISTEN_FDS") == "1" { return 3 }
+        if environmentVariable("LISTEN_PID") == "\(getpid())", environmentVariable("LISTEN_FDS") == "1" {
+            return OwnedDescriptor(3)
+        }
         try LinuxFiles().makeFolderWithParents(
             String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), mode: 0o700)
         let socket = try Loop.openListeningSocket(.unix(path: path), ListenOptions())

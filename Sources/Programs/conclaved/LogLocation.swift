@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Platform
 import RaftLog
 import Storage
 
@@ -13,13 +14,7 @@ struct LogLocation {
     /// `nil`: the keyring or the unlock key is missing or unreadable.
     let keys: LogKeys?
     /// Held while the log is examined, so that no daemon changes it meanwhile.
-    private let lock: Lock?
-
-    private final class Lock {
-        let descriptor: Int32
-        init(_ descriptor: Int32) { self.descriptor = descriptor }
-        deinit { close(descriptor) }
-    }
+    private let lock: OwnedDescriptor?
 
     /// - Throws: when there is no log, or a daemon uses it.
     init(_ argument: String) throws(Failure) {
@@ -52,11 +47,9 @@ struct LogLocation {
         keys = Self.keys(ReadOnlyFolder(state))
     }
 
-    private static func lock(_ path: String, _ directory: String) throws(Failure) -> Lock? {
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        let lock = Lock(descriptor)
-        guard flock(descriptor, LOCK_SH | LOCK_NB) == 0 else {
+    private static func lock(_ path: String, _ directory: String) throws(Failure) -> OwnedDescriptor? {
+        guard let lock = OwnedDescriptor(opened: unsafe open(path, O_RDONLY | O_CLOEXEC)) else { return nil }
+        guard flock(lock.number, LOCK_SH | LOCK_NB) == 0 else {
             throw Failure(
                 .conflict, "a daemon is using \(directory)", why: "its log could change while it is being read",
                 try: "stop that daemon first, or look at a copy")

@@ -1,29 +1,23 @@
 import Bytes
 import Glibc
+import Platform
 import RaftLog
 
 /// A read-only view of a folder of log files: it can't change them, and also works on a read-only disk.
 final class ReadOnlyFolder: SegmentFiles {
     private let path: String
     /// The most recently used file, kept open since files are read one after the other.
-    private var open: (name: String, descriptor: Int32)?
+    private var open: (name: String, descriptor: OwnedDescriptor)?
 
     init(_ path: String) { self.path = path }
 
-    deinit { closeOpenFile() }
-
-    private func closeOpenFile() {
-        if let open { close(open.descriptor) }
-        open = nil
-    }
-
     private func descriptor(_ name: String) throws(FileError) -> Int32 {
-        if let open, open.name == name { return open.descriptor }
-        closeOpenFile()
+        if let open, open.name == name { return open.descriptor.number }
+        open = nil
         // `O_NONBLOCK`, so that opening does not hang if the name is a pipe.
         let descriptor = unsafe Glibc.open("\(path)/\(name)", O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw Self.error() }
-        open = (name, descriptor)
+        open = (name, OwnedDescriptor(descriptor))
         return descriptor
     }
 

@@ -664,7 +664,7 @@ struct EngineTests {
         let apart = try host.processes.spawn(request)
         var byte: UInt8 = 0
         // The child prints a line once it has its namespace.
-        #expect(unsafe read(output.read, &byte, 1) == 1)
+        #expect(unsafe read(output.read.number, &byte, 1) == 1)
         #expect(EngineContact.isInOtherMountNamespace(apart.pid))
         #expect(!EngineContact.isInOtherMountNamespace(getpid()))
         #expect(!EngineContact.isInOtherMountNamespace(0))
@@ -674,6 +674,6 @@ struct EngineTests {
         try apart.signal(SIGKILL)
         _ = host.linux.loop.run(until: { isOver }, limit: scaled(.seconds(20)))
         #expect(isOver)
-        for end in [input.read, input.write, output.read, output.write] { close(end) }
+        for end in [input.read, input.write, output.read, output.write] { end.close() }
     }
 }

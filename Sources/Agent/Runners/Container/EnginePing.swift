@@ -8,7 +8,8 @@ import Platform
 /// A socket's peer is the process that called `listen`, which under socket activation is systemd. Only `SO_PASSCRED`
 /// names the writer of a reply. The loop's streams drop such messages, so this socket is read at growing intervals.
 final class EnginePing {
-    private let descriptor: Int32
+    private let socket: OwnedDescriptor
+    private var descriptor: Descriptor { socket.number }
     private let time: any Time
     private let done: Engine.Answer<Credentials>
 
@@ -16,18 +17,23 @@ final class EnginePing {
     private static let request = Array("GET /_ping HTTP/1.1\r\nHost: engine\r\nConnection: close\r\n\r\n".utf8)
     private static let passCredentials: Int32 = 16  // SO_PASSCRED
 
-    private init(time: any Time, done: @escaping Engine.Answer<Credentials>) {
-        descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    private init(_ socket: OwnedDescriptor, time: any Time, done: @escaping Engine.Answer<Credentials>) {
+        self.socket = socket
         self.time = time
         self.done = done
     }
 
-    deinit { if descriptor >= 0 { close(descriptor) } }
-
     /// Calls `done` once, in a later turn. Any reply counts; its process is 0 if that is outside our PID namespace.
     static func ping(_ address: SocketAddress, time: any Time, done: @escaping Engine.Answer<Credentials>) {
-        let ping = EnginePing(time: time, done: done)
-        guard let error = ping.sendRequest(to: address) else { return ping.awaitReply(waited: .zero) }
+        let kind = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
+        let error: RunnerError
+        if let socket = OwnedDescriptor(opened: Glibc.socket(AF_UNIX, kind, 0)) {
+            let ping = EnginePing(socket, time: time, done: done)
+            guard let failure = ping.sendRequest(to: address) else { return ping.awaitReply(waited: .zero) }
+            error = failure
+        } else {
+            error = .system("open a socket", errno)
+        }
         time.after(.zero) { done(.failure(.unreachable("\(error)"))) }
     }
 

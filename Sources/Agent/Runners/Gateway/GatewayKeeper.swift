@@ -110,15 +110,12 @@ final class GatewayKeeper {
         }
         var request = SpawnRequest(program: try Helper.path(on: host), arguments: arguments, environment: [])
         let nothing = try processes.openFile("/dev/null", append: true)
-        defer { processes.closeDescriptor(nothing) }
+        defer { nothing.close() }
         let pipe = try processes.openPipe()
-        defer { processes.closeDescriptor(pipe.write) }
+        defer { pipe.write.close() }
         request.directory = folder
         request.descriptors = [(0, nothing), (1, nothing), (2, pipe.write)]
-        do throws(SystemError) { try recordKeeper(try processes.spawn(request)) } catch {
-            processes.closeDescriptor(pipe.read)
-            throw error
-        }
+        try recordKeeper(try processes.spawn(request))
         return try processes.openPipeStream(pipe.read)
     }
 

@@ -67,8 +67,8 @@ private final class ProgramRun {
         throws(SystemError)
     {
         var request = request
-        var theirs: [Descriptor] = []
-        defer { theirs.forEach(host.processes.closeDescriptor) }
+        var theirs: [OwnedDescriptor] = []
+        defer { for each in theirs { each.close() } }
         for child: Descriptor in 0...2 {
             let pipe = try host.processes.openPipe()
             theirs.append(child == 0 ? pipe.read : pipe.write)

@@ -38,7 +38,7 @@ final class NetworkHelper {
         }
         var request = SpawnRequest(program: program, arguments: ["conclave-net"] + arguments, environment: [])
         let nothing = try host.processes.openFile("/dev/null", append: true)
-        defer { host.processes.closeDescriptor(nothing) }
+        defer { nothing.close() }
         request.directory = "/"
         request.descriptors = [(0, nothing), (1, nothing), (2, nothing)]
         let started = try host.processes.spawn(request)

@@ -36,9 +36,9 @@ final class ExecSession: Execution {
     private var control: (any Connection)?
     private var standardInput: (any Connection)?
     private var outputs: [any Connection] = []
-    /// The pipes of `outputs` that have not ended.
+    /// Those of `outputs` that have not ended, by the child's number for them.
     private var openOutputs: [Descriptor: any Connection] = [:]
-    /// The bytes still to be read from each pipe; a pipe without an entry is read to its end.
+    /// The bytes still to be read from each of them; one without an entry is read to its end.
     private var remainingBytes: [Descriptor: Int] = [:]
     private var code: Int32?
     private var reason: String?
@@ -73,70 +73,60 @@ final class ExecSession: Execution {
     }
 
     private func spawn(_ launch: ExecLaunch, _ entry: Entry) throws(SystemError) {
-        var theirs: [Descriptor] = []
-        var ours: [Descriptor] = []
-        var descriptors: [(child: Descriptor, ours: Descriptor)] = [(child: Child.task, ours: entry.process.pidfd)]
-        defer { for each in theirs { processes.closeDescriptor(each) } }
-        func pipe(as child: Descriptor, reading: Bool) throws(SystemError) -> Descriptor {
+        var theirs: [(child: Descriptor, ours: OwnedDescriptor)] = []
+        defer { for each in theirs { each.ours.close() } }
+        func pipe(as child: Descriptor, reading: Bool) throws(SystemError) -> OwnedDescriptor {
             let made = try processes.openPipe()
-            theirs.append(reading ? made.read : made.write)
-            descriptors.append((child: child, ours: theirs[theirs.count - 1]))
-            ours.append(reading ? made.write : made.read)
-            return ours[ours.count - 1]
+            theirs.append((child: child, ours: reading ? made.read : made.write))
+            return reading ? made.write : made.read
         }
-        do throws(SystemError) {
-            let input = try pipe(as: 0, reading: true)
-            let output = try pipe(as: 1, reading: false)
-            let errors = try pipe(as: 2, reading: false)
-            let orders = try pipe(as: Child.control, reading: true)
-            let report = try pipe(as: Child.report, reading: false)
-            var words = ["conclave-exec"] + entry.words
-            words += ["task=\(Child.task)", "control=\(Child.control)", "report=\(Child.report)"]
-            words += entry.view.flatMap { ["staged=\($0.source)", "at=\($0.target)"] }
-            if let size = launch.terminal { words.append("terminal=\(size.rows)x\(size.columns)") }
-            if let directory = launch.directory ?? entry.directory { words.append("directory=\(directory)") }
-            for (offset, file) in entry.groupFiles.enumerated() {
-                let group = try processes.openFile(file, append: true)
-                theirs.append(group)
-                let child = Child.firstGroup + Int32(offset)
-                descriptors.append((child: child, ours: group))
-                words.append("cgroup=\(child)")
-            }
-            var request = SpawnRequest(
-                program: try Helper.path(on: host), arguments: words + ["--"] + launch.arguments,
-                // The helper is static, so no environment variable can affect it.
-                environment: Self.environment(launch, over: entry.environment))
-            request.directory = "/"
-            request.descriptors = descriptors
-            let spawned = try processes.spawn(request)
-            helper = spawned
-            spawned.onExit { status in
-                self.code = status.code ?? 125
-                self.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
-                self.finishIfComplete()
-            }
-            ours = [input, output, errors, orders, report]
-            try attach(launch, ours: &ours)
-        } catch {
-            for each in ours { processes.closeDescriptor(each) }
-            throw error
+        let input = try pipe(as: 0, reading: true)
+        let output = try pipe(as: 1, reading: false)
+        let errors = try pipe(as: 2, reading: false)
+        let orders = try pipe(as: Child.control, reading: true)
+        let report = try pipe(as: Child.report, reading: false)
+        var words = ["conclave-exec"] + entry.words
+        words += ["task=\(Child.task)", "control=\(Child.control)", "report=\(Child.report)"]
+        words += entry.view.flatMap { ["staged=\($0.source)", "at=\($0.target)"] }
+        if let size = launch.terminal { words.append("terminal=\(size.rows)x\(size.columns)") }
+        if let directory = launch.directory ?? entry.directory { words.append("directory=\(directory)") }
+        for (offset, file) in entry.groupFiles.enumerated() {
+            let group = try processes.openFile(file, append: true)
+            let child = Child.firstGroup + Int32(offset)
+            theirs.append((child: child, ours: group))
+            words.append("cgroup=\(child)")
         }
+        var request = SpawnRequest(
+            program: try Helper.path(on: host), arguments: words + ["--"] + launch.arguments,
+            // The helper is static, so no environment variable can affect it.
+            environment: Self.environment(launch, over: entry.environment))
+        request.directory = "/"
+        request.descriptors = [(child: Child.task, ours: entry.process.pidfd)] + theirs
+        let spawned = try processes.spawn(request)
+        helper = spawned
+        spawned.onExit { status in
+            self.code = status.code ?? 125
+            self.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
+            self.finishIfComplete()
+        }
+        try attach(launch, input: input, outputs: [(1, output), (2, errors)])
+        control = try openStream(orders, ExecStream { _ in })
+        try awaitReport(from: report)
     }
 
-    /// Opens streams on our pipe ends, removing each from `ours`: input, output, errors, orders, report.
-    private func attach(_ launch: ExecLaunch, ours: inout [Descriptor]) throws(SystemError) {
-        standardInput = try openStream(
-            ours.removeFirst(), ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
+    private func attach(_ launch: ExecLaunch, input: OwnedDescriptor, outputs pipes: [(Descriptor, OwnedDescriptor)])
+        throws(SystemError)
+    {
+        standardInput = try openStream(input, ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
         if !launch.wantsInput { standardInput?.close() }
-        for isError in [false, true] {
-            let pipe = ours.removeFirst()
+        for (pipe, ours) in pipes {
             outputs.append(
                 try openStream(
-                    pipe,
+                    ours,
                     ExecStream { event in
                         switch event {
                         case .bytes(let bytes):
-                            let event: ExecEvent = isError ? .errorOutput(bytes) : .output(bytes)
+                            let event: ExecEvent = pipe == 2 ? .errorOutput(bytes) : .output(bytes)
                             if let events = self.events { events(event) } else { event.wipe() }
                             if let rest = self.remainingBytes[pipe] { self.limit(pipe, toBytes: rest - bytes.count) }
                         case .drained: break
@@ -147,16 +137,18 @@ final class ExecSession: Execution {
                     }))
             openOutputs[pipe] = outputs.last
         }
-        control = try openStream(ours.removeFirst(), ExecStream { _ in })
+    }
+
+    private func awaitReport(from pipe: OwnedDescriptor) throws(SystemError) {
         let watch = EndOfStreamBox()
         let report = EndOfStream { [weak self] in self?.reportReceived(watch.stream?.content ?? []) }
         watch.stream = report
-        let stream = try processes.openPipeStream(ours.removeFirst())
+        let stream = try processes.openPipeStream(pipe)
         report.connection = stream
         stream.startEvents(report)
     }
 
-    private func openStream(_ descriptor: Descriptor, _ events: ExecStream) throws(SystemError) -> any Connection {
+    private func openStream(_ descriptor: OwnedDescriptor, _ events: ExecStream) throws(SystemError) -> any Connection {
         let stream = try processes.openPipeStream(descriptor)
         events.connection = stream
         stream.startEvents(events)
@@ -203,10 +195,7 @@ final class ExecSession: Execution {
     /// Limits each output to the bytes now in its pipe, because a background child may keep the pipes open forever. All
     /// unread output of the program itself is in them by now, and is still read however slow the client is.
     private func limitOutputs() {
-        for pipe in openOutputs.keys.sorted() {
-            var unread: Int32 = 0
-            if unsafe ioctl(pipe, UInt(FIONREAD), &unread) == 0 { limit(pipe, toBytes: Int(unread)) }
-        }
+        for pipe in openOutputs.keys.sorted() { limit(pipe, toBytes: openOutputs[pipe]?.unreadBytes ?? 0) }
     }
 
     private func limit(_ pipe: Descriptor, toBytes count: Int) {

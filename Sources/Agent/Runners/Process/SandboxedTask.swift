@@ -31,7 +31,7 @@ final class SandboxedTask: KeptTask {
     private(set) var record = TaskRecord()
     /// Process 1 of the sandbox: `exec` joins its namespaces, and killing it ends every process inside.
     private(set) var reaper: (any ProcessHandle)?
-    /// `reaper`, while its descriptor is valid: a handle is closed when its process ends.
+    /// `reaper`, until its process ends.
     var liveReaper: (any ProcessHandle)? { (try? reaper?.signal(0)) == true ? reaper : nil }
     var liveProgram: (any ProcessHandle)? { signal(0) ? program : nil }
     private unowned let runner: ProcessRunner
@@ -94,12 +94,10 @@ final class SandboxedTask: KeptTask {
         let helper = try Helper.path(on: host)
         let account = TaskAccount(uid: launch.uid, gid: launch.gid)
         try replaceFile(environmentPath, account.addingHome(to: launch.environment).flatMap { Array($0.utf8) + [0] })
-        var opened: [Descriptor] = []
-        var descriptors: [(child: Descriptor, ours: Descriptor)] = []
-        defer { for each in opened { processes.closeDescriptor(each) } }
+        var descriptors: [(child: Descriptor, ours: OwnedDescriptor)] = []
+        defer { for each in descriptors { each.ours.close() } }
         func pass(_ path: String, append: Bool, as child: Descriptor) throws(SystemError) {
             let ours = try processes.openFile(path, append: append)
-            opened.append(ours)
             descriptors.append((child: child, ours: ours))
         }
         try pass("/dev/null", append: false, as: 0)
@@ -114,47 +112,41 @@ final class SandboxedTask: KeptTask {
         if bubblewrap.isCopy { try pass(bubblewrap.path, append: false, as: Child.bubblewrap) }
         let bubblewrapPath = bubblewrap.isCopy ? "/proc/self/fd/\(Child.bubblewrap)" : bubblewrap.path
         let pipe = try processes.openPipe()
-        opened.append(pipe.write)
         descriptors.append((child: Child.alive, ours: pipe.write))
         var drop = self.dropOptions(report: Child.report)
         drop += ["environment=\(Child.environment)", "log=\(Child.log)"]
         drop.append("kept=\(2 * runner.options.logBytes + LogFile.slackBytes)")
-        do throws(SystemError) {
-            let files = groupFiles
-            guard files.count <= Child.maxGroups else {
-                throw SystemError("start a task", detail: "too many control groups (\(files.count))")
-            }
-            for (offset, file) in files.enumerated() {
-                let child = Child.firstGroup + Int32(offset)
-                try pass(file, append: true, as: child)
-                drop.append("cgroup=\(child)")
-            }
-            let sandbox = try sandbox(account, drop: drop)
-            let network = launch.networkNamespace.map { ["network=\($0)"] } ?? []
-            let start = ["conclave-start", "start"] + network + hiding + sandbox.sourceOptions
-            var request = SpawnRequest(
-                program: helper,
-                arguments: start + ["--", bubblewrapPath, "bwrap"] + sandbox.arguments(),
-                // Never the task's environment: it could control the libraries that bwrap loads as root.
-                environment: ["PATH=/usr/bin:/bin", "LANG=C"])
-            request.directory = "/"
-            request.descriptors = descriptors
-            let spawned = try processes.spawn(request)
-            monitor = spawned
-            record.boot = Boot.id
-            record.uid = launch.uid
-            record.gid = launch.gid
-            record.groups = launch.groups
-            record.monitor = .init(pid: spawned.pid, startTime: spawned.startTime)
-            saveRecord()
-            spawned.onExit { [weak self, pid = spawned.pid] _ in
-                // A child that bwrap has not yet reported waits for bwrap forever; only its process group reaches it.
-                if let self, reaper == nil { Glibc.kill(-pid, SIGKILL) }
-                self?.monitorEnded()
-            }
-        } catch {
-            processes.closeDescriptor(pipe.read)
-            throw error
+        let files = groupFiles
+        guard files.count <= Child.maxGroups else {
+            throw SystemError("start a task", detail: "too many control groups (\(files.count))")
+        }
+        for (offset, file) in files.enumerated() {
+            let child = Child.firstGroup + Int32(offset)
+            try pass(file, append: true, as: child)
+            drop.append("cgroup=\(child)")
+        }
+        let sandbox = try sandbox(account, drop: drop)
+        let network = launch.networkNamespace.map { ["network=\($0)"] } ?? []
+        let start = ["conclave-start", "start"] + network + hiding + sandbox.sourceOptions
+        var request = SpawnRequest(
+            program: helper,
+            arguments: start + ["--", bubblewrapPath, "bwrap"] + sandbox.arguments(),
+            // Never the task's environment: it could control the libraries that bwrap loads as root.
+            environment: ["PATH=/usr/bin:/bin", "LANG=C"])
+        request.directory = "/"
+        request.descriptors = descriptors
+        let spawned = try processes.spawn(request)
+        monitor = spawned
+        record.boot = Boot.id
+        record.uid = launch.uid
+        record.gid = launch.gid
+        record.groups = launch.groups
+        record.monitor = .init(pid: spawned.pid, startTime: spawned.startTime)
+        saveRecord()
+        spawned.onExit { [weak self, pid = spawned.pid] _ in
+            // A child that bwrap has not yet reported waits for bwrap forever; only its process group reaches it.
+            if let self, reaper == nil { Glibc.kill(-pid, SIGKILL) }
+            self?.monitorEnded()
         }
         // Every copy of the write end is closed once the program is executed or all processes are dead.
         let watch = EndOfStream { [weak self, spawns] in if self?.spawns == spawns { self?.executed() } }
@@ -257,7 +249,7 @@ final class SandboxedTask: KeptTask {
 
     /// Starts the watchdog, so that the task's files are wiped after its end even if the daemon dies.
     private func startWatchdog() {
-        guard watchdog == nil, let reaper else { return }
+        guard watchdog == nil, let reaper = liveReaper else { return }
         watchdog = Watchdog.spawnWatchdog(for: launch, endingWith: reaper, host)
         record.watchdog = watchdog?.noted
         saveRecord()

@@ -73,8 +73,9 @@ struct cl_spawn_arguments {
     bool dies_with_parent;
 };
 enum cl_step { CL_CLONE = 1, CL_SESSION, CL_DESCRIPTORS, CL_DIRECTORY, CL_EXECUTE };
-// Starts a program in a session of its own. Returns the pid and sets `pidfd`; or a negative errno and sets `step`.
-int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *step);
+// Starts a child that executes a program in a session of its own, without waiting for it. Returns the pid, and sets
+// `pidfd` and `report`: a pipe that ends empty once the program runs, or brings the `cl_step` that failed and its errno.
+int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *report);
 int cl_pidfd_open(int pid);
 int cl_pidfd_signal(int pidfd, int signal);
 // Reaps a child that has ended. 1: `code` exited; 2: killed by signal `code`; 0: still runs; -ECHILD: not ours.
@@ -95,6 +96,8 @@ int cl_enter_own_run(void);
 int cl_bind_read_only(const char *source, const char *target);
 // Core files off, not dumpable, SIGPIPE ignored, umask 077, limits for descriptors and locked memory raised.
 int cl_harden(void);
+// The kernel's ID of the calling thread.
+int cl_thread_id(void);
 // Names a thread; at most 15 bytes.
 void cl_name_thread(unsigned long thread, const char *name);
 // Makes a sealed, unchangeable file in memory; its descriptor is above those that `cl_spawn` gives to a child.

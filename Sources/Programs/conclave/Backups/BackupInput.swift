@@ -10,23 +10,23 @@ import Text
 /// Reads a backup chunk by chunk from a file or standard input, and reads the key or passphrase that opens it.
 final class BackupInput {
     let name: String
-    private let descriptor: Int32
+    private let descriptor: OwnedDescriptor
     private var buffer = [UInt8](repeating: 0, count: 1 << 16)
 
     init(_ path: String) throws(Failure) {
         name = path == "-" ? "standard input" : path.printable
-        descriptor = path == "-" ? STDIN_FILENO : unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw Self.failure("read", name, errno) }
+        let opened: OwnedDescriptor? =
+            path == "-" ? .standardInput : OwnedDescriptor(opened: unsafe open(path, O_RDONLY | O_CLOEXEC))
+        guard let opened else { throw Self.failure("read", name, errno) }
+        descriptor = opened
     }
-
-    deinit { if descriptor > STDERR_FILENO { _ = close(descriptor) } }
 
     /// The next chunk, which is short only at the end; `nil`: end of input.
     func nextChunk() throws(Failure) -> Bytes? {
         var count = 0
         while count < buffer.count {
             let step = unsafe buffer.withUnsafeMutableBytes {
-                unsafe read(descriptor, $0.baseAddress! + count, $0.count - count)
+                unsafe read(descriptor.number, $0.baseAddress! + count, $0.count - count)
             }
             if step == 0 { break }
             if step > 0 { count += step } else if errno != EINTR { throw Self.failure("read", name, errno) }
@@ -125,7 +125,7 @@ final class BackupOutput {
     private var file: (any OpenFile)?
     private var temporary = ""
     /// The descriptor of the device, pipe or standard output.
-    private var stream = STDOUT_FILENO
+    private var stream = OwnedDescriptor.standardOutput
     private(set) var count: UInt64 = 0
     /// Whether the backup goes to a regular file; otherwise only its reader knows whether it is kept.
     private(set) var isFile = true
@@ -134,13 +134,16 @@ final class BackupOutput {
         self.path = try Self.resolveLinks(path)
         self.replaces = replaces
         if path == "-" || Self.isStream(path) {
-            if path != "-" { stream = unsafe open(path, O_WRONLY | O_CLOEXEC) }
-            guard stream >= 0 else { throw BackupInput.failure("write to", path.printable, errno) }
-            guard !Output.isTerminal(stream) else {
+            if path != "-" {
+                let opened = unsafe open(path, O_WRONLY | O_CLOEXEC)
+                guard opened >= 0 else { throw BackupInput.failure("write to", path.printable, errno) }
+                stream = OwnedDescriptor(opened)
+            }
+            guard !Output.isTerminal(stream.number) else {
                 throw Failure(.invalid, "a backup can't be written to a terminal", try: "a file name, or a pipe")
             }
             var status = stat()
-            isFile = unsafe fstat(stream, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+            isFile = unsafe fstat(stream.number, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
             return
         }
         try checkDestination()
@@ -189,7 +192,11 @@ final class BackupOutput {
 
     func writeChunk(_ portion: Bytes) throws(Failure) {
         do throws(SystemError) {
-            if let file { try file.write(portion, at: count) } else { try StandardOutput.write(portion, to: stream) }
+            if let file {
+                try file.write(portion, at: count)
+            } else {
+                try StandardOutput.write(portion, to: stream.number)
+            }
         } catch {
             throw failure(error)
         }
@@ -199,7 +206,9 @@ final class BackupOutput {
     /// Makes the backup durable under its final name.
     func finishBackup() throws(Failure) {
         guard let file else {
-            guard !isFile || fsync(stream) == 0 else { throw BackupInput.failure("write to", path.printable, errno) }
+            guard !isFile || fsync(stream.number) == 0 else {
+                throw BackupInput.failure("write to", path.printable, errno)
+            }
             return
         }
         do throws(SystemError) { try file.sync() } catch { throw failure(error) }

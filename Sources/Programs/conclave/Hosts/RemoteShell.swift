@@ -20,7 +20,7 @@ final class RemoteShell {
     init(config: String?) { options = config.map { ["-F", $0] } ?? [] }
 
     /// Starts a script, through sudo unless ssh logs in as root.
-    func startScript(_ script: String, on host: Host, input: Descriptor? = nil, output: Descriptor? = nil)
+    func startScript(_ script: String, on host: Host, input: OwnedDescriptor? = nil, output: OwnedDescriptor? = nil)
         throws(Failure) -> ChildProgram
     {
         let asRoot = #"[ "$(id -u)" = 0 ] && exec sh -c "$0"; exec sudo -n sh -c "$0""#
@@ -58,21 +58,22 @@ final class RemoteShell {
 
     /// Starts a script that reads a file of this machine.
     func startScript(_ script: String, on host: Host, reading path: String) throws(Failure) -> ChildProgram {
-        let file: Descriptor
+        let file: OwnedDescriptor
         do throws(SystemError) { file = try loop.openFile(path, append: false) } catch {
             throw Failure(.invalid, "can't \(error)")
         }
-        defer { loop.closeDescriptor(file) }
+        defer { file.close() }
         return try startScript(script, on: host, input: file)
     }
 
     /// Calls `body` with the ends of a new pipe, and closes both afterwards.
-    func withPipe<Result>(_ body: (_ read: Descriptor, _ write: Descriptor) throws(Failure) -> Result) throws(Failure)
+    func withPipe<Result>(_ body: (_ read: OwnedDescriptor, _ write: OwnedDescriptor) throws(Failure) -> Result)
+        throws(Failure)
         -> Result
     {
-        let pipe: (read: Descriptor, write: Descriptor)
+        let pipe: (read: OwnedDescriptor, write: OwnedDescriptor)
         do throws(SystemError) { pipe = try loop.openPipe() } catch { throw Failure(.unspecified, "can't \(error)") }
-        defer { [pipe.read, pipe.write].forEach(loop.closeDescriptor) }
+        defer { for end in [pipe.read, pipe.write] { end.close() } }
         return try body(pipe.read, pipe.write)
     }
 }

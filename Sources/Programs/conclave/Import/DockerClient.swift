@@ -15,7 +15,7 @@ struct DockerClient {
 
     /// Runs a command that must succeed, and returns the lines of its output.
     @discardableResult
-    func lines(_ words: [String], input: Descriptor? = nil) throws(Failure) -> [String] {
+    func lines(_ words: [String], input: OwnedDescriptor? = nil) throws(Failure) -> [String] {
         let program = try start(words, input: input, output: nil)
         try awaitSuccess(of: program, words)
         return program.output.utf8.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
@@ -32,15 +32,15 @@ struct DockerClient {
     /// Reads a command's output straight into locked memory; `nil`: there was none.
     func secretOutput(_ words: [String], limit: Int) throws(Failure) -> SecretBox? {
         guard let pipe = try? loop.openPipe() else { throw Self.failure(words, "no pipe can be opened") }
-        defer { loop.closeDescriptor(pipe.read) }
+        defer { pipe.read.close() }
         let program: ChildProgram
         do {
-            defer { loop.closeDescriptor(pipe.write) }
+            defer { pipe.write.close() }
             program = try start(words, input: nil, output: pipe.write)
         }
         var output: SecretBox?
         do throws(SystemError) {
-            if let bytes = try SecretInput.read(pipe.read, limit: limit, subject: "its output") {
+            if let bytes = try SecretInput.read(pipe.read.number, limit: limit, subject: "its output") {
                 output = SecretBox(bytes)
             }
         } catch {
@@ -51,7 +51,9 @@ struct DockerClient {
         return output
     }
 
-    private func start(_ words: [String], input: Descriptor?, output: Descriptor?) throws(Failure) -> ChildProgram {
+    private func start(_ words: [String], input: OwnedDescriptor?, output: OwnedDescriptor?) throws(Failure)
+        -> ChildProgram
+    {
         // The limit is not a timer of the loop, which stands still while a value is read.
         let command = ["timeout", "--foreground", "--kill-after=5", "\(Self.limitSeconds)", "docker"]
         let engine = host.map { ["--host=\($0)"] } ?? []

@@ -88,13 +88,13 @@ struct ExportTask {
     /// Returns the image's ID: given that, Swarm asks no registry.
     private func loadImage() throws(Failure) -> String {
         let loop = node.loop
-        let archive: Descriptor
+        let archive: OwnedDescriptor
         do throws(SystemError) {
             archive = try loop.openFile(try loop.sealProgram(ExportImage.archive, name: "image"), append: false)
         } catch {
             throw Failure(.unspecified, "the task's image can't be made", why: "\(error)")
         }
-        defer { loop.closeDescriptor(archive) }
+        defer { archive.close() }
         return try node.lines(["image", "import", "--change=LABEL \(Self.label)=true", "-"], input: archive).last ?? ""
     }
 

@@ -86,7 +86,7 @@ final class DevCommand {
         let daemon: ChildProgram
         do throws(SystemError) {
             for signal in heededSignals(SIGINT, SIGTERM, SIGHUP) { try loop.onSignal(signal) { isInterrupted = true } }
-            daemon = try ChildProgram(loop, daemonWords, errors: STDERR_FILENO)
+            daemon = try ChildProgram(loop, daemonWords, errors: .standardError)
         } catch {
             throw Failure(.unspecified, "conclaved can't be started", why: "\(error)")
         }

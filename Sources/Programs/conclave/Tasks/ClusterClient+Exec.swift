@@ -84,7 +84,7 @@ extension ClusterClient {
     }
 
     private func readInput(_ stream: UInt32) -> InputPump? {
-        guard let source = try? loop.standardStream(STDIN_FILENO, writes: false) else { return nil }
+        guard let source = try? loop.standardStream(.standardInput, writes: false) else { return nil }
         let pump = InputPump(
             kill: { [self] in
                 connection.sendFrame(.execSignal, stream: stream, ExecSignal { $0.number = UInt32(SIGKILL) }.encoded())
