@@ -10,13 +10,30 @@ package enum ServiceManager {
         _ = send(assignments.joined(separator: "\n"), to: socket)
     }
 
-    /// Shows systemd's watchdog, if there is one, that the loop turns: four times in each of its periods.
-    package static func feedWatchdog(on time: any Time) {
-        guard let period = environmentVariable("WATCHDOG_USEC").flatMap(UInt64.init), period > 0,
+    /// Feeds systemd's watchdog, if there is one, while the loop turns or waits for a disk: a new process would wait for
+    /// the same disk. Called once; lasts as long as the process.
+    ///
+    /// A suspend needs nothing: neither systemd's clock nor that of the loop's timers counts it.
+    package static func feedWatchdog(on loop: Loop) {
+        guard let socket = environmentVariable("NOTIFY_SOCKET"),
+            let period = environmentVariable("WATCHDOG_USEC").flatMap(UInt64.init), period > 0,
             [nil, "\(getpid())"].contains(environmentVariable("WATCHDOG_PID"))
         else { return }
-        notify("WATCHDOG=1")
-        time.after(.microseconds(period / 4)) { feedWatchdog(on: time) }
+        feedWatchdog(at: socket, every: .microseconds(period / 4), on: loop)
+        // Looks more often, since a loop on a slow disk also runs between its waits.
+        let pause = UInt32(min(max(period / 16, 1000), 2_000_000))
+        loop.makeSerial("watchdog", bound: 1).submit(
+            { [waits = loop.diskWaits] () -> Void in
+                while true {
+                    usleep(pause)
+                    if waits.isLoopWaiting { _ = send("WATCHDOG=1", to: socket) }
+                }
+            }, done: { _ in })
+    }
+
+    private static func feedWatchdog(at socket: String, every interval: Duration, on loop: Loop) {
+        _ = send("WATCHDOG=1", to: socket)
+        loop.after(interval) { feedWatchdog(at: socket, every: interval, on: loop) }
     }
 
     /// Whether standard error leads to the journal.

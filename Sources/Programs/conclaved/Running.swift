@@ -102,7 +102,7 @@ final class Running {
             throw Failure(.unspecified, "signal handlers can't be installed", why: "\(error)")
         }
         ServiceManager.notify("READY=1", "STATUS=")
-        ServiceManager.feedWatchdog(on: environment.time)
+        ServiceManager.feedWatchdog(on: environment.loop)
     }
 
     private func reloadSettings() {
