@@ -60,7 +60,7 @@ struct ReadingTests {
         let body = stackBody.with("\(container)/Configs", [["ConfigName": "c", "File": ["Name": "c"]]])
         #expect(try created(body).program.configs.first?.target?.name == "/c")
         #expect(try created(body).shown().at("\(container)/Configs/0/File/Name") == "c")
-        let process = try created(body.with("\(container)/Image", JSON(ImageName.hostProgram)))
+        let process = try created(body.with("\(container)/Image", JSON(hostProgram)))
         #expect(process.task?.container == nil)
         #expect(process.program.configs.first?.target?.name == "c")
     }
@@ -85,7 +85,7 @@ struct ReadingTests {
         let sent: StringMap = [StackLabel.dockerNamespace: "s"]
         let stored = sent.storedLabels(held: nil)
         #expect(stored[StackLabel.namespace] == "s")
-        #expect(stored.apiLabels == sent)
+        #expect(ServiceSpec { $0.labels = stored }.shown().at("Labels") == [StackLabel.dockerNamespace: "s"])
         #expect(sent.storedLabels(held: StringMap()) == sent)
         #expect(StringMap().storedLabels(held: stored) == stored)
     }

@@ -5,6 +5,7 @@ import Wire
 
 let container = "TaskTemplate/ContainerSpec"
 let digest = "sha256:" + String(repeating: "a", count: 64)
+let hostProgram = "conclave.invalid/host-program:latest"
 let front = Network {
     $0.id = NetworkID(high: 7, low: 7)
     $0.spec = NetworkSpec { $0.name = "front" }

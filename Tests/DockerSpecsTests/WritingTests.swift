@@ -11,7 +11,7 @@ struct WritingTests {
         task.status = TaskStatus { $0.state = .running }
         task.networks = [TaskNetwork { ($0.network, $0.address) = (front, front.base + 5) }]
         let json = ShownTask { $0.task = task }.apiJSON(networks: [])
-        #expect(json.at("Spec/ContainerSpec/Image") == JSON(ImageName.hostProgram))
+        #expect(json.at("Spec/ContainerSpec/Image") == JSON(hostProgram))
         #expect(json.at("Slot") == 1)
         #expect(json.at("JobIteration/Index") == 3)
         #expect(json.at("CreatedAt") == "0001-01-01T00:00:00Z")

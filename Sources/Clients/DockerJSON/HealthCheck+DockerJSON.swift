@@ -14,13 +14,4 @@ extension HealthCheck {
         startIntervalMilliseconds = milliseconds("StartInterval")
         retries = UInt32(clamping: given["Retries"]?.integer ?? 0)
     }
-
-    package var dockerJSON: JSON {
-        [
-            "Test": test.dockerJSON, "Interval": JSON(milliseconds: intervalMilliseconds),
-            "Timeout": JSON(milliseconds: timeoutMilliseconds), "Retries": JSON(retries),
-            "StartPeriod": JSON(milliseconds: startPeriodMilliseconds),
-            "StartInterval": JSON(milliseconds: startIntervalMilliseconds),
-        ]
-    }
 }

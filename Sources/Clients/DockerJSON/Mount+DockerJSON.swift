@@ -2,31 +2,6 @@ import Model
 import Text
 import Wire
 
-extension Mount {
-    /// The mount in a service's spec, as the user gave it.
-    package var dockerJSON: JSON {
-        var object: JSONObject = [
-            "Type": .string(type.dockerWord), "Source": .string(source), "Target": .string(target),
-            "ReadOnly": .bool(readOnly),
-        ]
-        if type == .bind, !propagation.isEmpty {
-            object["BindOptions"] = ["Propagation": .string(propagation)]
-        }
-        if type == .volume {
-            object["VolumeOptions"] = [
-                "NoCopy": .bool(noCopy), "Labels": volumeLabels.dockerJSON,
-                "DriverConfig": [
-                    "Name": .string(volumeDriver), "Options": volumeOptions.dockerJSON,
-                ],
-            ]
-        }
-        if type == .tmpfs {
-            object["TmpfsOptions"] = ["SizeBytes": JSON(sizeBytes), "Mode": JSON(mode)]
-        }
-        return .object(object)
-    }
-}
-
 extension MountType {
     package var dockerWord: String {
         switch self {

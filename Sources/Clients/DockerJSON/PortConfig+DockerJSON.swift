@@ -1,23 +1,6 @@
 import Model
-import Text
-
-extension PortConfig {
-    /// As in Docker, a port that has no number yet has no `PublishedPort`.
-    package var dockerJSON: JSON {
-        var object = JSONObject()
-        if !name.isEmpty { object["Name"] = .string(name) }
-        object["Protocol"] = .string(protocolName)
-        object["TargetPort"] = JSON(target)
-        if published != 0 { object["PublishedPort"] = JSON(published) }
-        object["PublishMode"] = .string(isHostMode ? "host" : "ingress")
-        if !address.isEmpty { object["HostIP"] = .string(address) }
-        return .object(object)
-    }
-}
 
 extension [PortConfig] {
-    package var dockerJSON: JSON { .array(map(\.dockerJSON)) }
-
     /// The ports as Docker's tables show them, with neighbours joined: `*:80->80/tcp`, `*:8000-8009->9000-9009/tcp`.
     package var dockerWords: [String] {
         var ranges: [PortRange] = []

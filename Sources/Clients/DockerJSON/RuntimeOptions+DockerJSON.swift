@@ -3,8 +3,6 @@ import Text
 import Wire
 
 extension LogDriver {
-    package var dockerJSON: JSON { ["Name": .string(effectiveName), "Options": options.dockerJSON] }
-
     package var effectiveName: String { name.isEmpty ? "json-file" : name }
 
     /// Why the engine has no output for `service logs`; `nil`: it has. Docker keeps a copy of what it sends elsewhere.
@@ -17,10 +15,25 @@ extension LogDriver {
     }
 }
 
-extension DNSConfig {
-    package var dockerJSON: JSON {
-        ["Nameservers": servers.dockerJSON, "Search": search.dockerJSON, "Options": options.dockerJSON]
+extension ProgramSpec {
+    /// `hosts` as an engine's `ExtraHosts`: each `address name` becomes `name:address`, and other lines are left out.
+    package var engineHostsJSON: JSON {
+        .array(
+            hosts.flatMap { line -> [JSON] in
+                let words = line.split(separator: " ")
+                return words.dropFirst().map { .string("\($0):\(words[0])") }
+            })
     }
+}
+
+extension NetworkAttachment {
+    /// The settings with which an engine connects a container to this network.
+    package var engineEndpointJSON: JSON { ["Aliases": aliases.dockerJSON] }
+}
+
+extension Ulimit {
+    /// The same in a service's spec and in a container's `HostConfig`.
+    package var dockerJSON: JSON { ["Name": .string(name), "Soft": JSON(soft), "Hard": JSON(hard)] }
 }
 
 extension Device {

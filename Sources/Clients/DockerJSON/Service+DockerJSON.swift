@@ -33,7 +33,8 @@ extension Service {
             let network = networks.first { $0.id == held.networkID } ?? Network()
             return ["NetworkID": "\(held.networkID)", "Addr": .string(network.text(ofAddress: held.address))]
         }
-        object["Endpoint"] = ["Spec": current.endpointJSON, "Ports": ports.dockerJSON, "VirtualIPs": .array(addresses)]
+        let endpoint = SpecWriter.inspect.endpointJSON(current)
+        object["Endpoint"] = ["Spec": endpoint, "Ports": ports.dockerJSON, "VirtualIPs": .array(addresses)]
         if current.job != nil {
             object["JobStatus"] = [
                 "JobIteration": ["Index": JSON(jobStatus?.iteration ?? 0)],
@@ -41,55 +42,6 @@ extension Service {
             ]
         }
         return .object(object)
-    }
-}
-
-extension ServiceSpec {
-    package var dockerJSON: JSON {
-        var task = task ?? TaskSpec()
-        if job != nil, task.restart?.condition != RestartCondition.none {
-            task.restart = task.restart ?? RestartPolicy()
-            task.restart?.condition = .onFailure
-        }
-        var object: JSONObject = [
-            "Name": .string(name), "Labels": labels.dockerJSON, "TaskTemplate": task.dockerJSON, "Mode": modeJSON,
-            "UpdateConfig": (update ?? UpdateConfig()).dockerJSON,
-            "RollbackConfig": (rollback ?? UpdateConfig()).dockerJSON, "EndpointSpec": endpointJSON,
-        ]
-        if let job, !job.schedule.isEmpty {
-            object["Schedule"] = [
-                "Cron": .string(job.schedule), "TimeZone": .string(job.timeZone.isEmpty ? "UTC" : job.timeZone),
-                "SkipRunning": .bool(job.skipsWhileRunning),
-            ]
-        }
-        return .object(object)
-    }
-
-    /// The mode as Docker's tables show it, such as `replicated job`.
-    package var modeWords: String { (global == nil ? "replicated" : "global") + (job == nil ? "" : " job") }
-
-    package var modeJSON: JSON {
-        let replicas = replicated?.replicas ?? 0
-        guard let job else { return global == nil ? ["Replicated": ["Replicas": JSON(replicas)]] : ["Global": [:]] }
-        guard global == nil else { return ["GlobalJob": [:]] }
-        let concurrent = job.maxConcurrent == 0 ? replicas : job.maxConcurrent
-        return ["ReplicatedJob": ["MaxConcurrent": JSON(concurrent), "TotalCompletions": JSON(replicas)]]
-    }
-
-    fileprivate var endpointJSON: JSON {
-        ["Mode": .string(usesDNSRoundRobin ? "dnsrr" : "vip"), "Ports": (task?.ports ?? []).dockerJSON]
-    }
-}
-
-extension UpdateConfig {
-    package var dockerJSON: JSON {
-        [
-            "Parallelism": JSON(effectiveParallelism), "Delay": JSON(milliseconds: delayMilliseconds),
-            "FailureAction": .string(failureAction.dockerWord),
-            "Monitor": JSON(milliseconds: effectiveMonitorMilliseconds),
-            "MaxFailureRatio": ratioJSON,
-            "Order": .string(order.dockerWord),
-        ]
     }
 }
 
@@ -105,6 +57,21 @@ extension UpdateStatus {
 }
 
 // MARK: - Words
+
+extension ServiceSpec {
+    /// The mode as Docker's tables show it, such as `replicated job`.
+    package var modeWords: String { (global == nil ? "replicated" : "global") + (job == nil ? "" : " job") }
+}
+
+extension RestartCondition {
+    package var dockerWord: String {
+        switch self {
+        case .none: "none"
+        case .onFailure: "on-failure"
+        default: "any"
+        }
+    }
+}
 
 extension FailureAction {
     package var dockerWord: String {

@@ -27,6 +27,11 @@ extension JSON {
     }
 }
 
+extension UInt64 {
+    /// These milliseconds as a duration of Go.
+    package var inNanoseconds: UInt64 { Swift.min(self, UInt64(Int64.max) / 1_000_000) * 1_000_000 }
+}
+
 extension JSONObject {
     /// The members that every object begins with: its ID, revision, and times of creation and update.
     init(id: String, meta: Meta?) {

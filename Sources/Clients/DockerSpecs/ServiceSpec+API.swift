@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Text
 import Wire

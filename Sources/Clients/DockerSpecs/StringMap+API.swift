@@ -1,16 +1,8 @@
+import DockerJSON
 import Model
 import Wire
 
 extension StringMap {
-    /// The labels as Docker's clients see them: a stack has Docker's label alone, and spellings are hidden.
-    package var apiLabels: StringMap {
-        guard contains(where: { Self.isHidden($0.key) }) else { return self }
-        var shown = StringMap()
-        for (key, value) in pairs where !Self.isHidden(key) { shown[key] = value }
-        if let stack = self[StackLabel.namespace] { shown[StackLabel.dockerNamespace] = stack }
-        return shown
-    }
-
     /// The labels to store for those that a client sent. Docker's label chooses the stack of a new object only.
     ///
     /// - Parameter held: the object's labels; `nil`: it is new.
@@ -27,9 +19,5 @@ extension StringMap {
     init(sorting pairs: [Pair]) {
         self.init()
         for (key, value) in pairs.sorted(by: { String.precedes($0.key, $1.key) }) { self[key] = value }
-    }
-
-    private static func isHidden(_ key: String) -> Bool {
-        key == StackLabel.namespace || key.hasPrefix(Spellings.prefix)
     }
 }

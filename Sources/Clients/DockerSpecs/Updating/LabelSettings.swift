@@ -1,4 +1,5 @@
 import Compose
+import DockerJSON
 import Model
 import Text
 import Wire

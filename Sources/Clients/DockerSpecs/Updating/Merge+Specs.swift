@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Registries
 import Wire

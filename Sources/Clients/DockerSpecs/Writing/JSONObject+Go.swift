@@ -44,11 +44,6 @@ extension JSON {
     static func version(_ index: UInt64) -> JSON { .members { $0.add("Index", index) } }
 }
 
-extension UInt64 {
-    /// These milliseconds as a duration of Go.
-    var inNanoseconds: UInt64 { Swift.min(self, UInt64(Int64.max) / 1_000_000) * 1_000_000 }
-}
-
 extension Timestamp {
     /// The time in the form of RFC 3339; Go's zero time for "never".
     package var apiJSON: JSON { self == .zero ? "0001-01-01T00:00:00Z" : dockerJSON }

@@ -35,6 +35,11 @@ extension Network {
     }
 }
 
+extension [Network] {
+    /// The ID by which Docker's clients know the network with this name, even if it is not in the list.
+    func apiID(ofName name: String) -> String { first { $0.name == name }?.apiID ?? Network.apiID(ofName: name) }
+}
+
 extension ShownNetwork {
     /// The network as Docker's API answers it.
     package var apiJSON: JSON {

@@ -1,6 +1,7 @@
 import DockerJSON
 import Model
 import Text
+import Wire
 
 extension ShownService {
     /// The service as Swarm's API answers it.
@@ -26,8 +27,8 @@ extension ShownService {
         }
         let hasEndpoint = spec.usesDNSRoundRobin || !service.ports.isEmpty || spec.task?.networks.isEmpty == false
         object.add("Endpoint") {
-            $0.append("Spec", hasEndpoint ? spec.apiEndpointJSON : [:])
-            $0.add("Ports", list: service.ports.map(\.apiJSON))
+            $0.append("Spec", hasEndpoint ? SpecWriter.api().endpointJSON(spec) : [:])
+            $0.add("Ports", list: service.ports.map(SpecWriter.api().portJSON))
             $0.add("VirtualIPs", list: addresses)
         }
         if let status = service.updateStatus, status.state != .unspecified {
@@ -53,5 +54,15 @@ extension ShownService {
             }
         }
         return .object(object)
+    }
+}
+
+extension ServiceSpec {
+    /// - Parameter digest: what the spec's image tag has resolved to; empty: nothing yet.
+    func apiJSON(networks: [Network], digest: String, insertsDefaults: Bool) -> JSON {
+        let writer = SpecWriter.api(
+            insertsDefaults: insertsDefaults, spellings: Spellings(in: labels), digest: digest,
+            networkID: networks.apiID(ofName:))
+        return writer.serviceJSON(self)
     }
 }

@@ -9,12 +9,11 @@ extension ShownTask {
     package func apiJSON(networks: [Network]) -> JSON {
         let task = task ?? StoredTask()
         let (spec, status) = (task.spec ?? TaskSpec(), task.status ?? TaskStatus())
-        let writer = SpecWriter(
-            networks: networks, digest: task.imageDigest.isEmpty ? status.fetchedDigest ?? "" : task.imageDigest)
-        let isFromStackFile = spec.container?.labels[StackLabel.dockerNamespace] != nil
+        let digest = task.imageDigest.isEmpty ? status.fetchedDigest ?? "" : task.imageDigest
+        let writer = SpecWriter.api(digest: digest, networkID: networks.apiID(ofName:))
         var object = JSONObject(apiID: task.id.description, meta: task.meta, revision: task.meta?.revision)
         object.append("Labels", [:])
-        object.append("Spec", .object(writer.taskMembers(spec, isFromStackFile: isFromStackFile)))
+        object.append("Spec", writer.taskJSON(spec))
         object.add("ServiceID", task.serviceID.description)
         // Swarm counts a job's slots from 0, and the docker command's progress adds 1.
         object.add("Slot", task.jobIteration > 0 && task.slot > 0 ? task.slot - 1 : task.slot)
@@ -50,7 +49,8 @@ extension ShownTask {
                 $0.append("ExitCode", JSON(status.exitCode ?? 0))
             }
         }
-        object.append("PortStatus", .members { $0.add("Ports", list: task.ports.filter(\.isHostMode).map(\.apiJSON)) })
+        let ports = task.ports.filter(\.isHostMode).map(SpecWriter.api().portJSON)
+        object.append("PortStatus", .members { $0.add("Ports", list: ports) })
         return .object(object)
     }
 }

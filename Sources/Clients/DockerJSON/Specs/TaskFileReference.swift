@@ -2,7 +2,7 @@ import Model
 import Wire
 
 /// A reference to a secret or to a config; Docker's API treats both alike.
-protocol TaskFileReference: Message {
+package protocol TaskFileReference: Message {
     associatedtype Kind
 
     /// `secret` or `config`.
@@ -18,37 +18,37 @@ protocol TaskFileReference: Message {
 }
 
 extension TaskFileReference {
-    /// Docker's JSON has no form for a variable, so its clients never see one.
-    var isVariable: Bool { target?.isVariable == true }
+    /// Docker's API has no form for a variable, so its clients never see one.
+    package var isVariable: Bool { target?.isVariable == true }
 }
 
 extension SecretReference: TaskFileReference {
-    static let kind = "secret"
-    static let tree = FileTree.secrets
-    static let keys = (list: "Secrets", id: "SecretID", name: "SecretName")
+    package static let kind = "secret"
+    package static let tree = FileTree.secrets
+    package static let keys = (list: "Secrets", id: "SecretID", name: "SecretName")
 
-    var id: ID<SecretKind> {
+    package var id: ID<SecretKind> {
         get { secretID }
         set { secretID = newValue }
     }
 
-    var name: String {
+    package var name: String {
         get { secretName }
         set { secretName = newValue }
     }
 }
 
 extension ConfigReference: TaskFileReference {
-    static let kind = "config"
-    static let tree = FileTree.configs
-    static let keys = (list: "Configs", id: "ConfigID", name: "ConfigName")
+    package static let kind = "config"
+    package static let tree = FileTree.configs
+    package static let keys = (list: "Configs", id: "ConfigID", name: "ConfigName")
 
-    var id: ID<ConfigKind> {
+    package var id: ID<ConfigKind> {
         get { configID }
         set { configID = newValue }
     }
 
-    var name: String {
+    package var name: String {
         get { configName }
         set { configName = newValue }
     }

@@ -5,7 +5,7 @@ extension ImageName {
     package static let hostProgram = "conclave.invalid/host-program:latest"
 
     /// The name without its digest, as the docker command rewrites it before every update.
-    var familiarTagged: ImageName {
+    package var familiarTagged: ImageName {
         var name = self
         for usual in ["index.\(Self.usualRegistry)/", "\(Self.usualRegistry)/"] where repository.hasPrefix(usual) {
             name.repository.removeFirst(usual.count)
@@ -19,7 +19,7 @@ extension ImageName {
     }
 
     /// Whether this names a spec's image, with or without the digest that the cluster found for it.
-    func means(_ image: String, resolvedTo found: String = "") -> Bool {
+    package func means(_ image: String, resolvedTo found: String = "") -> Bool {
         let held = ImageName(image)
         return familiarTagged == held.familiarTagged
             && (digest == held.digest || held.digest == nil && !found.isEmpty && digest == found)
