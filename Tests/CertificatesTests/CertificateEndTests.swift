@@ -25,6 +25,13 @@ import Testing
         #expect(days(names) == expected)
     }
 
+    @Test(arguments: [("site.crt middle.crt", 170), ("root.crt plain.crt plain.key", 20), ("root.crt named.crt", 10)])
+    func `the warning begins thirty days before the end, or for the last third of a certificate's life`(
+        names: String, expected: Int64
+    ) {
+        #expect(Samples.days(until: CertificateEnd.findWarning(in: Samples.value(names))) == expected)
+    }
+
     @Test(arguments: ["site.der", "site.trusted", "chain.p7", "chain.p7der", "site.cms", "site.key site.csr site.crt"])
     func `each encoding is read`(names: String) { #expect(days(names) == 300) }
 

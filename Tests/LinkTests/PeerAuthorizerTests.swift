@@ -259,7 +259,7 @@ extension PeerAuthorizerTests {
         bench.rows[guest.row.id]?.roleSince = Index(9)
         #expect(try bench.review(verdict) == .demote)
         bench.rows[guest.row.id] = nil
-        #expect(try bench.review(verdict) == .close("this node was removed from the cluster"))
+        #expect(try bench.review(verdict) == .close("this node was removed from the cluster", .nodeRemoved))
     }
 
     @Test func `a worker's channel does not become a manager's with a promotion`() throws {

@@ -11,6 +11,23 @@ package enum CertificateEnd {
 
     package static func find(in content: Bytes) -> Int64? { end(of: KeyMaterial(content)) }
 
+    /// From when the end is warned of: 30 days before a certificate ends, or for the last third of a shorter life.
+    package static func findWarning(in content: UnsafeRawBufferPointer) -> Int64? {
+        warning(of: KeyMaterial(unsafe ByteWindow(content)))
+    }
+
+    package static func findWarning(in content: Bytes) -> Int64? { warning(of: KeyMaterial(content)) }
+
+    private static let longestWarning: Int64 = 30 * 86_400 * 1_000_000_000
+
+    private static func warning(of material: KeyMaterial) -> Int64? {
+        guard end(of: material) != nil else { return nil }
+        return Chains(material).score { certificate in
+            let end = max(certificate.end, 0)
+            return end - min((end - min(max(certificate.start, 0), end)) / 3, longestWarning)
+        }
+    }
+
     private static func end(of material: KeyMaterial) -> Int64? {
         guard !material.certificates.isEmpty, let end = Chains(material).score(by: \.end), end < .max else {
             return nil

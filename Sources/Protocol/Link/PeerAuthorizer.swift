@@ -62,7 +62,7 @@ package struct PeerAuthorizer {
         case demote
         /// The channel ends without a complaint: the peer can dial again once this table has caught up.
         case postpone
-        case close(String)
+        case close(String, FailureReason = .unspecified)
     }
 
     private let own: NodeIdentity
@@ -159,7 +159,7 @@ package struct PeerAuthorizer {
             }
             admission.isProvisional = false
         }
-        guard let row else { return .close(Failure.nodeRemoved.message) }
+        guard let row else { return .close(Failure.nodeRemoved.message, .nodeRemoved) }
         return admission.role == .manager && Self.role(of: peer, row) != .manager ? .demote : .keep(admission)
     }
 }

@@ -8,6 +8,7 @@ extension TaskStatus {
         var status = self
         status.message = message.abridged
         status.error = error.abridged
+        status.recordedFault = recordedFault?.bounded
         status.folder = folder?.bounded
         status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
         status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
@@ -22,16 +23,21 @@ extension TaskStatus {
 
 extension Failure {
     /// The failure as a daemon sends or remembers it: a few KiB at most, whatever it quotes.
-    package var bounded: Failure { Failure(code, message.abridged, why: why.abridged, try: advice.abridged) }
+    package var bounded: Failure {
+        Failure(code, message.abridged, why: why.abridged, try: advice.abridged)
+            .because(recordedReason, subject: subject.abridged)
+    }
 }
 
 extension String {
     /// The text cut to `Limits.sentenceBytes`. The middle is dropped, since a verdict often follows a long quotation.
-    package var abridged: String {
-        guard utf8.count > Limits.sentenceBytes else { return self }
-        let end = utf8.suffix(Limits.sentenceBytes / 4).drop(while: UTF8.isContinuation)
+    package var abridged: String { abridged(to: Limits.sentenceBytes) }
+
+    func abridged(to bytes: Int) -> String {
+        guard utf8.count > bytes else { return self }
+        let end = utf8.suffix(bytes / 4).drop(while: UTF8.isContinuation)
         let rest = "…" + String(decoding: end, as: UTF8.self)
-        return prefix(bytes: Limits.sentenceBytes - rest.utf8.count) + rest
+        return prefix(bytes: bytes - rest.utf8.count) + rest
     }
 
     /// The longest prefix of whole scalars that has at most `count` bytes.
@@ -43,16 +49,5 @@ extension String {
             return left >= 0
         }
         return String(scalars)
-    }
-}
-
-extension String {
-    /// The reason why a task, a check or a hook failed, without the output that follows how its program ended. That
-    /// output may quote a secret, so only administrators see it (V1).
-    package var withoutProgramOutput: String {
-        let parts = split(separator: ":", omittingEmptySubsequences: false)
-        let endings: Set<Substring> = ["exit", "signal", "took"]
-        let last = parts.firstIndex { !endings.isDisjoint(with: $0.split(separator: " ")) }
-        return parts[...(last ?? parts.count - 1)].joined(separator: ":")
     }
 }

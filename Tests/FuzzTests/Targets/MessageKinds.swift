@@ -15,7 +15,7 @@ extension MessageKind {
         .of(RemoveService.self), .of(AddNode.self), .of(UpdateNode.self), .of(RemoveNode.self),
         .of(NodeObservation.self), .of(ObserveNodes.self), .of(ApproveMember.self), .of(TaskChange.self),
         .of(UpdateProgress.self), .of(ImagePin.self), .of(ChangeTasks.self), .of(RotateToken.self), .of(Outcome.self),
-        .of(Proposal.self),
+        .of(Proposal.self), .of(Fault.self), .of(Problem.self), .of(ProblemObject.self), .of(Acceptance.self),
         .of(Reply.self), .of(Joined.self), .of(ShownToken.self), .of(MemberStatus.self), .of(ClusterStatus.self),
         .of(ShownNode.self), .of(NodeList.self), .of(ShownSecret.self), .of(SecretList.self), .of(ShownConfig.self),
         .of(ConfigList.self), .of(ShownService.self), .of(ServiceList.self), .of(ShownTask.self), .of(TaskList.self),

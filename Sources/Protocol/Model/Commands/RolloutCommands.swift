@@ -17,6 +17,8 @@ public struct RolloutProgress: Message {
     public var message = ""
     public var troubles: [TaskTrouble] = []
     public var unreachable: [TaskTrouble] = []
+    /// `message` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -33,6 +35,7 @@ public struct RolloutProgress: Message {
         try coder.string(7, "message", &message)
         try coder.messages(8, "troubles", &troubles)
         try coder.messages(9, "unreachable", &unreachable)
+        try coder.message(10, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -73,6 +76,8 @@ public struct HookResult: Message {
     public var error = ""
     /// The hook's login was refused. Level 9.
     public var refused = false
+    /// `error` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -85,6 +90,7 @@ public struct HookResult: Message {
         try coder.uint64(3, "since", &since)
         try coder.string(4, "error", &error)
         try coder.bool(5, "refused", &refused)
+        try coder.message(6, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

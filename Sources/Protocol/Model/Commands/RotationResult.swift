@@ -20,6 +20,8 @@ public struct RotationResult: Message {
     public var error = ""
     /// The driver's login was refused.
     public var refused = false
+    /// `error` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -36,6 +38,7 @@ public struct RotationResult: Message {
         try coder.string(7, "warning", &warning)
         try coder.string(8, "error", &error)
         try coder.bool(9, "refused", &refused)
+        try coder.message(10, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

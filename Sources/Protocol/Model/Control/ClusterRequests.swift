@@ -150,6 +150,10 @@ public struct ChangeCluster: Message {
     public var auditDays: UInt32 = 0
     /// A node, which may have been removed, whose versions are marked as exposed; nothing else changes. Level 6.
     public var compromised = ""
+    /// A problem to accept; nothing else changes. Level 11.
+    public var accept: Acceptance?
+    /// An acceptance to withdraw; nothing else changes. Level 11.
+    public var reopen: Acceptance?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -168,6 +172,8 @@ public struct ChangeCluster: Message {
         try coder.bytes(9, "unlocked", &unlocked)
         try coder.uint32(10, "audit_days", &auditDays)
         try coder.string(11, "compromised", &compromised)
+        try coder.message(12, "accept", &accept)
+        try coder.message(13, "reopen", &reopen)
         try coder.unknown(&unknown)
     }
 }

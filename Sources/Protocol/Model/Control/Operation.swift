@@ -218,9 +218,9 @@ extension Operation {
         case .deleteConfig: Row(.leader, .changes, .remove, .config)
 
         case .listGrants(let list): Row(.leader, .lists(list), .view, .grant, level: FeatureLevel.consumers)
-        case .putService(let put) where put.spec?.isGrant == true:
+        case .putService(let put) where put.spec?.kind == .grant:
             Row(.leader, .changes, .create, .grant, level: FeatureLevel.consumers)
-        case .replaceService(let replace) where replace.spec?.isGrant == true:
+        case .replaceService(let replace) where replace.spec?.kind == .grant:
             Row(.leader, .changes, .update, .grant, level: FeatureLevel.consumers)
         case .deleteGrant: Row(.leader, .changes, .remove, .grant, level: FeatureLevel.consumers)
         case .listTasks(let list) where !list.grants.isEmpty:
@@ -259,7 +259,9 @@ extension ListObjects {
 }
 
 extension ChangeCluster {
-    fileprivate var level: UInt32? { compromised.isEmpty ? nil : FeatureLevel.sets }
+    fileprivate var level: UInt32? {
+        accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets
+    }
 }
 
 extension Driver {

@@ -260,6 +260,14 @@ public struct ClusterStatus: Message {
     public var settings: ClusterSpec?
     /// The cluster's metadata; only from a manager.
     public var meta: Meta?
+    /// All that is wrong, the most urgent first; at most 32 of one code.
+    public var recordedProblems: [Problem] = []
+    /// False: the sender is older than level 11, and has only `warnings` and `careful`.
+    public var listsProblems = false
+    /// How many problems the list has no room for.
+    public var omittedProblems: UInt64 = 0
+    /// From the leader; also those whose problem is absent now.
+    public var acceptances: [Acceptance] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -302,6 +310,10 @@ public struct ClusterStatus: Message {
         try coder.message(33, "counts", &counts)
         try coder.message(34, "settings", &settings)
         try coder.message(35, "meta", &meta)
+        try coder.messages(36, "problems", &recordedProblems)
+        try coder.bool(37, "lists_problems", &listsProblems)
+        try coder.uint64(38, "omitted_problems", &omittedProblems)
+        try coder.messages(39, "acceptances", &acceptances)
         try coder.unknown(&unknown)
     }
 }

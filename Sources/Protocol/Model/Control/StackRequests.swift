@@ -86,6 +86,7 @@ public struct DeployStack: Message {
 package func naming<Value>(piece: String, _ body: () throws(Failure) -> Value) throws(Failure) -> Value {
     do throws(Failure) { return try body() } catch {
         var failure = error
+        // A message that begins with the piece's name need not repeat it.
         if !failure.message.hasPrefix("\(piece) ") { failure.message = "\(piece): \(failure.message)" }
         throw failure
     }

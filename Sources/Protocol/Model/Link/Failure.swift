@@ -73,6 +73,10 @@ public struct Failure: Message, Error {
     public var why = ""
     /// The suggested next step; empty: nothing helps.
     public var advice = ""
+    /// The exact cause; unspecified: the code says all that programs need.
+    public var recordedReason = FailureReason.unspecified
+    /// What the request has named, if the reason mentions it.
+    public var subject = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -91,6 +95,8 @@ public struct Failure: Message, Error {
         try coder.string(2, "message", &message)
         try coder.string(3, "why", &why)
         try coder.string(4, "advice", &advice)
+        try coder.enumeration(5, "reason", &recordedReason)
+        try coder.string(6, "subject", &subject)
         try coder.unknown(&unknown)
     }
 }
@@ -99,19 +105,21 @@ public struct Failure: Message, Error {
 
 extension Failure {
     package static let notLeader = Failure(.notLeader, "this manager is not the leader")
-    /// Nodes compare a goodbye's `message` with this one: `proto/README.md` §2.2.
+    /// Earlier releases compare a goodbye's `message` with this one: `proto/README.md` §2.2.
     package static let nodeRemoved = Failure(
         .unavailable, "this node was removed from the cluster",
-        try: "conclave swarm leave, which stops its tasks and erases its state; then it can join again")
+        try: "conclave swarm leave, which stops its tasks and erases its state; then it can join again"
+    ).because(.nodeRemoved)
     package static let managerStops = Failure(.unavailable, "the manager is stopping")
     package static let keysAreMissing = Failure(
         .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")
     package static let locked = Failure(
         .locked, "Swarm is encrypted and needs to be unlocked before it can be used.",
         try: "\"conclave swarm unlock\" to unlock it")
-    /// A manager is locked, and expects its peers to unlock it. Clients compare `why`: `proto/README.md` §8.1.
+    /// A manager is locked, and expects its peers to unlock it. Earlier clients compare `why`: `proto/README.md` §8.1.
     package static let askingPeers = Failure(
-        .locked, locked.message, why: "this manager is asking the other managers to unlock it", try: locked.advice)
+        .locked, locked.message, why: "this manager is asking the other managers to unlock it", try: locked.advice
+    ).because(.askingPeers)
     /// The daemon's reply does not match the request.
     package static let unexpected = Failure(
         .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")
@@ -121,9 +129,4 @@ extension Failure {
             .unknownOutcome, "it is not known whether this was done", why: why,
             try: "check the current state before you retry")
     }
-}
-
-extension Failure {
-    /// Whether a change was refused because another one came first. Every release words that alike.
-    package var isOfStaleRevision: Bool { why.hasPrefix("it is at revision") }
 }

@@ -79,10 +79,3 @@ public struct BackupRecord: Message {
         try coder.unknown(&unknown)
     }
 }
-
-extension BackupRecord {
-    /// The warning of `status` while the last stored backup lacks the cluster's present keys.
-    package static let outdatedWarning =
-        "the last backup can't take the workers back, since keys were rotated or a manager left after it: "
-        + "conclave backup create"
-}

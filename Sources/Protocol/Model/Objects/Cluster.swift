@@ -154,6 +154,8 @@ public struct Cluster: Message {
     public var lock: LockPolicy?
     /// The entry that last added or removed a manager.
     public var managersRevision = Index.zero
+    /// The problems that operators have accepted, oldest first. Level 11.
+    public var acceptances: [Acceptance] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -180,6 +182,7 @@ public struct Cluster: Message {
         try coder.messages(17, "roots", &roots)
         try coder.message(18, "lock", &lock)
         try coder.uint64(19, "managers_revision", &managersRevision)
+        try coder.messages(20, "acceptances", &acceptances)
         try coder.unknown(&unknown)
     }
 }

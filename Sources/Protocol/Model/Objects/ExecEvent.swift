@@ -14,7 +14,7 @@ package enum ExecEvent: Hashable, Sendable {
     case failed(code: Int32, reason: String)
     /// The task could not be reached, which says nothing about its health: its engine does not answer, it is paused, or
     /// the node lacks memory.
-    case unreachable(reason: String)
+    case unreachable(reason: Fault)
 }
 
 extension ExecEvent {

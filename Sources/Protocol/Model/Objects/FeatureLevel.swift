@@ -3,11 +3,11 @@
 /// Level 2 renews certificates and rotates keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
 /// user IDs of the first release's services, level 6 keeps sets together, level 7 has networks, ports and jobs,
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
-/// and level 10 protects the tasks that a paused update has left.
+/// level 10 protects the tasks that a paused update has left, and level 11 has reason codes and accepted problems.
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 10
+    package static let own: UInt32 = 11
     /// The lowest level at which this version works together with earlier ones during an upgrade.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
@@ -25,4 +25,6 @@ package enum FeatureLevel {
     package static let gateway: UInt32 = 9
     /// A paused update keeps its way back, and is not resumed by scaling down.
     package static let pausedUpdates: UInt32 = 10
+    /// Faults beside the texts of failures, accepted problems, and a certificate's own life.
+    package static let problems: UInt32 = 11
 }

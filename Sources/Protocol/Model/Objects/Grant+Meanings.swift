@@ -20,32 +20,12 @@ package enum GrantLimits {
 
 extension GrantSpec {
     package static let runner = "grant"
-    /// No service's name has a colon, so this gives grants a name space of their own.
-    package static let prefix = "grant:"
-}
-
-extension String {
-    /// `db` for `grant:db`; `nil` for the name of a service.
-    package var grantName: String? { hasPrefix(GrantSpec.prefix) ? String(dropFirst(GrantSpec.prefix.count)) : nil }
-
-    /// `service web` or `grant db`, for a `Service.name`.
-    package var asServiceOrGrant: String { grantName.map { "grant \($0)" } ?? "service \(self)" }
-}
-
-extension ServiceSpec {
-    package var isGrant: Bool { task?.grant != nil }
-    /// The name among services and grants together.
-    package var qualifiedName: String { isGrant ? GrantSpec.prefix + name : name }
-}
-
-extension Service {
-    package var isGrant: Bool { spec?.isGrant == true }
 }
 
 extension StoredTask {
-    /// Whether the task is a folder of a grant; also known for a task without its spec.
-    package var isOfGrant: Bool { serviceName.utf8.starts(with: GrantSpec.prefix.utf8) }
-    package var grantPosition: GrantPosition? { serviceName.grantName.map { GrantPosition(grant: $0, volume: volume) } }
+    package var grantPosition: GrantPosition? {
+        kind == .grant ? GrantPosition(grant: workload.name, volume: volume) : nil
+    }
 
     /// `grant:db.NODE`, or `grant:db@VOLUME.NODE`.
     var folderName: String { "\(serviceName)\(volume.isEmpty ? "" : "@")\(volume).\(boundNode.short)" }
@@ -117,6 +97,7 @@ extension FolderStatus {
         // The counts of all folders are added up.
         status.count = min(count, UInt64(UInt32.max))
         status.failure = failure.prefix(bytes: Limits.sentenceBytes / 2)
+        status.recordedFault = recordedFault?.bounded
         status.failedWith = failedWith.prefix(GrantLimits.listed).map { given in
             var version = SourceVersion(given.source, given.version)
             version.attempt = given.attempt

@@ -76,6 +76,8 @@ public struct FolderStatus: Message {
     public var failedWith: [SourceVersion] = []
     /// The grant's spec revision at that failure.
     public var failedRevision = Index.zero
+    /// `failure` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -89,6 +91,7 @@ public struct FolderStatus: Message {
         try coder.string(4, "failure", &failure)
         try coder.messages(5, "failed_with", &failedWith)
         try coder.uint64(6, "failed_revision", &failedRevision)
+        try coder.message(7, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

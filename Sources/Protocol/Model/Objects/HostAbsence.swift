@@ -1,4 +1,4 @@
-// What nodes and tasks say of a host that goes away and returns. The messages are part of the protocol.
+// What nodes and tasks say of a host that goes away and returns.
 
 extension Node {
     package var isShuttingDown: Bool { description?.isShuttingDown == true }
@@ -11,13 +11,10 @@ extension Node {
 }
 
 extension TaskStatus {
-    package static let hostShutDownMessage = "the node's host was shut down"
-    package static let hostRestartedMessage = "the node's host was restarted"
-    package static let takenBackMessage = "taken back from a node that was down"
 
     /// Whether the program had started, and its host's shutdown or crash ended it. Its exit code then means nothing.
     package var endedWithHost: Bool {
-        state == .shutdown && (message == Self.hostShutDownMessage || message == Self.hostRestartedMessage)
+        state == .shutdown && (reason == .hostShutDown || reason == .hostRestarted)
     }
 }
 
@@ -28,5 +25,5 @@ extension StoredTask {
     }
 
     /// Whether the task was orphaned once, and counts again since its node returned.
-    package var isTakenBack: Bool { state == .assigned && status?.message == TaskStatus.takenBackMessage }
+    package var isTakenBack: Bool { state == .assigned && status?.reason == .takenBack }
 }

@@ -10,7 +10,7 @@ extension Config {
 
 extension Service {
     /// For a grant: `grant:` and its name.
-    public var name: String { spec?.qualifiedName ?? "" }
+    public var name: String { spec?.workload.storedName ?? "" }
     /// Whether there is a previous spec and everything that it names still exists.
     package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
 }
@@ -42,7 +42,7 @@ extension StoredTask {
     /// a node.
     @inlinable package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
     /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
-    public var name: String { isOfGrant ? folderName : "\(serviceName).\(position)" }
+    public var name: String { kind == .grant ? folderName : "\(serviceName).\(position)" }
     /// The part of the name behind the dot: the slot, or the node of a global service's task.
     package var position: String { slot > 0 ? "\(slot)" : boundNode.description }
 

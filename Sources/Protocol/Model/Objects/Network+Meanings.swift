@@ -109,8 +109,3 @@ extension NetworkRow {
         }
     }
 }
-
-extension TaskStatus {
-    /// The message of a running task that leaves names and ports, and is stopped next.
-    package static let leavingMessage = "leaving names and ports"
-}

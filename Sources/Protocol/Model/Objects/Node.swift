@@ -52,6 +52,8 @@ public struct NodeDescription: Message {
     public var userIDs: UInt32 = 0
     /// The feature level of the node's program; 0: below 9.
     public var level: UInt32 = 0
+    /// What fails on the node now: its engine, its disk, its networks. From level 11 on.
+    public var recordedFaults: [Fault] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -74,6 +76,7 @@ public struct NodeDescription: Message {
         try coder.bool(13, "is_shutting_down", &isShuttingDown)
         try coder.uint32(14, "user_ids", &userIDs)
         try coder.uint32(15, "level", &level)
+        try coder.messages(16, "faults", &recordedFaults)
         try coder.unknown(&unknown)
     }
 }

@@ -21,12 +21,12 @@ extension RolloutState {
     }
 }
 
-extension Rollout {
-    /// The message of a rollout that is rolled back because a user asked for the old version.
-    package static let askedBack = "the completed version was asked for again"
+extension Fault {
+    /// Why a rollout is rolled back when a user asks for the old version. Earlier releases compare the text.
+    package static let askedBack = Fault(.askedBack, text: "the completed version was asked for again")
+}
 
-    /// How the reason of a failure begins if the task failed to return to the completed version.
-    package static let failedBack = "while rolling back"
+extension Rollout {
 
     /// The names of the first secrets and configs, for people.
     public var name: String {
@@ -110,20 +110,37 @@ extension DeliveryStage {
 }
 
 extension HeldVersion {
-    package var failureText: String { output.isEmpty ? error : "\(error): \(output)" }
 
     /// The version in the task's file, and what has gone wrong: `v1, refused v2`.
     package var holdingText: String {
         guard shown != 0 else { return "none yet" }
+        if obstacle != nil { return "v\(shown), and waits for its node" }
         if stage != .failed { return "v\(shown)" }
+        let reason = fault?.reason
         if shown != version {
-            return "v\(shown), \(error.hasPrefix("verify") ? "refused" : "could not take") v\(version)"
+            return "v\(shown), \(reason == .verifyFailed ? "refused" : "could not take") v\(version)"
         }
-        return "v\(shown), but its \(error.hasPrefix("verify") ? "verify" : "on-change") failed"
+        return "v\(shown), but its \(reason == .verifyFailed ? "verify" : "on-change") failed"
     }
 
     /// Whether `version` has come as far as `level`. A program that started with it needs no notice.
     public func hasReached(_ level: DeliveryStage) -> Bool {
         stage != .failed && (stage.rawValue >= level.rawValue || atStart)
     }
+}
+
+extension Rollout {
+    /// Whether a task failed to return to the completed version.
+    package var hasFailedBack: Bool { troubles.contains { $0.fault?.reason == .rollbackFailed } }
+
+    /// What has become of a rollout that was taken back.
+    package var failureText: String {
+        guard spec?.rollback == true else { return "\(name) was rolled back" }
+        let kept = steps.prefix(3).map { steps.count == 1 ? "v\($0.from)" : "\($0.name) v\($0.from)" }
+        return "the rollback of \(name) failed; \(kept.joined(separator: ", ")) stay\(steps.count == 1 ? "s" : "")"
+    }
+}
+
+extension UpdateStatus {
+    package var isPaused: Bool { state == .paused || state == .rollbackPaused }
 }

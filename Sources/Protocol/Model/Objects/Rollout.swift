@@ -226,6 +226,8 @@ public struct TaskTrouble: Message {
     public var node = ""
     /// At most 1,024 bytes.
     public var reason = ""
+    /// `reason` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -236,6 +238,7 @@ public struct TaskTrouble: Message {
         try coder.string(1, "task", &task)
         try coder.string(2, "node", &node)
         try coder.string(3, "reason", &reason)
+        try coder.message(4, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -264,6 +267,8 @@ public struct Rollout: Message {
     public var troubles: [TaskTrouble] = []
     /// The first 16 tasks that were lost with their nodes, and may still run with either version.
     public var unreachable: [TaskTrouble] = []
+    /// `message` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -284,6 +289,7 @@ public struct Rollout: Message {
         try coder.bool(11, "reaches_all", &reachesAll)
         try coder.messages(12, "troubles", &troubles)
         try coder.messages(13, "unreachable", &unreachable)
+        try coder.message(14, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

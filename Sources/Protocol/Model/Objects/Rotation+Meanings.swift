@@ -78,7 +78,9 @@ extension Secret {
     package func isRenewedInTime(at time: Timestamp) -> Bool {
         guard renewalTime != nil, let version = self[version: completed] else { return false }
         // Not by `renewalTime`, which moves on while a source gives nothing newer.
-        let due = version.created.twoThirds(to: version.expires)
+        var due = version.created.twoThirds(to: version.expires)
+        // A source that has just given a chain near its end will give the same one again.
+        if version.certificateWarning != .zero, version.certificateWarning < version.created { due = .zero }
         return time < min(due.adding(milliseconds: RotationStatus.graceMilliseconds), version.expires)
     }
 

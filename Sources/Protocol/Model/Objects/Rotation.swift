@@ -57,6 +57,10 @@ public struct RotationStatus: Message {
     public var warning = ""
     /// How values are generated without a driver.
     public var recipe = ""
+    /// `error` in its parts; absent below level 11.
+    public var recordedFault: Fault?
+    /// `warning` in its parts; absent below level 11.
+    public var recordedWarning: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -76,6 +80,8 @@ public struct RotationStatus: Message {
         try coder.string(10, "error", &error)
         try coder.string(11, "warning", &warning)
         try coder.string(12, "recipe", &recipe)
+        try coder.message(13, "fault", &recordedFault)
+        try coder.message(14, "warning_fault", &recordedWarning)
         try coder.unknown(&unknown)
     }
 }

@@ -84,6 +84,8 @@ public struct StoredVersion: Message {
     public var template: TemplateNames?
     /// Absent unless a driver gave the value.
     public var obtained: Obtained?
+    /// From when the end of the version's certificates is warned of, by their own lives; 0: not known. Level 11.
+    public var certificateWarning = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -107,6 +109,7 @@ public struct StoredVersion: Message {
         try coder.uint64(14, "replaced", &replaced)
         try coder.message(15, "obtained", &obtained)
         try coder.message(20, "template", &template)
+        try coder.uint64(21, "certificate_warning", &certificateWarning)
         try coder.unknown(&unknown)
     }
 }

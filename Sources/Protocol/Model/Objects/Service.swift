@@ -111,6 +111,8 @@ public struct UpdateStatus: Message {
     /// 0: not yet.
     public var completed = Timestamp.zero
     public var message = ""
+    /// `message` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -122,6 +124,7 @@ public struct UpdateStatus: Message {
         try coder.uint64(2, "started", &started)
         try coder.uint64(3, "completed", &completed)
         try coder.string(4, "message", &message)
+        try coder.message(5, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

@@ -91,6 +91,10 @@ package enum StoreLimits {
     package static let filledTogetherBytes = 1 << 19
     /// A node's description: all of it is kept in the log and in every manager's memory.
     package static let descriptionBytes = 16_384
+    /// Accepted problems, which are a part of the cluster's row.
+    package static let acceptances = 256
+    /// The problems of one code in a status, which must fit into one message.
+    package static let problemsPerCode = 32
 
     /// A service's spec: two specs and a status must fit in one record, and one filled-in spec in a message.
     package static let specBytes = 1 << 20

@@ -25,6 +25,10 @@ public struct TaskStatus: Message {
     public var imageWarning = ""
     /// For a grant's task; absent: its node does not know the consumers yet.
     public var folder: FolderStatus?
+    /// `error` in its parts; absent below level 11.
+    public var recordedFault: Fault?
+    /// The code of `message`.
+    public var recordedReason = StatusReason.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -44,6 +48,8 @@ public struct TaskStatus: Message {
         try coder.bool(10, "image_fetched", &imageFetched)
         try coder.string(11, "image_warning", &imageWarning)
         try coder.message(12, "folder", &folder)
+        try coder.message(13, "fault", &recordedFault)
+        try coder.enumeration(14, "reason", &recordedReason)
         try coder.unknown(&unknown)
     }
 }

@@ -2,9 +2,9 @@
 package enum TaskEvent: Hashable, Sendable {
     /// The task runs; `pid` is the program's own process.
     case started(pid: Int32)
-    /// The task ran and ended. `code` is as a shell reports it, or -1 when unknown. `reason` is empty, or the cause
-    /// ("killed for memory").
-    case ended(code: Int32, reason: String)
+    /// The task ran and ended. `code` is as a shell reports it, or -1 when unknown. The text of `reason` is empty, or the
+    /// cause ("killed for memory").
+    case ended(code: Int32, reason: Fault)
     /// The task never ran.
-    case failed(reason: String)
+    case failed(reason: Fault)
 }

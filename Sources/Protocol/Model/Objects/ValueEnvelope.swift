@@ -24,6 +24,8 @@ package struct ValueEnvelope: Message {
     package var publicKey = Bytes()
     /// Present if the value is a template.
     package var template: TemplateNames?
+    /// From when `certificate_end` is warned of, by the certificates' own lives; 0: not known.
+    package var certificateWarning = Timestamp.zero
     package var unknown = UnknownFields()
 
     package static let suite1: UInt32 = 1
@@ -43,6 +45,7 @@ package struct ValueEnvelope: Message {
         try coder.uint64(34, "certificate_end", &certificateEnd)
         try coder.bytes(35, "public_key", &publicKey)
         try coder.message(40, "template", &template)
+        try coder.uint64(41, "certificate_warning", &certificateWarning)
         try coder.unknown(&unknown)
     }
 }

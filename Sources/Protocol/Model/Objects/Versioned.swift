@@ -47,9 +47,11 @@ extension Versioned {
 }
 
 extension StoredVersion {
-    /// From when the version's end is warned of: 30 days before it, or for the last third of a shorter life.
+    /// From when the version's end is warned of: 30 days before it, or for the last third of a shorter life. A
+    /// certificate's life begins when it becomes valid, and any other value's when it is stored.
     public var warnsFrom: Timestamp? {
         guard expires != .zero else { return nil }
+        if certificateWarning != .zero { return certificateWarning }
         let life = expires.rawValue - min(created, expires).rawValue
         return Timestamp(rawValue: expires.rawValue - min(life / 3, Timestamp(seconds: 30 * 86_400).rawValue))
     }

@@ -41,6 +41,8 @@ public struct HookStatus: Message {
     /// `retire` waits for the tasks that were created before this entry and are told of no change; 0: it does not.
     /// Level 6.
     public var keptUntil = Index.zero
+    /// `error` in its parts; absent below level 11.
+    public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -53,6 +55,7 @@ public struct HookStatus: Message {
         try coder.uint64(3, "retire_after", &retireAfter)
         try coder.string(4, "error", &error)
         try coder.uint64(5, "kept_until", &keptUntil)
+        try coder.message(6, "fault", &recordedFault)
         try coder.unknown(&unknown)
     }
 }

@@ -222,7 +222,7 @@ public struct HeldVersion: Message {
     /// The task's program started with `version`.
     public var atStart = false
     /// The end of the last command's output, without values.
-    public var output = ""
+    public var commandOutput = ProgramOutput()
     /// This time and the next three are by the node's clock; 0: not reached.
     public var delivered = Timestamp.zero
     public var verified = Timestamp.zero
@@ -230,6 +230,8 @@ public struct HeldVersion: Message {
     public var notified = Timestamp.zero
     /// The file shows `version` filled in.
     public var isTemplate = false
+    /// `error` in its parts. Beside a stage other than failed: why the node can't go on for now.
+    public var recordedFault: Fault?
 
     @inlinable
     public init() {}
@@ -247,12 +249,13 @@ public struct HeldVersion: Message {
         try coder.uint64(9, "attempt", &attempt)
         try coder.bool(10, "confirmed", &confirmed)
         try coder.bool(11, "at_start", &atStart)
-        try coder.string(12, "output", &output)
+        try coder.string(12, "output", &commandOutput.text)
         try coder.uint64(13, "delivered", &delivered)
         try coder.uint64(14, "verified", &verified)
         try coder.uint64(15, "swapped", &swapped)
         try coder.uint64(16, "notified", &notified)
         try coder.bool(20, "is_template", &isTemplate)
+        try coder.message(21, "fault", &recordedFault)
         coder.dropUnknown()
     }
 }

@@ -1,0 +1,64 @@
+import Wire
+
+/// Why a task, a version or a node has failed, as far as programs tell the causes apart.
+@frozen
+public struct FaultReason: WireEnum {
+    public var rawValue: Int32
+    @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
+    @inlinable public static var unspecified: FaultReason { FaultReason(rawValue: 0) }
+    /// The task's health check failed.
+    public static let unhealthy = FaultReason(rawValue: 1)
+    /// The program was ended by SIGHUP.
+    public static let hangUp = FaultReason(rawValue: 2)
+    /// A verification refused the version.
+    public static let verifyFailed = FaultReason(rawValue: 3)
+    /// The task could not be told of the version.
+    public static let onChangeFailed = FaultReason(rawValue: 4)
+    /// The task's files can't be written again, and stay as they are.
+    public static let filesKept = FaultReason(rawValue: 5)
+    /// A user asked for the completed version again.
+    public static let askedBack = FaultReason(rawValue: 6)
+    /// A task did not return to the completed version.
+    public static let rollbackFailed = FaultReason(rawValue: 7)
+    /// A node that could take the task has no container engine.
+    public static let noContainerRunner = FaultReason(rawValue: 8)
+    /// The node's container engine does not answer, or starts no container.
+    public static let engineFailed = FaultReason(rawValue: 16)
+    /// The node's disk or run directory is full, or refuses writes.
+    public static let diskFailed = FaultReason(rawValue: 17)
+    /// The node can't connect tasks to networks.
+    public static let networkFailed = FaultReason(rawValue: 18)
+    /// The node lacks memory, processes or descriptors, or can't reach into the task.
+    public static let hostFailed = FaultReason(rawValue: 19)
+    /// The node's tunnel gets no answer from another node.
+    public static let peerSilent = FaultReason(rawValue: 32)
+    /// The node can't open the published port in `subject`.
+    public static let portRefused = FaultReason(rawValue: 33)
+    /// The node can't set up one of its links or settings.
+    public static let linkFailed = FaultReason(rawValue: 34)
+    public static let names: [(Int32, String)] = [
+        (0, "FAULT_REASON_UNSPECIFIED"),
+        (1, "FAULT_REASON_UNHEALTHY"),
+        (2, "FAULT_REASON_HANG_UP"),
+        (3, "FAULT_REASON_VERIFY_FAILED"),
+        (4, "FAULT_REASON_ON_CHANGE_FAILED"),
+        (5, "FAULT_REASON_FILES_KEPT"),
+        (6, "FAULT_REASON_ASKED_BACK"),
+        (7, "FAULT_REASON_ROLLBACK_FAILED"),
+        (8, "FAULT_REASON_NO_CONTAINER_RUNNER"),
+        (16, "FAULT_REASON_ENGINE_FAILED"),
+        (17, "FAULT_REASON_DISK_FAILED"),
+        (18, "FAULT_REASON_NETWORK_FAILED"),
+        (19, "FAULT_REASON_HOST_FAILED"),
+        (32, "FAULT_REASON_PEER_SILENT"),
+        (33, "FAULT_REASON_PORT_REFUSED"),
+        (34, "FAULT_REASON_LINK_FAILED"),
+    ]
+}
+
+extension FaultReason {
+    /// Whether the node is to blame. Such a fault is no verdict on a value or a spec.
+    package var isOfNode: Bool { [.engineFailed, .diskFailed, .networkFailed, .hostFailed].contains(self) }
+}
+
+extension FaultReason: Hashable {}

@@ -1,0 +1,43 @@
+/// What a user's program has printed, or what an engine has said about a user's command.
+///
+/// It may quote a secret, so only administrators see it (V1). It is no `String`: a log line, an audit record or a page of
+/// the console can't take it, and interpolation leaves it out.
+@frozen
+public struct ProgramOutput: Hashable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral {
+    @usableFromInline var text: String
+
+    @inlinable
+    public init(_ text: String = "") { self.text = text }
+
+    public init(stringLiteral text: String) { self.text = text }
+
+    public var isEmpty: Bool { text.isEmpty }
+    public var description: String { "" }
+
+    /// The text itself, for an administrator's terminal.
+    public var revealed: String { text }
+
+    /// This output, and then another.
+    package func followed(by other: ProgramOutput) -> ProgramOutput {
+        ProgramOutput([text, other.text].filter { !$0.isEmpty }.joined(separator: ": "))
+    }
+
+    /// The output of a driver or hook, whose lines `why: …` and `try: …` were joined by spaces: the cause, and the advice.
+    package var causeAndAdvice: (cause: ProgramOutput, advice: ProgramOutput) {
+        let words = text.split(separator: " ")
+        let end = words.lastIndex(of: "try:") ?? words.endIndex
+        let causes = words[..<end].split(separator: "why:" as Substring).map { $0.joined(separator: " ") }
+        return (
+            ProgramOutput(causes.joined(separator: ": ")),
+            ProgramOutput(words[end...].dropFirst().joined(separator: " "))
+        )
+    }
+}
+
+extension HeldVersion {
+    @available(*, deprecated, message: "use commandOutput, which keeps the text out of logs")
+    public var output: String {
+        get { commandOutput.text }
+        set { commandOutput.text = newValue }
+    }
+}

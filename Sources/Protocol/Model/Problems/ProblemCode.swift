@@ -1,0 +1,64 @@
+/// The kinds of problems. A code never changes its meaning; `Manual.docc/Users/Monitoring/Problems.md` explains each.
+package enum ProblemCode: String, CaseIterable, Sendable {
+    case daemonDown = "daemon-down"
+    case notInCluster = "not-in-cluster"
+    case nodeRemoved = "node-removed"
+    case managerLocked = "manager-locked"
+    case noLeader = "no-leader"
+    case safeMode = "safe-mode"
+    case promotionFailed = "promotion-failed"
+    case purgeDelayed = "purge-delayed"
+    case managerUnreachable = "manager-unreachable"
+    case managerDiskFull = "manager-disk-full"
+    case managerRecovering = "manager-recovering"
+    case nodeDown = "node-down"
+    case nodeAwaitsApproval = "node-awaits-approval"
+    case nodeCertificateLate = "node-certificate-late"
+    case nodeClockWrong = "node-clock-wrong"
+    case nodeUsers = "node-users"
+    case engineDown = "engine-down"
+    case nodeDiskFailed = "node-disk-failed"
+    case nodeNetworkFailed = "node-network-failed"
+    case nodePortRefused = "node-port-refused"
+    case nodeLacksNetworks = "node-lacks-networks"
+    case networkLocal = "network-local"
+    case serviceBelowReplicas = "service-below-replicas"
+    case updatePaused = "update-paused"
+    case jobFailed = "job-failed"
+    case grantFolderFailed = "grant-folder-failed"
+    case grantNeedsUpgrade = "grant-needs-upgrade"
+    case valueExpiring = "value-expiring"
+    case valueExpired = "value-expired"
+    case rolloutPaused = "rollout-paused"
+    case rollbackFailed = "rollback-failed"
+    case tasksBehind = "tasks-behind"
+    case retireFailed = "retire-failed"
+    case credentialKept = "credential-kept"
+    case versionsKept = "versions-kept"
+    case rotationFailed = "rotation-failed"
+    case rotationOverdue = "rotation-overdue"
+    case rotationRemark = "rotation-remark"
+    case auditFull = "audit-full"
+    case backupOutdated = "backup-outdated"
+    case unlockKeyUnseen = "unlock-key-unseen"
+    case unclassified
+
+    package var severity: Severity {
+        switch self {
+        case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
+            .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
+            .serviceBelowReplicas, .grantFolderFailed, .valueExpired:
+            .critical
+        case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
+            .nodeUsers, .nodeLacksNetworks, .networkLocal, .updatePaused, .jobFailed, .grantNeedsUpgrade,
+            .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
+            .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
+            .unlockKeyUnseen, .unclassified:
+            .warning
+        }
+    }
+
+    /// Whether the problem is the state of the daemon that was asked. Other fields of a status than its warnings have
+    /// always told that, and no other daemon knows it, so it can't be accepted.
+    package var isStateOfDaemon: Bool { [.daemonDown, .notInCluster, .managerLocked, .noLeader].contains(self) }
+}

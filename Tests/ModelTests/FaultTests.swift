@@ -1,0 +1,79 @@
+import Model
+import Testing
+import Wire
+
+struct FaultTests {
+    @Test func `a program's output is left out of every interpolation, whatever the text says`() {
+        let fault = Fault(text: "the check is unhappy", output: "hunter2")
+        #expect("\(fault) \(fault.output) \([fault]) \(fault.prefixed("a: "))".contains("hunter2") == false)
+        var status = TaskStatus()
+        status.fault = fault
+        #expect(status.error == "the check is unhappy: hunter2" && status.fault == fault)
+    }
+
+    @Test func `below level 11 the store keeps a command's text as it is, and no fault`() {
+        var (progress, rollout) = (RolloutProgress(), Rollout())
+        progress.fault = Fault(text: String(repeating: "x", count: 900), output: "out")
+        rollout.storeFault(of: progress, level: 10)
+        #expect(rollout.message == progress.message && rollout.recordedFault == nil)
+        rollout.storeFault(of: progress, level: 11)
+        #expect(rollout.message == progress.message && rollout.recordedFault?.output == "out")
+    }
+
+    @Test(arguments: [
+        ("verify failed: the container engine does not answer: connect: refused", FaultReason.engineFailed),
+        ("verify failed: exit code 1: the container engine does not answer", .verifyFailed),
+        ("write /s/note: No space left on device", .diskFailed), ("task: non-zero exit (129)", .hangUp),
+        ("while rolling back: on-change failed: exit code 1", .rollbackFailed), ("no such image", .unspecified),
+        ("the completed version was asked for again", .askedBack),
+    ])
+    func `the texts of earlier releases get their reasons`(text: String, reason: FaultReason) {
+        #expect(TaskStatus { $0.error = text }.fault?.reason == reason)
+    }
+
+    @Test func `an earlier node's description and failures are translated`() {
+        var description = NodeDescription {
+            $0.attributes = ["engine": "/run/docker.sock", "container-unavailable": "away"]
+        }
+        description.network = NodeNetwork {
+            $0.problems = ["port 80/tcp is taken by a program of the host, so service a does not answer there"]
+        }
+        #expect(
+            description.faults.map(\.reason) == [.portRefused, .engineFailed]
+                && description.faults[0].subject == "80/tcp")
+        #expect(Failure(.conflict, "no", why: "it is at revision 5; you read revision 4").reason == .staleRevision)
+        #expect(Failure(.denied, "this node was removed from the cluster").reason == .nodeRemoved)
+        #expect(TaskStatus { $0.message = "leaving names and ports" }.reason == .leaving)
+    }
+
+    @Test func `the texts that earlier releases compare stay as they are`() {
+        #expect(
+            Problem.backupOutdated.warning
+                == "the last backup can't take the workers back, since keys were rotated or a manager left after it: "
+                + "conclave backup create")
+        #expect(
+            [StatusReason.hostShutDown, .hostRestarted, .takenBack].map(\.message) == [
+                "the node's host was shut down", "the node's host was restarted",
+                "taken back from a node that was down",
+            ])
+    }
+
+    @Test func `an earlier leader's warnings become problems, and stay warnings`() {
+        var status = ClusterStatus { ($0.role, $0.leader) = (.manager, MemberID(rawValue: 1)) }
+        status.warnings = ["the hook failed: exit code 1: hunter2", Problem.backupOutdated.warning]
+        let warnings = status.warnings
+        #expect(status.problems.map(\.knownCode) == [.unclassified, .backupOutdated])
+        #expect(status.problems[0].sentence == "the hook failed: exit code 1")
+        status.addProblems([], acceptances: [])
+        #expect(status.warnings == warnings)
+    }
+
+    @Test func `accepted problems give way to open ones of their code, and are no warnings`() {
+        let all = (1...40).map { Problem(.nodeDown, ProblemObject("node", "n\($0)", id: "\($0)"), "n\($0) is down") }
+        var status = ClusterStatus()
+        status.addProblems(
+            all, acceptances: all.dropLast().map { one in Acceptance { ($0.code, $0.object) = (one.code, one.object) } }
+        )
+        #expect(status.warnings == ["n40 is down"] && status.problems.count == 32 && status.omittedProblems == 8)
+    }
+}
