@@ -20,5 +20,5 @@ func `a service is told of nodes that can't show its verify the new files`(shows
     spec.task?.program?.reaction = Reaction { $0.verify = [check] }
     let command = Command.createService(CreateService { ($0.id, $0.spec) = (ServiceID(high: 7, low: 1), spec) })
     let (after, changes) = try hand.store.previewing(Proposal(command, at: .zero), sealed: [])
-    #expect(after.caveats(of: changes).contains("the verify of service web finds new files only in") == isTold)
+    #expect(Caveats(after).text(of: changes).contains("the verify of service web finds new files only in") == isTold)
 }

@@ -29,7 +29,7 @@ import Wire
         var hand = Hand()
         #expect(hand.secret("db").version == 1)
         let outcome = hand.secret("DB")
-        #expect(outcome.failure == Failure(.conflict, "secret DB already exists"))
+        #expect(outcome.failure == Failure(.conflict, "secret DB already exists").because(.nameTaken))
         #expect(hand.config("db").failure == nil)
         #expect(hand.service(hand.spec("web")).failure == nil)
         #expect(
@@ -78,7 +78,7 @@ import Wire
         _ = hand.service(hand.spec("web", [hand.reference("db")]))
         #expect(
             hand.removeSecret("db").failure
-                == Failure(.conflict, "secret 'db' is in use by the following service: web"))
+                == Failure(.conflict, "secret 'db' is in use by the following service: web").because(.inUse))
         _ = hand.service(hand.spec("app", [hand.reference("db")]))
         #expect(
             hand.removeSecret("db").failure?.message == "secret 'db' is in use by the following services: app, web")
@@ -213,6 +213,8 @@ import Wire
         #expect(throws: Failure(.invalid, "secret \(id.short) is ambiguous (2 matches found)", try: ids)) {
             try hand.store.findSecret(id.short)
         }
-        #expect(throws: Failure(.notFound, "secret nope not found")) { try hand.store.findSecret("nope") }
+        #expect(throws: Failure(.notFound, "secret nope not found").because(.noSuchObject)) {
+            try hand.store.findSecret("nope")
+        }
     }
 }

@@ -17,10 +17,12 @@ import Wire
         node.description = NodeDescription()
         node.status = NodeStatus { $0.state = .down }
         store.put(node, at)
-        #expect(store.nodeWarnings.isEmpty && store.condition(of: node.id)?.isDown == true)
+        #expect(
+            ProblemFinder(store, at: .zero).problems.map(\.knownCode) == [.nodeDown]
+                && store.condition(of: node.id)?.isDown == true)
         store.removeObject(node, at)
         #expect(store.condition(of: node.id)?.isDown == nil)
-        #expect(before.nodeWarnings == ["node w1: swap is on"])
+        #expect(ProblemFinder(before, at: .zero).problems.map(\.sentence) == ["node w1: swap is on"])
         #expect(before.condition(of: node.id)?.isDown == false)
     }
 

@@ -32,7 +32,7 @@ extension Hand {
         let before = store.index
         let command = try JobAdmission(store, zones: OneZone(), at: Timestamp(seconds: 1000)).admitCommand(asked)
         if let failure = run(command).failure { throw failure }
-        return store.caveats(of: Array(store.changes(after: before) ?? []))
+        return Caveats(store).text(of: Array(store.changes(after: before) ?? []))
     }
 
     /// Reads the spec, changes it and sends it back, as `service update` does.

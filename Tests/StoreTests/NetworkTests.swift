@@ -150,12 +150,16 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         _ = hand.update("web", hand.container("web", in: ["shop"], ports: [port(80)]))
         let local = try hand.newTask(of: "web")
         #expect(local?.networks.map(\.network?.name) == [Network.ingressName])
-        #expect(hand.store.networkWarnings.first?.contains("conclave network move shop") == true)
+        #expect(
+            ProblemFinder(hand.store, at: .zero).networkProblems.first?.warning.contains("conclave network move shop")
+                == true)
         #expect(hand.network("shop").failure?.code == .conflict)
         var move = MoveNetwork { $0.name = "shop" }
         move.id = NetworkID(high: 6, low: 99)
         #expect(hand.run(.moveNetwork(move)).failure == nil)
-        #expect(hand.store.allServices.map(\.virtualAddresses.count) == [1, 1] && hand.store.networkWarnings.isEmpty)
+        #expect(
+            hand.store.allServices.map(\.virtualAddresses.count) == [1, 1]
+                && ProblemFinder(hand.store, at: .zero).networkProblems.isEmpty)
         #expect(try !hand.store.findService("web").isRun(by: #require(local), nil))
     }
 

@@ -29,9 +29,9 @@ import Wire
     @Test func `creating the same secret or config twice is a conflict`() {
         var hand = Hand()
         #expect(hand.secret("db").failure == nil)
-        #expect(hand.secret("db").failure == Failure(.conflict, "secret db already exists"))
+        #expect(hand.secret("db").failure == Failure(.conflict, "secret db already exists").because(.nameTaken))
         #expect(hand.config("db").failure == nil)
-        #expect(hand.config("db").failure == Failure(.conflict, "config db already exists"))
+        #expect(hand.config("db").failure == Failure(.conflict, "config db already exists").because(.nameTaken))
     }
 
     @Test func `a secret's labels can change, but its name can't`() throws {
@@ -70,11 +70,11 @@ import Wire
         remove.id = config.id
         #expect(
             hand.run(.removeConfig(remove)).failure
-                == Failure(.conflict, "config 'conf' is in use by the following services: a, b"))
+                == Failure(.conflict, "config 'conf' is in use by the following services: a, b").because(.inUse))
         _ = hand.removeService("a")
         #expect(
             hand.run(.removeConfig(remove)).failure
-                == Failure(.conflict, "config 'conf' is in use by the following service: b"))
+                == Failure(.conflict, "config 'conf' is in use by the following service: b").because(.inUse))
         _ = hand.removeService("b")
         #expect(hand.run(.removeConfig(remove)).failure == nil)
         #expect(hand.run(.removeConfig(remove)).failure?.code == .notFound)

@@ -27,7 +27,7 @@ import Wire
         var (hand, loader) = (hand, StoreLoader())
         for piece in pieces(hand.store) { try loader.loadPortion(piece.bytes) }
         hand.store = try loader.finishLoading()
-        #expect(hand.store.dueRotations(at: .zero).map(\.version) == [1])
+        #expect(hand.store.rotationRules.dueRotations(at: .zero).map(\.version) == [1])
         let failures = ["admin", "db", "admin"].map { hand.removeSecret($0).failure?.message }
         #expect(failures == ["secret 'admin' is in use as a seed of: db", nil, nil])
         #expect(hand.store.secrets.isEmpty)
@@ -49,7 +49,9 @@ import Wire
         secret.versions = [StoredVersion { ($0.number, $0.obtained) = (1, Obtained { $0.handle = "user" }) }]
         secret.standing = Standing { $0.completed = 1 }
         store.putSilently(secret)
-        store.warnOfRestoredCredentials()
-        #expect(store.rotationWarnings(at: .zero).map { $0.hasSuffix("conclave secret rotate db") } == [true])
+        store.rotationRules.warnOfRestoredCredentials()
+        #expect(
+            ProblemFinder(store, at: .zero).rotationProblems.map { $0.sentence.hasSuffix("conclave secret rotate db") }
+                == [true])
     }
 }

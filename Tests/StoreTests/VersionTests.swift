@@ -249,7 +249,7 @@ func `a version that is completed as it is stored equals one that is rolled out 
         var (one, other) = (hand.store, hand.store)
         let outcome = try one.updateSecret(command, at)
         let update = try other.changeSecret(command, at)
-        let expected = other.rollOut(update, change, ReplicatedStore.successOutcome(command.id, at), at)
+        let expected = other.rolloutRules.rollOut(update, change, ReplicatedStore.successOutcome(command.id, at), at)
         #expect(outcome == expected && one.changes == other.changes && one.allSecrets == other.allSecrets)
         #expect(one.weight == other.weight && one.releasableSources == other.releasableSources)
         hand.run(.updateSecret(command), sealed: sealed)

@@ -18,7 +18,8 @@ enum Names {
             throw Failure(
                 .invalid,
                 "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be "
-                    + "[a-zA-Z0-9]")
+                    + "[a-zA-Z0-9]"
+            ).because(.invalidName)
         }
     }
 

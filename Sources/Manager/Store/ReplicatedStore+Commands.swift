@@ -9,7 +9,9 @@ import Wire
 extension ReplicatedStore {
     mutating func executeCommand(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
         if case .bootstrap(let command) = command { return try bootstrap(command, at) }
-        guard statedLevel != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
+        guard statedLevel != nil else {
+            throw Failure(.unavailable, "This node is not part of a swarm").because(.notInCluster)
+        }
         switch command {
         case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
         case .createSecret(let command): return try create(command, at)
@@ -18,9 +20,9 @@ extension ReplicatedStore {
         case .createConfig(let command): return try create(command, at)
         case .removeConfig(let command): return try remove(command, at)
         case .updateConfig(let command): return try updateConfig(command, at)
-        case .steerRollout(let command): return try steerRollout(command, at)
+        case .steerRollout(let command): return try rolloutRules.steerRollout(command, at)
         case .hookResult(let command): return recordHookResult(command, at)
-        case .rotationResult(let command): return try recordRotation(command, at)
+        case .rotationResult(let command): return try rotationRules.recordRotation(command, at)
         case .createService(let command): return try createService(command, at)
         case .updateService(let command): return try updateService(command, at)
         case .removeService(let command): return try removeService(command, at)
@@ -39,6 +41,8 @@ extension ReplicatedStore {
         case .noteBackup(let command): return try recordBackup(command, at)
         case .renewNode(let command): return try renewNode(command, at)
         case .turnKeys(let command): return try turnKeys(command, at)
+        case .changeCluster(let command) where command.concernsProblem && at.level >= FeatureLevel.problems:
+            return try changeAcceptances(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
         case .raiseLevel(let command): return try raiseLevel(command, at)
         case .recordExec: return Outcome { $0.revision = at.index }
@@ -57,51 +61,51 @@ extension ReplicatedStore {
         case .bootstrap(let bootstrap):
             return AuditRecord("cluster.create", at, detail: "on \(bootstrap.node?.name ?? "")")
         case .createSecret(let create):
-            return auditRecord("secret.create", .secret(create.id), at, else: create.spec?.name)
+            return auditRecord("create", .secret(create.id), at, else: create.spec?.name)
         case .updateSecret(let update) where update.change?.retire == true && at.level >= FeatureLevel.sets:
-            return auditRecord("secret.retire", .secret(update.id), at)
+            return auditRecord("retire", .secret(update.id), at)
         case .updateSecret(let update) where update.change?.rotate == true && at.level >= FeatureLevel.drivers:
-            return auditRecord("secret.rotate", .secret(update.id), at)
+            return auditRecord("rotate", .secret(update.id), at)
         case .rotationResult(let result):
-            return outcome.version == 0 ? nil : auditRecord("secret.update", .secret(result.secretID), at, version)
+            return outcome.version == 0 ? nil : auditRecord("update", .secret(result.secretID), at, version)
         case .updateSecret(let update):
             return auditRecord(
-                update.change?.rollback == true ? "secret.rollback" : "secret.update", .secret(update.id), at, version)
-        case .removeSecret(let remove): return auditRecord("secret.remove", .secret(remove.id), at)
+                update.change?.rollback == true ? "rollback" : "update", .secret(update.id), at, version)
+        case .removeSecret(let remove): return auditRecord("remove", .secret(remove.id), at)
         case .createConfig(let create):
-            return auditRecord("config.create", .config(create.id), at, else: create.spec?.name)
+            return auditRecord("create", .config(create.id), at, else: create.spec?.name)
         case .updateConfig(let update):
             return auditRecord(
-                update.change?.rollback == true ? "config.rollback" : "config.update", .config(update.id), at, version)
-        case .removeConfig(let remove): return auditRecord("config.remove", .config(remove.id), at)
+                update.change?.rollback == true ? "rollback" : "update", .config(update.id), at, version)
+        case .removeConfig(let remove): return auditRecord("remove", .config(remove.id), at)
         case .createService(let create):
-            let name = at.level >= FeatureLevel.consumers ? create.spec?.qualifiedName : create.spec?.name
-            return auditRecord("service.create", .service(create.id), at, usedSecrets(create.id), else: name)
+            let name = at.level >= FeatureLevel.consumers ? create.spec?.workload.storedName : create.spec?.name
+            return auditRecord("create", .service(create.id), at, usedSecrets(create.id), else: name)
         case .updateService(let update):
             return auditRecord(
-                update.rollback ? "service.rollback" : "service.update", .service(update.id), at, usedSecrets(update.id)
+                update.rollback ? "rollback" : "update", .service(update.id), at, usedSecrets(update.id)
             )
-        case .removeService(let remove): return auditRecord("service.remove", .service(remove.id), at)
+        case .removeService(let remove): return auditRecord("remove", .service(remove.id), at)
         case .createNetwork(let create):
-            return auditRecord("network.create", .network(create.id), at, else: create.spec?.name)
+            return auditRecord("create", .network(create.id), at, else: create.spec?.name)
         case .moveNetwork(let move):
-            return auditRecord("network.move", .network(network(named: move.name)?.id ?? .none), at, else: move.name)
-        case .removeNetwork(let remove): return auditRecord("network.remove", .network(remove.id), at)
+            return auditRecord("move", .network(network(named: move.name)?.id ?? .none), at, else: move.name)
+        case .removeNetwork(let remove): return auditRecord("remove", .network(remove.id), at)
         case .publishStack(let publish):
             return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
         case .steerRollout(let steer):
             let verb = steer.action == .pause ? "pause" : steer.action == .abort ? "abort" : "resume"
-            return auditRecord("rollout.\(verb)", .rollout(steer.id), at)
-        case .recordExec(let exec): return auditRecord("task.exec", .task(exec.taskID), at, exec.program)
+            return auditRecord(verb, .rollout(steer.id), at)
+        case .recordExec(let exec): return auditRecord("exec", .task(exec.taskID), at, exec.program)
         case .addNode(let add):
             let detail = "as \(Self.word(add.node?.spec?.role)), token \(add.token.short)"
-            return auditRecord("node.join", .node(add.node?.id ?? .none), at, detail)
+            return auditRecord("join", .node(add.node?.id ?? .none), at, detail)
         case .updateNode(let update):
             guard at.actor?.kind != .cluster else { return nil }
             return auditRecord(
-                update.approve ? "node.approve" : "node.update", .node(update.id), at, Self.detail(update.spec))
+                update.approve ? "approve" : "update", .node(update.id), at, Self.detail(update.spec))
         case .removeNode(let remove):
-            return auditRecord("node.remove", .node(remove.id), at, remove.force ? "by force" : "")
+            return auditRecord("remove", .node(remove.id), at, remove.force ? "by force" : "")
         case .rotateToken(let rotate):
             let token = rotate.token ?? JoinToken()
             return AuditRecord(
@@ -112,8 +116,13 @@ extension ReplicatedStore {
             return AuditRecord("backup.\(verb)", at)
         case .turnKeys(let turn):
             return turn.activated == 0 ? nil : AuditRecord("keys.rotate", at, detail: "epoch \(turn.activated)")
+        case .changeCluster(let change) where change.concernsProblem && at.level >= FeatureLevel.problems:
+            let problem = change.accept ?? change.reopen ?? Acceptance()
+            return AuditRecord(
+                change.accept == nil ? "problem.reopen" : "problem.accept", at, name: problem.code,
+                detail: [problem.object?.text ?? "", problem.note].filter { !$0.isEmpty }.joined(separator: ": "))
         case .changeCluster(let change) where change.unlocked != .none:
-            return auditRecord("node.unlock", .node(change.unlocked), at)
+            return auditRecord("unlock", .node(change.unlocked), at)
         case .changeCluster(let change) where !change.compromised.isEmpty && at.level >= FeatureLevel.sets:
             return AuditRecord("node.compromised", at, name: change.compromised)
         case .changeCluster(let change): return AuditRecord("cluster.update", at, detail: Self.detail(change))

@@ -104,7 +104,7 @@ extension ReplicatedStore {
         let numbers = nodes.values.map(\.networkNumber).filter { $0 != 0 }
         guard Set(numbers).count == numbers.count else { return "A1: two nodes have one number" }
         for (id, service) in services {
-            for port in service.ports where holder(of: port, besides: id) != nil {
+            for port in service.ports where addressRules.holder(of: port, besides: id) != nil {
                 return "A2: port \(port.publishedText) of service \(id) is another's"
             }
         }

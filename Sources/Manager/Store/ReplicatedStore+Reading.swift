@@ -26,7 +26,12 @@ extension ReplicatedStore {
     /// Whether a node was ever promoted or demoted; much cheaper than its row.
     package func hasChangedRole(_ node: NodeID) -> Bool { nodes.read(node) { $0.roleSince != .zero } ?? false }
 
-    /// The nodes that report warnings or problems of their networks, by ID.
+    /// The reported fault that keeps a node from running a task of `spec`; cheap for a sound node.
+    package func fault(of node: NodeID, hindering spec: @autoclosure () -> TaskSpec?) -> Fault? {
+        indexes.nodes.troubled[node] == nil ? nil : nodes.shared(node)?.value.fault(hindering: spec())
+    }
+
+    /// The nodes that are down, wait for approval, or report warnings or faults, by ID.
     var troubledNodes: some Sequence<Node> { indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] } }
 
     /// The global services and grants, by ID.
@@ -172,9 +177,11 @@ extension ReplicatedStore {
     }
 
     package func findService(_ reference: String) throws(Failure) -> Service {
-        if let id = ServiceID(reference), let found = services[id], !found.isGrant { return found }
-        if let id = indexes.services.byName[reference.folded], let found = services[id], !found.isGrant { return found }
-        return try findByPrefix("service", reference, services) { !$0.isGrant }
+        if let id = ServiceID(reference), let found = services[id], found.kind != .grant { return found }
+        if let id = indexes.services.byName[reference.folded], let found = services[id], found.kind != .grant {
+            return found
+        }
+        return try findByPrefix("service", reference, services) { $0.kind != .grant }
     }
 
     /// The rows with this name, ignoring case, by ID: a manager that joined again leaves its old row behind.
@@ -230,7 +237,7 @@ extension ReplicatedStore {
     private func missingTask(_ reference: String) -> Failure? {
         let stem = reference[..<(reference.lastIndex(of: ".") ?? reference.endIndex)]
         guard let id = indexes.services.byName[reference.folded] ?? indexes.services.byName[stem.folded],
-            services[id]?.isGrant == false, let service = services[id]?.spec?.name
+            services[id]?.kind ?? .grant != .grant, let service = services[id]?.spec?.name
         else { return nil }
         let names = Set(tasks(of: id).filter(\.isActive).map(\.name)).sorted { $0.precedesNaturally($1) }
         let list = names.prefix(5).joined(separator: ", ") + (names.count > 5 ? ", …" : "")
@@ -238,7 +245,8 @@ extension ReplicatedStore {
         return Failure(
             .notFound, "task \(reference) not found",
             why: "service \(service) has " + (names.isEmpty ? "no running task" : "\(count): \(list)"),
-            try: names.first.map { "name one of them, such as \($0)" } ?? "conclave service ps \(service)")
+            try: names.first.map { "name one of them, such as \($0)" } ?? "conclave service ps \(service)"
+        ).because(.noSuchObject)
     }
 
     /// The one object whose ID begins with `reference` or is among `named`.
@@ -261,7 +269,7 @@ extension ReplicatedStore {
             throw Failure(ambiguous: kind, reference, ids: found.sorted().map(\.description))
         }
         guard let id = found.first, let object = map[id] else {
-            throw Failure(.notFound, "\(kind) \(reference) not found")
+            throw Failure(.notFound, "\(kind) \(reference) not found").because(.noSuchObject)
         }
         return object
     }

@@ -43,6 +43,13 @@ extension ReplicatedStore {
         }
     }
 
+    /// Changes a secret or config; with `at` it gets a new revision, and watchers are told.
+    mutating func amend(_ source: Source, _ at: ApplyContext? = nil, _ edit: (inout any Versioned) -> Void) {
+        guard var object = versioned(source) else { return }
+        edit(&object)
+        putVersioned(object, at)
+    }
+
     /// Removes the stored object with the key of `object`, updates the indexes, and notifies the watchers.
     mutating func removeObject<Object: StoredObject>(_ object: Object, _ at: ApplyContext) {
         // The caller may have changed its copy, and the indexes hold the stored one.

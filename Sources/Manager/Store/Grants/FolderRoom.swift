@@ -9,7 +9,7 @@ package struct FolderRoom {
 
     /// - Parameter tasks: all tasks of the node.
     package init(beside tasks: [StoredTask]) {
-        for task in tasks where task.isOfGrant { countFolder(of: task.spec) }
+        for task in tasks where task.kind == .grant { countFolder(of: task.spec) }
     }
 
     package var isFull: Bool { min(folders, files, bytes) <= 0 }

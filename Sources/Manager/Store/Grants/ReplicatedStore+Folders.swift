@@ -7,19 +7,20 @@ extension ReplicatedStore {
     func folderVerdict(of sources: Set<Source>, by task: StoredTask, _ status: TaskStatus, ledger: [HeldVersion])
         -> DeliveryStatus?
     {
-        guard task.isOfGrant else { return nil }
+        guard task.kind == .grant else { return nil }
         guard condition(of: task.nodeID)?.isDown == false else { return .behind("its node is down") }
         guard let folder = status.folder else { return .behind("its node has not reported its consumers") }
         for failed in folder.failedWith where sources.contains(failed.source) {
             guard let rollout = versioned(failed.source).flatMap({ activeRollout(of: $0) }),
                 rollout.attempt == failed.attempt
             else { continue }
-            return .failed(folder.failure)
+            return .failed(folder.fault ?? Fault())
         }
         guard folder.revision != task.serviceRevision else { return nil }
         // A folder that has refused a new file of its grant can't show any other change.
         let refused = ledger.first { $0.stage == .failed && $0.shown == 0 }
-        return refused.map { .failed($0.error) } ?? .behind("the change of its grant is under way")
+        if let obstacle = refused?.obstacle { return .obstructed(obstacle) }
+        return refused?.fault.map(DeliveryStatus.failed) ?? .behind("the change of its grant is under way")
     }
 
     /// The secrets whose old credentials are kept for a folder, since its consumers are not told of changes.

@@ -12,20 +12,20 @@ extension ReplicatedStore {
 
     /// The grant with exactly this name: it is a part of paths, so its case matters.
     package func grant(named name: String) -> Service? {
-        let found = indexes.services.byName[GrantSpec.prefix + name.folded].flatMap { services[$0] }
+        let found = indexes.services.byName[Workload(.grant, name.folded).storedName].flatMap { services[$0] }
         return found?.spec?.name == name ? found : nil
     }
 
     package func findGrant(_ reference: String) throws(Failure) -> Service {
-        if let id = ServiceID(reference), let found = services[id], found.isGrant { return found }
-        let name = GrantSpec.prefix + (reference.grantName ?? reference).folded
+        if let id = ServiceID(reference), let found = services[id], found.kind == .grant { return found }
+        let name = Workload(.grant, Workload(storedName: reference).name.folded).storedName
         if let id = indexes.services.byName[name], let found = services[id] { return found }
-        return try findByPrefix("grant", reference, services, where: \.isGrant)
+        return try findByPrefix("grant", reference, services, where: { $0.kind == .grant })
     }
 
     /// Whether a task may be given to a node, as far as grants decide that: a plan may be older than a revocation.
     func isWithinGrant(_ task: StoredTask, on node: NodeID) -> Bool {
-        guard task.isOfGrant else { return true }
+        guard task.kind == .grant else { return true }
         guard let grant = services[task.serviceID], let row = nodes[node] else { return false }
         return GrantNodes(grant).includes(row)
     }
@@ -52,7 +52,7 @@ extension ReplicatedStore {
         grant.updateStatus = UpdateStatus(beginningAt: at)
         try checkFootprint(of: grant, at)
         let growth = spec.encodedSize - (old.spec?.encodedSize ?? 0)
-        try checkFootprint(adding: growth * tasks(of: old.id).count, for: old.name.asServiceOrGrant, at)
+        try checkFootprint(adding: growth * tasks(of: old.id).count, for: old.workload.description, at)
         putGrant(grant, at)
         return outcome
     }
@@ -118,41 +118,5 @@ extension ReplicatedStore {
         let named = (grant.spec?.task?.grant?.nodes ?? []).map { NodeID($0).flatMap { nodes[$0]?.name } ?? $0 }
         let parts = named + (grant.spec?.task?.placement?.constraints ?? [])
         return "on " + (parts.isEmpty ? "all nodes" : parts.joined(separator: ","))
-    }
-
-    /// The grants that a node can't hold; at most ten.
-    func grantWarnings() -> [String] {
-        let grants = grantIDs.compactMap { services[$0] }
-        let old = grants.isEmpty ? [] : allNodes.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        let failures = grants.compactMap { tasks(of: $0.id).compactMap(folderWarning).last }
-        let waiting = grants.compactMap { grant -> String? in
-            let subject = grant.name.asServiceOrGrant
-            let names = old.filter(GrantNodes(grant).includes).map(shownName)
-            return names.isEmpty ? nil : "\(Self.list(names)) can't hold \(subject) before an upgrade"
-        }
-        return Array((failures + waiting).prefix(10))
-    }
-
-    private func folderWarning(_ task: StoredTask) -> String? {
-        let status = task.status ?? TaskStatus()
-        guard status.state == .failed || status.state == .rejected else { return nil }
-        let trouble = taskFailure(of: task, status.error)
-        return "a folder of \(task.serviceName.asServiceOrGrant) has failed on \(trouble.node): \(trouble.reason)"
-    }
-
-    func grantCaveats(_ grant: Service) -> [String] {
-        let members = allNodes.filter(GrantNodes(grant).includes)
-        guard !members.isEmpty else { return ["no node is in \(grant.name.asServiceOrGrant) at present"] }
-        let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        return old.isEmpty ? [] : ["\(Self.list(old.map(shownName))) can hold no grant before an upgrade"]
-    }
-}
-
-extension [String] {
-    /// For some `Service.name`s: `service`, `grants` or `services and grants`, and the names as they follow that word.
-    var kindAndNames: (kind: String, names: [String]) {
-        let (grants, plural) = (compactMap(\.grantName), count == 1 ? "" : "s")
-        if grants.isEmpty { return ("service" + plural, self) }
-        return grants.count == count ? ("grant" + plural, grants) : ("services and grants", self)
     }
 }

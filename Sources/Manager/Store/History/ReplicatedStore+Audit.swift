@@ -51,9 +51,9 @@ extension ReplicatedStore {
             guard case .rollout(let id) = change.object, let rollout = rollouts[id],
                 rollout.state == .completed || rollout.state == .rolledBack
             else { continue }
-            let action = rollout.state == .completed ? "rollout.complete" : "rollout.rollback"
+            let verb = rollout.state == .completed ? "complete" : "rollback"
             audited.append(
-                auditRecord(action, change.object, at, at.level >= FeatureLevel.sets ? Self.detail(rollout) : ""))
+                auditRecord(verb, change.object, at, at.level >= FeatureLevel.sets ? Self.detail(rollout, at) : ""))
         }
         return audited
     }
@@ -71,21 +71,24 @@ extension ReplicatedStore {
 
     /// - Parameter wanted: the name of an object that was not created.
     func auditRecord(
-        _ action: String, _ object: Change.Object, _ at: ApplyContext, _ detail: String = "",
+        _ verb: String, _ object: Change.Object, _ at: ApplyContext, _ detail: String = "",
         else wanted: String? = nil
     ) -> AuditRecord {
         let name = changes.first { $0.object == object }?.name ?? auditTexts(of: object)?.name ?? wanted ?? ""
-        if object.kind == .service, at.level >= FeatureLevel.consumers, let grant = name.grantName {
-            return AuditRecord("grant\(action.drop { $0 != "." })", at, name: grant, id: object.id, detail: detail)
+        if object.kind == .service, at.level >= FeatureLevel.consumers {
+            let workload = Workload(storedName: name)
+            return AuditRecord("\(workload.noun).\(verb)", at, name: workload.name, id: object.id, detail: detail)
         }
-        return AuditRecord(action, at, name: name, id: object.id, detail: detail)
+        return AuditRecord("\(object.kind.word).\(verb)", at, name: name, id: object.id, detail: detail)
     }
 
     /// The versions and, for a rollback, its cause; never what a program printed.
-    private static func detail(_ rollout: Rollout) -> String {
+    private static func detail(_ rollout: Rollout, _ at: ApplyContext) -> String {
         let steps = rollout.steps.prefix(8).map { "\($0.name) v\($0.from) → v\($0.to)" }
         let versions = (steps + (rollout.steps.count > 8 ? ["…"] : [])).joined(separator: ", ")
-        return rollout.state == .completed ? versions : "\(versions); \(rollout.message.withoutProgramOutput)"
+        let cause =
+            at.level < FeatureLevel.problems ? EarlierTexts.withoutOutput(rollout.message) : rollout.fault?.text ?? ""
+        return rollout.state == .completed ? versions : "\(versions); \(cause)"
     }
 
 }

@@ -15,8 +15,8 @@ extension ReplicatedStore {
     func connecting(_ service: Service, _ at: ApplyContext) throws(Failure) -> ConnectedService {
         var connected = ConnectedService(service: service)
         guard at.level >= FeatureLevel.networks, let spec = service.spec, let task = spec.task else { return connected }
-        connected.service.ports = try numberedPorts(of: service)
-        if !at.defersCrossChecks { try checkPortsAreFree(connected.service) }
+        connected.service.ports = try addressRules.numberedPorts(of: service)
+        if !at.defersCrossChecks { try addressRules.checkPortsAreFree(connected.service) }
         connected.service.virtualAddresses = []
         var isInCluster = false
         for name in task.networkNames {
@@ -31,9 +31,10 @@ extension ReplicatedStore {
             isInCluster = true
             if !spec.usesDNSRoundRobin, var changed = network {
                 let held = service.virtualAddresses.first { $0.networkID == id }?.address
-                guard let address = held ?? takeAddress(in: &changed) else {
+                guard let address = held ?? addressRules.takeAddress(in: &changed) else {
                     throw Failure(
-                        .unavailable, Self.fullMessage(changed), try: "fewer tasks, or a network with a larger subnet")
+                        .unavailable, AddressRules.fullMessage(changed),
+                        try: "fewer tasks, or a network with a larger subnet")
                 }
                 connected.service.virtualAddresses.append(
                     NetworkAddress {
@@ -65,7 +66,7 @@ extension ReplicatedStore {
         var lenient = at
         lenient.defersCrossChecks = true
         var connected = (try? connecting(service, lenient)) ?? ConnectedService(service: service)
-        let lost = connected.service.ports.filter { holder(of: $0, besides: service.id) != nil }
+        let lost = connected.service.ports.filter { addressRules.holder(of: $0, besides: service.id) != nil }
         if let first = lost.first {
             connected.service.ports.removeAll(where: lost.contains)
             connected.service.updateStatus?.message += "; port \(first.publishedText) is another service's now"

@@ -10,19 +10,21 @@ extension ReplicatedStore {
         var spec = try NetworkRules.normalised(command.spec ?? NetworkSpec())
         spec.labels.followStack(of: nil, at)
         guard network(named: spec.name) == nil else {
-            throw Failure(.conflict, "network with name \(spec.name) already exists")
+            throw Failure(.conflict, "network with name \(spec.name) already exists").because(.networkNameTaken)
         }
         guard !isNamedByServices(spec.name) else {
             throw Failure(
                 .conflict, "network with name \(spec.name) already exists",
                 why: "services use it as a bridge of each node",
-                try: "conclave network move \(spec.name), to make it span the nodes")
+                try: "conclave network move \(spec.name), to make it span the nodes"
+            ).because(.networkNameTaken)
         }
         if spec.driver == "overlay", let node = nodeWithEngineNetwork(spec.name) {
             throw Failure(
                 .conflict, "network with name \(spec.name) already exists",
                 why: "the container engine of node \(shownName(node)) has one",
-                try: "another name, or remove that network with the engine's own command")
+                try: "another name, or remove that network with the engine's own command"
+            ).because(.networkNameTaken)
         }
         let network = try makeNetwork(command.id, spec, beside: [])
         try checkFootprint(of: spec, replacing: nil, at)
@@ -68,7 +70,7 @@ extension ReplicatedStore {
         var network = held ?? Network { $0.id = command.id }
         if held == nil { network.spec = NetworkSpec { $0.name = name } }
         guard network.id != .none, held != nil || networks[network.id] == nil else { throw Self.idTaken(network.id) }
-        try allocateSubnet(of: &network, beside: [])
+        try addressRules.allocateSubnet(of: &network, beside: [])
         network.isLocal = false
         // The engines keep the old bridge until its last task has ended.
         network.engineName = "\(name).\(network.id.short)"
@@ -103,7 +105,7 @@ extension ReplicatedStore {
         let users = services(naming: name).map(\.name).sorted()
         guard !users.isEmpty else { return }
         throw Failure(
-            .conflict, "network \(name) is in use by service\(users.count == 1 ? "" : "s") \(Self.list(users))")
+            .conflict, "network \(name) is in use by service\(users.count == 1 ? "" : "s") \(Caveats.list(users))")
     }
 
     /// A node reports its engine's networks every few seconds, so a service may name one that the managers don't know
@@ -142,7 +144,9 @@ extension ReplicatedStore {
         let isTaken = isNamedByServices(spec.name) || nodeWithEngineNetwork(spec.name) != nil
         let mayStayLocal = spec.driver.isEmpty && spec.name != Network.ingressName
         network.isLocal = spec.driver == "bridge" || isTaken || mayStayLocal && obstacleToSpanning != nil
-        if !network.isLocal || !spec.subnet.isEmpty && !isTaken { try allocateSubnet(of: &network, beside: others) }
+        if !network.isLocal || !spec.subnet.isEmpty && !isTaken {
+            try addressRules.allocateSubnet(of: &network, beside: others)
+        }
         return network
     }
 
@@ -155,12 +159,12 @@ extension ReplicatedStore {
         return obstacleToSpanning
     }
 
-    private func nodeWithEngineNetwork(_ name: String) -> Node? {
+    func nodeWithEngineNetwork(_ name: String) -> Node? {
         nodes.first { $0.value.description?.network?.engineNetworks.contains(name) == true }?.value
     }
 
     /// Names a node that may get tasks, and can't be part of a network of the cluster.
-    private var obstacleToSpanning: String? {
+    var obstacleToSpanning: String? {
         let needsTunnel = nodes.count > 1
         return allNodes.lazy.filter(\.mayGetTasks).compactMap { node in
             node.lackOfNetworks(needsTunnel: needsTunnel).map {
@@ -230,5 +234,17 @@ extension Node {
         guard let network = description?.network else { return "its conclaved is older than 0.5.0" }
         let why = network.unavailable.isEmpty && needsTunnel ? network.tunnelUnavailable : network.unavailable
         return why.isEmpty ? nil : why.prefix(bytes: 200).printable
+    }
+}
+
+extension ReplicatedStore {
+    /// The stored networks of a task of this spec; first the one that its published ports lead to.
+    package func networks(of spec: TaskSpec) -> [Network] {
+        guard !spec.networks.isEmpty || !spec.ports.isEmpty else { return [] }
+        let named = spec.networkNames.compactMap(network(named:))
+        let (local, spanning) = (named.filter(\.isLocal), named.filter { !$0.isLocal })
+        let ingress = spanning.isEmpty && spec.publishesPorts ? network(named: Network.ingressName) : nil
+        return spanning.filter { $0.spec?.isInternal != true } + spanning.filter { $0.spec?.isInternal == true }
+            + (ingress.map { [$0] } ?? []) + local
     }
 }

@@ -39,7 +39,7 @@ struct NodeIndexes: Sendable {
     var userWidths: [UInt32: Int] = [:]
     var byMember: [MemberID: NodeID] = [:]
     var conditions: [NodeID: (isDown: Bool, isDrained: Bool)] = [:]
-    /// The nodes whose descriptions have warnings, or problems of their networks.
+    /// The nodes that are down or wait for approval, or whose descriptions have warnings or faults.
     var troubled = OrderedMap<NodeID, Present>()
 }
 
@@ -74,6 +74,7 @@ extension Indexes {
 
 extension Node {
     fileprivate var isTroubled: Bool {
-        description?.warnings.isEmpty == false || description?.network?.problems.isEmpty == false
+        pending || status?.state == .down || description?.warnings.isEmpty == false
+            || description?.faults.isEmpty == false
     }
 }

@@ -26,7 +26,9 @@ extension ReplicatedStore {
         guard var node = command.node, node.id != .none, node.role == .worker || node.role == .manager else {
             throw Failure(.invalid, "a node must have an ID and a role")
         }
-        guard nodes[node.id] == nil else { throw Failure(.conflict, "node \(node.id) already exists") }
+        guard nodes[node.id] == nil else {
+            throw Failure(.conflict, "node \(node.id) already exists").because(.nameTaken)
+        }
         guard node.key.count == 32 else { throw Failure(.invalid, "a node's key must have 32 bytes") }
         guard indexes.nodes.byKey[node.key] == nil else {
             throw Failure(.conflict, "another node has this key")
@@ -120,7 +122,8 @@ extension ReplicatedStore {
         }
         // `isReady` is a separate function: written inline in this condition, it stops the optimiser of Swift 6.3.1.
         guard command.force || !Self.isReady(node) else {
-            throw Failure(.conflict, "node \(node.id) is not down and can't be removed", try: "--force")
+            throw Failure(.conflict, "node \(node.id) is not down and can't be removed", try: "--force").because(
+                .nodeNotDown)
         }
         for var task in tasks(on: node.id) where !task.hasEnded {
             var status = task.status ?? TaskStatus()

@@ -42,7 +42,7 @@ extension ReplicatedStore {
     /// Throws the reason why a token admits no further node.
     func checkToken(_ handle: Handle, at time: Timestamp) throws(Failure) {
         guard let token = cluster?.tokens.first(where: { $0.handle == handle }) else {
-            throw Failure(.denied, "A valid join token is necessary to join this cluster")
+            throw Failure(.denied, "A valid join token is necessary to join this cluster").because(.invalidToken)
         }
         if let refusal = token.refusal(at: time) { throw refusal }
     }

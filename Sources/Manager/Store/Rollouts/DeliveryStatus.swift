@@ -21,7 +21,9 @@ package enum DeliveryStatus: Equatable, Sendable {
 
     case behind(Lag)
     case confirmed
-    case failed(String)
+    case failed(Fault)
+    /// A failure of its node keeps the task from going on. It says nothing about the versions, and the node tries again.
+    case obstructed(Fault)
 }
 
 extension [HeldVersion] {
@@ -41,14 +43,16 @@ extension ReplicatedStore {
         guard task.nodeID != .none else { return .behind("it has no node yet") }
         if let verdict = folderVerdict(of: sources, by: task, status, ledger: ledger) { return verdict }
         var deliveryStatus = status.state == .running ? DeliveryStatus.confirmed : .behind("it is not running yet")
-        var failure: String?
+        var (failure, obstacle) = (Fault?.none, Fault?.none)
         task.spec.forEachFile { source, pin, name in
             guard failure == nil, pin == 0, sources.contains(source), let due = dueVersion(of: source, for: task) else {
                 return
             }
             let line = ledger.line(answering: due)
-            if line?.stage == .failed {
-                failure = line?.failureText
+            if let found = line?.obstacle {
+                obstacle = found
+            } else if line?.stage == .failed {
+                failure = line?.fault ?? Fault()
             } else if let frozen = task.frozen[source], frozen.version != due.version {
                 let state = services.read(task.serviceID) { $0.updateStatus?.state }
                 let isStuck = task.isActive && (state == .paused || state == .rollbackPaused)
@@ -59,6 +63,7 @@ extension ReplicatedStore {
             }
         }
         if let failure { return .failed(failure) }
+        if let obstacle { return .obstructed(obstacle) }
         return status.state == .starting ? .behind("it is still starting") : deliveryStatus
     }
 
@@ -75,11 +80,11 @@ extension ReplicatedStore {
     }
 
     /// A task's failure as a rollout keeps it.
-    package func taskFailure(of task: StoredTask, _ reason: String) -> TaskTrouble {
+    package func taskFailure(of task: StoredTask, _ fault: Fault) -> TaskTrouble {
         TaskTrouble {
             $0.task = task.name
             $0.node = nodes[task.nodeID]?.name ?? ""
-            $0.reason = reason.abridged
+            $0.fault = fault
         }
     }
 }

@@ -23,12 +23,12 @@ extension ReplicatedStore {
     func checkObtained(_ reference: SourceReference, _ at: ApplyContext) throws(Failure) {
         guard case .secret(let id) = reference.source, let secret = secrets[id], secret.isObtained else { return }
         if reference.pin != 0, !pinnedVersions(of: secret.source).contains(reference.pin) {
-            try checkNotEnded(SourceVersion(secret.source, reference.pin), at)
+            try rotationRules.checkNotEnded(SourceVersion(secret.source, reference.pin), at)
         }
         guard !at.isPreview, !hasValidValue(secret) else { return }
         let head = head(of: secret)
         throw Failure(
-            .conflict, "secret \(secret.name) has no valid value yet", why: head.rotation?.error ?? "",
+            .conflict, "secret \(secret.name) has no valid value yet", why: head.rotation?.fault?.revealed ?? "",
             try: "conclave secret rotate --wait \(head.name)")
     }
 
@@ -37,10 +37,11 @@ extension ReplicatedStore {
         for name in names {
             guard let held = secret(named: name), held.head != head.name else { continue }
             guard let old, held.head.isEmpty, held.isPlain, held.meta?.stack == old.meta?.stack,
-                seededSecrets(of: held).isEmpty
+                rotationRules.seededSecrets(of: held).isEmpty
             else {
                 throw Failure(
-                    .conflict, "secret \(name) already exists", try: "another name for that member of the set")
+                    .conflict, "secret \(name) already exists", try: "another name for that member of the set"
+                ).because(.nameTaken)
             }
         }
         guard let old, old.spec?.driver != nil else { return }
@@ -48,7 +49,7 @@ extension ReplicatedStore {
             throw Failure(.conflict, "secret \(old.name) has no value yet", try: "conclave secret rm \(old.name)")
         }
         for member in formerMembers(of: head, after: old) {
-            if member.versions.isEmpty { try checkIsNoSeed(member) }
+            if member.versions.isEmpty { try rotationRules.checkIsNoSeed(member) }
             guard head.spec?.driver != nil, member.newest?.obtained != nil else { continue }
             throw Failure(
                 .conflict, "secret \(member.name) can't leave the set of \(head.name)",

@@ -49,11 +49,12 @@ package struct RotationAdmission {
         throws(Failure) -> VersionChange?
     {
         if let name = spec?.driver?.name, name != store.secret(id)?.spec?.driver?.name {
-            try RotationRules.checkDriverName(name)
+            try RotationSpecRules.checkDriverName(name)
             if let why = absence(name) {
                 throw Failure(
                     .notFound, "plugin \"\(name)\" not found", why: why,
-                    try: "a driver that is installed on every manager, such as vault, postgres, mariadb or redis")
+                    try: "a driver that is installed on every manager, such as vault, postgres, mariadb or redis"
+                ).because(.noSuchDriver)
             }
         }
         guard let rotation = spec?.rotation, rotation.hasTimetable else { return change }

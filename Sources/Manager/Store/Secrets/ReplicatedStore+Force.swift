@@ -32,8 +32,8 @@ extension ReplicatedStore {
     ) throws(Failure) {
         guard let object, change?.force != true else { return }
         if let change, change.rollback {
-            let first = SourceVersion(object.source, try rollbackTarget(of: object, change.version))
-            for target in [first] + (try rollbackTargets(change.along, beside: object.source)) {
+            let first = SourceVersion(object.source, try rolloutRules.rollbackTarget(of: object, change.version))
+            for target in [first] + (try rolloutRules.rollbackTargets(change.along, beside: object.source)) {
                 guard let member = versioned(target.source), let version = member[version: target.version] else {
                     continue
                 }
@@ -69,7 +69,7 @@ extension ReplicatedStore {
         else { return }
         throw Failure(
             .conflict, "the new certificate of \(object.source.kind) \(object.name) ended on \(end.wholeSecondsText)",
-            why: "it would replace a valid one under the tasks of \(task.serviceName.asServiceOrGrant)",
+            why: "it would replace a valid one under the tasks of \(task.workload)",
             try: "a valid certificate; or, to use this one anyway, --force")
     }
 

@@ -54,7 +54,7 @@ extension ReplicatedStore {
         let old = object.oldCredentials
         guard !old.isEmpty else { return [] }
         let needed = pinnedVersions(of: object.source).union(keptCredentials(of: object).map(\.version))
-            .union(versionsInOthersUse(object.source))
+            .union(rotationRules.versionsInOthersUse(object.source))
         return old.filter { !needed.contains($0.number) }
     }
 
@@ -69,7 +69,7 @@ extension ReplicatedStore {
             throw Failure(.conflict, "the prepare hook of \(head.name) has not ended", try: "again in a moment")
         }
         for var secret in set {
-            leaveRollout(secret, at)
+            rolloutRules.leaveRollout(secret, at)
             secret.standing?.rolloutID = .none
             // A retire that has failed is tried again at once.
             for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
@@ -132,18 +132,20 @@ extension ReplicatedStore {
         // A lease that has run out is gone, whether or not its source can be told.
         let isDone = result.error.isEmpty || version.isEndedLease(at: at.time)
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
+        status.storeFault(of: result, level: at.level)
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
         secret[version: result.version]?.hook = status
         pruneVersions(&secret)
         put(secret, at)
         guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
-            noticeFailedPrepare(result, in: rollout, at)
-            reverseRollout(&rollout, "the prepare hook of \(secret.name) failed \(result.error)", at)
+            rotationRules.noticeFailedPrepare(result, in: rollout, at)
+            rollout.storeFault(of: result, after: "the prepare hook of \(secret.name) failed ", level: at.level)
+            rolloutRules.reverseRollout(&rollout, at)
         } else {
-            startRollout(&rollout, at)
+            rolloutRules.startRollout(&rollout, at)
         }
-        if rollout.state != .preparing { putRollout(rollout, at) }
+        if rollout.state != .preparing { rolloutRules.putRollout(rollout, at) }
         return outcome
     }
 
@@ -152,8 +154,8 @@ extension ReplicatedStore {
         guard var rollout = secrets[secret].flatMap({ activeRollout(of: $0) }), rollout.state == .preparing else {
             return
         }
-        startRollout(&rollout, at)
-        if rollout.state != .preparing { putRollout(rollout, at) }
+        rolloutRules.startRollout(&rollout, at)
+        if rollout.state != .preparing { rolloutRules.putRollout(rollout, at) }
     }
 }
 

@@ -10,7 +10,7 @@ extension ReplicatedStore {
         try Self.checkSecretSpec(spec, at)
         if spec.driver == nil { try Self.checkEnvelope(envelope: at.sealed) }
         guard indexes.secrets.byName[spec.name.folded] == nil else {
-            throw Failure(.conflict, "secret \(spec.name) already exists")
+            throw Failure(.conflict, "secret \(spec.name) already exists").because(.nameTaken)
         }
         guard command.id != .none, secrets[command.id] == nil else { throw Self.idTaken(command.id) }
         try checkRoom(at.sealed.count)
@@ -21,14 +21,14 @@ extension ReplicatedStore {
         secret.spec = spec
         if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
         let mayRotate = secret.mayRotate || command.change?.rotate == true
-        if mayRotate { try settleRotation(of: &secret, after: nil, command.change, at) }
+        if mayRotate { try rotationRules.settleRotation(of: &secret, after: nil, command.change, at) }
         put(secret, at, spec: true)
         if mayRotate { arrangeMembers(of: secret, after: nil, at) }
         var outcome = Self.successOutcome(secret.id, at)
         outcome.version = secret.completed
         // The first credential is made like every later one.
         if !spec.hook.isEmpty {
-            outcome.rolloutID = beginRollout(to: [SourceVersion(secret.source, 1)], RolloutSpec(), at)
+            outcome.rolloutID = rolloutRules.beginRollout(to: [SourceVersion(secret.source, 1)], RolloutSpec(), at)
         }
         return outcome
     }
@@ -38,7 +38,7 @@ extension ReplicatedStore {
             return try retireCredentials(of: command.id, at)
         }
         let update = try changeSecret(command, at, isAlone: true)
-        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+        return rolloutRules.rollOut(update, command.change, Self.successOutcome(command.id, at), at)
     }
 
     /// Stores a secret's new spec and version; no task gets that version yet.
@@ -66,11 +66,12 @@ extension ReplicatedStore {
         var update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
         let number = update.target.version
         if isAlone, number > before.value.versions.lastNumber ?? .max, case .none = command.spec, !secret.mayRotate,
-            let change = command.change, !change.rotate, change.rollout?.stage != true, !isWatched(secret, to: number)
+            let change = command.change, !change.rotate, change.rollout?.stage != true,
+            !rolloutRules.isWatched(secret, to: number)
         {
-            completeVersion(number, in: &secret, change.rollout ?? RolloutSpec(), at)
+            rolloutRules.completeVersion(number, in: &secret, change.rollout ?? RolloutSpec(), at)
             put(secret, at, spec: true)
-            noticeNewSeed(update.target.source, at)
+            rotationRules.noticeNewSeed(update.target.source, at)
             update.isAsked = false
         } else {
             try putChanged(&secret, after: before.value, by: command, at)
@@ -81,7 +82,7 @@ extension ReplicatedStore {
     private mutating func putChanged(
         _ secret: inout Secret, after before: Secret, by command: UpdateSecret, _ at: ApplyContext
     ) throws(Failure) {
-        try settleRotation(of: &secret, after: before, command.change, at)
+        try rotationRules.settleRotation(of: &secret, after: before, command.change, at)
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
         arrangeMembers(of: secret, after: before, at)
@@ -102,13 +103,13 @@ extension ReplicatedStore {
         let set = members(of: secret) + [secret]
         for each in set {
             try checkUnused(each, at)
-            if at.level >= FeatureLevel.drivers { try checkIsNoSeed(each) }
+            if at.level >= FeatureLevel.drivers { try rotationRules.checkIsNoSeed(each) }
         }
         return set
     }
 
     private mutating func removeSecret(_ secret: Secret, _ at: ApplyContext) {
-        leaveRollout(secret, at)
+        rolloutRules.leaveRollout(secret, at)
         removeObject(secret, at)
         for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
         cluster?.keyState?.purge = at.index
@@ -122,7 +123,7 @@ extension ReplicatedStore {
         try Self.checkChange(command.change)
         try Self.checkConfigData(data: command.data)
         guard indexes.configs.byName[spec.name.folded] == nil else {
-            throw Failure(.conflict, "config \(spec.name) already exists")
+            throw Failure(.conflict, "config \(spec.name) already exists").because(.nameTaken)
         }
         guard command.id != .none, configs[command.id] == nil else { throw Self.idTaken(command.id) }
         try checkRoom(command.data.count)
@@ -137,7 +138,7 @@ extension ReplicatedStore {
 
     mutating func updateConfig(_ command: UpdateConfigData, _ at: ApplyContext) throws(Failure) -> Outcome {
         let update = try changeConfig(command, at)
-        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+        return rolloutRules.rollOut(update, command.change, Self.successOutcome(command.id, at), at)
     }
 
     /// Stores a config's new spec and version; no task gets that version yet.
@@ -162,7 +163,7 @@ extension ReplicatedStore {
     mutating func remove(_ command: RemoveConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
         try checkUnused(config, at)
-        leaveRollout(config, at)
+        rolloutRules.leaveRollout(config, at)
         removeObject(config, at)
         markPreviousUnusable(naming: config.source, at)
         return Self.successOutcome(config.id, at)
@@ -176,7 +177,7 @@ extension ReplicatedStore {
         try Names.checkName(spec.name)
         try Names.checkLabels(labels: spec.labels)
         try TemplateRules.checkDriver(of: spec, at)
-        try RotationRules.checkSpec(spec, level: at.level)
+        try RotationSpecRules.checkSpec(spec, level: at.level)
         guard spec.keep <= StoreLimits.maxVersionsKept else {
             throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a secret can be kept")
         }
@@ -234,7 +235,8 @@ extension ReplicatedStore {
             throw Failure(
                 .conflict, "\(kind) \"\(name)\" was not changed",
                 why: "it is at revision \(revision); you read revision \(expected)",
-                try: "conclave \(kind) inspect \(name), then repeat your change")
+                try: "conclave \(kind) inspect \(name), then repeat your change"
+            ).because(.staleRevision)
         }
     }
 
@@ -249,13 +251,15 @@ extension ReplicatedStore {
     func checkUnused(_ object: some Versioned, _ at: ApplyContext) throws(Failure) {
         let (kind, name) = (object.source.kind, object.name)
         let users = Set(users(of: object.source) + firstLevelUsers(of: object.source, at).map(\.name)).sorted()
+            .map(Workload.init(storedName:))
         let tasks = tasks(using: object.source)
         guard !users.isEmpty else { return }
+        let (noun, names) = users.nounAndNames
         var failure = Failure(
-            .conflict,
-            "\(kind) '\(name)' is in use by the following \(users.kindAndNames.kind): "
-                + users.kindAndNames.names.joined(separator: ", "))
-        if let grant = users.compactMap(\.grantName).first {
+            .conflict, "\(kind) '\(name)' is in use by the following \(noun): " + names.joined(separator: ", ")
+        )
+        .because(.inUse)
+        if let grant = users.first(where: { $0.kind == .grant })?.name {
             failure.advice = "conclave grant update --\(kind)-rm \(name) \(grant), or conclave grant rm \(grant)"
         }
         if let last = tasks.filter({ $0.desired >= .shutdown }).max(by: { $0.graceEnd < $1.graceEnd }) {

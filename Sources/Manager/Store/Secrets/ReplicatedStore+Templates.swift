@@ -105,7 +105,9 @@ extension ReplicatedStore {
             }
             spec.task?.program?.variableTemplates.append(variable)
         }
-        let held = indexes.services.byName[spec.qualifiedName.folded].flatMap { services[$0]?.spec?.task?.program }
+        let held = indexes.services.byName[spec.workload.storedName.folded].flatMap {
+            services[$0]?.spec?.task?.program
+        }
         if spec.task?.program != held { try checkTemplates(of: spec) }
     }
 
@@ -141,7 +143,7 @@ extension ReplicatedStore {
             zip(files, own).compactMap { file, names in names.map { ("\(file.source.kind) \(file.name)", $0) } }
             + (try Self.variableTemplates(of: spec)).map { ("the variable \($0)", $1) }
         guard !templates.isEmpty else { return }
-        let (owner, names) = (spec.qualifiedName.asServiceOrGrant, ReferenceNames(files))
+        let (owner, names) = (spec.workload.description, ReferenceNames(files))
         guard templates.count <= TemplateRules.maxPerService else {
             throw Failure(
                 .invalid, "\(owner) can have at most \(TemplateRules.maxPerService) templates",

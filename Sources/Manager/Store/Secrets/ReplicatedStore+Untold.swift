@@ -34,7 +34,7 @@ extension ReplicatedStore {
         let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)
         return kept.compactMap { version in
             let user = untold.first { task in
-                if task.isOfGrant { return task.mayHaveConsumer(of: version) }
+                if task.kind == .grant { return task.mayHaveConsumer(of: version) }
                 let start = (task.status?.since ?? .zero).adding(
                     milliseconds: version.rolledBack ? Self.startMilliseconds : 0)
                 let mayHaveStartedWithIt = version.created <= start

@@ -57,7 +57,7 @@ extension ReplicatedStore {
         guard pin == 0 else { return SourceVersion(source, pin) }
         guard var due = dueVersion(of: source, for: task) else { return nil }
         if let frozen = task.frozen[source]?.version, frozen != due.version {
-            if mustVerify(due, beforeRestartOf: task) { due.next = due.version }
+            if rolloutRules.mustVerify(due, beforeRestartOf: task) { due.next = due.version }
             due.version = frozen
             due.previous = 0
             due.trial = false
@@ -185,6 +185,7 @@ extension ReplicatedStore {
             version.sealed = sealed.copied()
             let envelope = try? ValueEnvelope.decode(version.sealed)
             version.expires = envelope?.certificateEnd ?? .zero
+            if at.level >= FeatureLevel.problems { version.certificateWarning = envelope?.certificateWarning ?? .zero }
             version.publicKey = envelope?.publicKey.copied() ?? Bytes()
             version.template = envelope?.template
         case .data(let data, let template):
@@ -192,6 +193,10 @@ extension ReplicatedStore {
             version.data = data.copied()
             let end = at.level >= FeatureLevel.sets ? CertificateEnd.find(in: data) : CertificateEnd.findFirst(in: data)
             version.expires = Timestamp(rawValue: UInt64(clamping: end ?? 0))
+            if at.level >= FeatureLevel.problems, end != nil {
+                version.certificateWarning = Timestamp(
+                    rawValue: UInt64(clamping: CertificateEnd.findWarning(in: data) ?? 0))
+            }
         }
         version.recipe = change?.recipe ?? ""
         version.annotate(change)
@@ -206,9 +211,12 @@ extension ReplicatedStore {
         var number = currentVersion(of: object)
         var along: [SourceVersion] = []
         if let change, change.rollback {
-            number = try rollbackTarget(of: object, change.version)
-            if at.level >= FeatureLevel.sets { along = try rollbackTargets(change.along, beside: object.source) }
-            along = Array(try completingSets([SourceVersion(object.source, number)] + along, at).dropFirst())
+            number = try rolloutRules.rollbackTarget(of: object, change.version)
+            if at.level >= FeatureLevel.sets {
+                along = try rolloutRules.rollbackTargets(change.along, beside: object.source)
+            }
+            along = Array(
+                try rotationRules.completingSets([SourceVersion(object.source, number)] + along, at).dropFirst())
         } else if let content {
             number = try addVersion(content, to: &object, change, at)
         }
@@ -336,7 +344,13 @@ extension StoredVersion {
     fileprivate mutating func annotate(_ change: VersionChange?) {
         guard let change else { return }
         if !change.note.isEmpty { note = change.note }
-        if change.expires != .zero { expires = change.expires }
+        if change.expires != .zero { overrideEnd(change.expires) }
+    }
+
+    /// Sets an end that a user or a driver gives. Another one than the certificates' has a life of its own.
+    mutating func overrideEnd(_ end: Timestamp) {
+        if end != expires { certificateWarning = .zero }
+        expires = end
     }
 
     /// Values are compared by their keyed digests, and never opened.

@@ -107,7 +107,7 @@ extension ReplicatedStore {
     func checkFootprint(of service: Service, _ at: ApplyContext) throws(Failure) {
         let before = Footprint.claim(of: services[service.id]).bytes(nodes: nodes.count)
         let after = Footprint.claim(of: service).bytes(nodes: nodes.count)
-        try checkFootprint(adding: after - before, for: service.name.asServiceOrGrant, at)
+        try checkFootprint(adding: after - before, for: service.workload.description, at)
     }
 
     func checkFootprint<Spec: Message>(of spec: Spec, replacing old: Spec?, _ at: ApplyContext) throws(Failure) {

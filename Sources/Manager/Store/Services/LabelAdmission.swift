@@ -18,7 +18,7 @@ package struct LabelAdmission {
     }
 
     private func admitSpec(_ spec: ServiceSpec?, replacing held: ServiceSpec?) throws(Failure) -> ServiceSpec? {
-        guard var spec, !spec.isGrant else { return spec }
+        guard var spec, spec.kind != .grant else { return spec }
         let level = spec.labels[DockerAPILevel.label].flatMap(DockerAPILevel.init(word:))
         let labels = [
             (DockerAPILevel.label, level != nil, "discover, engine or default"),

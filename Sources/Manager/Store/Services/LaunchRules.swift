@@ -224,7 +224,7 @@ extension ReplicatedStore {
         try ServiceRules.checkSize(of: spec)
         let faults = LaunchRules(spec).faults
         guard !faults.isEmpty else { return }
-        let held = indexes.services.byName[spec.qualifiedName.folded].flatMap { services[$0]?.spec }
+        let held = indexes.services.byName[spec.workload.storedName.folded].flatMap { services[$0]?.spec }
         let known = Set(held.map { LaunchRules($0).faults.map(\.message) } ?? [])
         guard let fault = faults.first(where: { !known.contains($0.message) }), let task = spec.task else { return }
         // What apply would refuse anyway keeps its message and its code.

@@ -8,9 +8,11 @@ extension ReplicatedStore {
         spec.labels.followStack(of: nil, at)
         try Names.checkService(spec.name)
         try checkAndNormaliseSpec(&spec, at)
-        if let other = indexes.services.byName[spec.qualifiedName.folded] {
+        if let other = indexes.services.byName[spec.workload.storedName.folded] {
             let name = services[other]?.name ?? spec.name
-            throw Failure(.conflict, "name conflicts with an existing object: \(name.asServiceOrGrant) already exists")
+            throw Failure(
+                .conflict, "name conflicts with an existing object: \(Workload(storedName: name)) already exists"
+            ).because(.nameTaken)
         }
         guard command.id != .none, services[command.id] == nil, !hasTasks(command.id) else {
             throw Self.idTaken(command.id)
@@ -18,7 +20,7 @@ extension ReplicatedStore {
         var service = Service()
         service.id = command.id
         service.spec = spec
-        if spec.isGrant { service.updateStatus = UpdateStatus(beginningAt: at) }
+        if spec.kind == .grant { service.updateStatus = UpdateStatus(beginningAt: at) }
         service.userOrdinal = try freeOrdinal(at)
         updateJobStatus(of: &service, at)
         try checkFootprint(of: service, at)
@@ -30,14 +32,15 @@ extension ReplicatedStore {
     mutating func updateService(_ command: UpdateService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard var service = services[command.id] else { throw Self.notFound("service", command.id) }
         try Self.checkRevision(
-            command.expected, service.meta?.specRevision ?? .zero, service.isGrant ? "grant" : "service",
+            command.expected, service.meta?.specRevision ?? .zero, service.workload.noun,
             service.spec?.name ?? "")
-        if command.rollback, !service.isGrant { return try rollBack(service, at) }
+        if command.rollback, service.kind != .grant { return try rollBack(service, at) }
         var spec = command.spec ?? ServiceSpec()
         spec.labels.followStack(of: service.meta, at)
         // Swift may treat strings with different bytes as equal; the index compares bytes.
         try Names.checkService(spec.name)
-        guard spec.qualifiedName == service.name, indexes.services.byName[spec.qualifiedName.folded] == service.id
+        guard spec.workload.storedName == service.name,
+            indexes.services.byName[spec.workload.storedName.folded] == service.id
         else {
             throw Failure(.invalid, "renaming services is not supported")
         }
@@ -45,7 +48,7 @@ extension ReplicatedStore {
             throw Failure(.unimplemented, "service mode change is not allowed")
         }
         try checkAndNormaliseSpec(&spec, at)
-        if service.isGrant { return try updateGrant(service, to: spec, at) }
+        if service.kind == .grant { return try updateGrant(service, to: spec, at) }
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
             let isHalfway = at.level >= FeatureLevel.pausedUpdates && isPausedHalfway(service)

@@ -95,7 +95,7 @@ extension ReplicatedStore {
             }
             if let update, update.isAsked { targets[update.target.source] = update.target }
         }
-        let (rollout, isUnchanged) = rollOut(targets, command.rollout, at)
+        let (rollout, isUnchanged) = rolloutRules.rollOut(targets, command.rollout, at)
         for piece in deployment.pieces {
             guard case .service(let service) = piece.content else { continue }
             let id = try naming(piece: "service \(service.spec?.name ?? "")") { () throws(Failure) in
@@ -103,10 +103,12 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
-        joinRollout(rollout, to: named.sorted(), after: before, at)
+        rolloutRules.joinRollout(rollout, to: named.sorted(), after: before, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         for service in named.sorted().compactMap({ services[$0] }) {
-            try naming(piece: "service \(service.name)") { () throws(Failure) in try checkPortsAreFree(service) }
+            try naming(piece: "service \(service.name)") { () throws(Failure) in
+                try addressRules.checkPortsAreFree(service)
+            }
         }
         for target in targets {
             try checkFollowers(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
@@ -210,7 +212,7 @@ extension ReplicatedStore {
     private mutating func publish(
         _ staged: StagedService, _ stack: String, _ at: ApplyContext
     ) throws(Failure) -> ServiceID {
-        guard staged.spec?.isGrant != true else { throw Failure(.invalid, "a stack can't have a grant") }
+        guard staged.spec?.kind != .grant else { throw Failure(.invalid, "a stack can't have a grant") }
         var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
         guard let held = indexes.services.byName[spec.name.folded].flatMap({ services[$0] }) else {
             let command = CreateService {

@@ -22,7 +22,8 @@ extension ReplicatedStore {
                 task.status = TaskStatus {
                     $0.state = .assigned
                     $0.since = at.time
-                    $0.message = TaskStatus.takenBackMessage
+                    $0.reason = .takenBack
+                    if at.level < FeatureLevel.problems { $0.recordedReason = .unspecified }
                 }
                 put(task, at)
                 recordExposures(of: task)

@@ -14,8 +14,8 @@ extension ReplicatedStore {
                 task.drainMilliseconds = change.drainMilliseconds
             }
             if task.desired < change.desired { task.desired = change.desired }
-            if task.isOfGrant { task.renewed = max(task.renewed, change.renewed) }
-            if let status = change.status { applyTaskStatus(status, &task) }
+            if task.kind == .grant { task.renewed = max(task.renewed, change.renewed) }
+            if let status = change.status { applyTaskStatus(status, &task, at) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
@@ -28,7 +28,7 @@ extension ReplicatedStore {
         for progress in command.updates { applyUpdateProgress(progress, at) }
         for run in command.runs { applyJobRun(run, at) }
         for pin in command.pins { applyImagePin(pin, at) }
-        for progress in command.rollouts { applyRolloutProgress(progress, at) }
+        for progress in command.rollouts { rolloutRules.applyRolloutProgress(progress, at) }
         for release in command.releases { applyRelease(release, at) }
         return Outcome { $0.revision = at.index }
     }
@@ -70,7 +70,7 @@ extension ReplicatedStore {
     private mutating func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node, isWithinGrant(task, on: node) else { return }
-        guard at.level < FeatureLevel.networks || connectTask(&task, on: node) else { return }
+        guard at.level < FeatureLevel.networks || addressRules.connectTask(&task, on: node) else { return }
         task.nodeID = node
         freezeVersions(of: &task)
         if let service = services[task.serviceID], task.spec?.isOfSameImage(as: service.spec?.task) == true {
@@ -85,7 +85,7 @@ extension ReplicatedStore {
         task.status = status
     }
 
-    private func applyTaskStatus(_ status: TaskStatus, _ task: inout StoredTask) {
+    private func applyTaskStatus(_ status: TaskStatus, _ task: inout StoredTask, _ at: ApplyContext) {
         // A status in the same state explains why the task waits, or why it is asked to stop.
         let isExplanation = status.state == task.state && !task.hasEnded
         guard status.state > task.state || isExplanation else { return }
@@ -96,7 +96,7 @@ extension ReplicatedStore {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {
             // The reason for stopping the task is kept after it has stopped.
-            status.error = task.status?.error ?? ""
+            status.storeFault(of: task.status ?? TaskStatus(), level: at.level)
         }
         task.status = status
         // An ended task is not started again: its successor is a separate task.
@@ -112,7 +112,7 @@ extension ReplicatedStore {
         service.updateStatus = status
         if progress.rollback {
             guard service.canRollBack else { return }
-            if service.isGrant { return rollBackGrant(service, at) }
+            if service.kind == .grant { return rollBackGrant(service, at) }
             service.swapSpecs()
             updateJobStatus(of: &service, isRollback: true, at)
             // The spec that has just failed is not kept as a rollback target.

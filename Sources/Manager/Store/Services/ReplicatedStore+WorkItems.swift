@@ -40,11 +40,13 @@ extension ReplicatedStore {
 }
 
 extension CrashQuarantine {
-    /// A sentence for each work item that is omitted and, as far as `store` shows, still has work. A worker has no store.
-    package func notices(of daemon: String, _ store: ReplicatedStore?) -> [String] {
+    /// A problem for each work item that is omitted and, as far as `store` shows, still has work. A worker has no store.
+    package func problems(of daemon: ProblemObject, _ store: ReplicatedStore?) -> [Problem] {
         omitted.filter { store?.hasWork(for: $0) ?? true }.map { workItem in
-            workItem.notice(
-                of: daemon, naming: store?.service(workItem.service)?.name ?? store?.node(workItem.node)?.name)
+            let name = store?.service(workItem.service)?.name ?? store?.node(workItem.node)?.name
+            return Problem(
+                .safeMode, daemon, Fault(text: workItem.notice(of: daemon.name, naming: name)),
+                try: "journalctl -u conclaved on that host shows the crashes")
         }
     }
 }

@@ -20,7 +20,7 @@ extension Service: StoredObject {
         let secrets = store.secrets
         let names = (spec?.task).secretIDs.compactMap { secrets[$0]?.name }
         let uses = names.isEmpty ? [] : ["uses " + names.joined(separator: ",")]
-        return (uses + (isGrant ? [store.nodesText(of: self)] : [])).joined(separator: " ")
+        return (uses + (kind == .grant ? [store.nodesText(of: self)] : [])).joined(separator: " ")
     }
 
     func save(to saved: inout SavedStore) throws(Failure) {
@@ -52,7 +52,7 @@ extension Indexes {
         footprint.replace(old, new)
         if let old {
             services.byName[old.name.folded] = nil
-            if old.isGrant { services.grants[old.id] = nil }
+            if old.kind == .grant { services.grants[old.id] = nil }
             for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
             for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
             services.global[old.id] = nil
@@ -61,7 +61,7 @@ extension Indexes {
         }
         if let new {
             services.byName[new.name.folded] = new.id
-            if new.isGrant { services.grants[new.id] = Present() }
+            if new.kind == .grant { services.grants[new.id] = Present() }
             for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
             for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
             if new.spec?.global != nil { services.global[new.id] = Present() }

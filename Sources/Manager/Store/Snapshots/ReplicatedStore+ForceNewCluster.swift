@@ -90,7 +90,7 @@ extension ReplicatedStore {
             record.stored = backup.taken
             record.storedIndex = backup.index
             cluster.backups = record
-            warnOfRestoredCredentials()
+            rotationRules.warnOfRestoredCredentials()
         }
         // The old cluster may have gone on to stage keys, which this manager may hold.
         cluster.keyState?.lastEpoch += 1 << 16
@@ -129,7 +129,9 @@ extension ReplicatedStore {
 
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
     mutating func recordBackup(_ command: NoteBackup, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard var cluster else { throw Failure(.unavailable, "This node is not part of a swarm") }
+        guard var cluster else {
+            throw Failure(.unavailable, "This node is not part of a swarm").because(.notInCluster)
+        }
         var record = cluster.backups ?? BackupRecord()
         switch command.news {
         case .stored:

@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - The versions that a rotation's run brings
 
-extension ReplicatedStore {
+extension RotationRules {
     /// A version for the secret and for each of its members.
     ///
     /// - Throws: why the run counts as failed.
@@ -12,8 +12,8 @@ extension ReplicatedStore {
     {
         guard result.error.isEmpty else { throw Failure(.unavailable, result.error) }
         if let obstacle = rotationObstacle(of: head) { throw Failure(.conflict, obstacle) }
-        try checkRoom(at.sealed.count)
-        let (set, request, number) = ([head] + members(of: head), head.rotation?.request, nextNumber(of: head))
+        try store.checkRoom(at.sealed.count)
+        let (set, request, number) = ([head] + store.members(of: head), head.rotation?.request, nextNumber(of: head))
         guard result.sizes.count == set.count, (result.obtained == nil) == (head.spec?.driver == nil) else {
             throw Failure(.invalid, "the values do not match the secret's set")
         }
@@ -21,8 +21,8 @@ extension ReplicatedStore {
         for (secret, size) in zip(set, result.sizes) {
             let envelope = Bytes(Array(rest.prefix(Int(clamping: size))))
             rest = rest.dropFirst(envelope.count)
-            try Self.checkEnvelope(envelope: envelope)
-            var version = Self.makeVersion(number, .envelope(envelope), nil, at)
+            try ReplicatedStore.checkEnvelope(envelope: envelope)
+            var version = ReplicatedStore.makeVersion(number, .envelope(envelope), nil, at)
             version.actor?.name = "rotation"
             version.note = request?.note ?? ""
             if let obtained = result.obtained {
@@ -51,34 +51,36 @@ extension ReplicatedStore {
     mutating func storeVersions(_ made: [StoredVersion], of head: Secret, _ result: RotationResult, _ at: ApplyContext)
         -> UInt64?
     {
-        var set = [head] + members(of: head)
+        var set = [head] + store.members(of: head)
         // The time to ask again belongs to the source, whichever of its values is in use.
         if let obtained = result.obtained, obtained.renews != .zero, obtained.expires == .zero {
             set[0][version: head.completed]?.obtained?.renews = obtained.renews
         }
-        let current = currentVersion(of: head)
+        let current = store.currentVersion(of: head)
         guard let same = [current, head.newest?.number ?? 0].first(where: { Self.repeats(made, $0, of: set) }) else {
             for (secret, version) in zip(set, made) { addRotatedVersion(version, to: secret, at) }
             return made[0].number
         }
         for place in set.indices { set[place][version: same]?.refresh(from: made[place], result) }
         let isUnprepared = head.rotation?.error.isEmpty == false && head[version: same]?.obtained?.prepares == true
-        let isWanted = same == current ? !hasValidValue(head) : head.rotation?.request?.force == true || isUnprepared
-        if same != current, !isWanted, activeRollout(of: head)?.state != .staged {
-            set[0].rotation?.warning =
-                "its source still gives version \(same), which was rolled back; to try that again: "
-                + "conclave secret rotate --force \(head.name)"
+        let isWanted =
+            same == current ? !store.hasValidValue(head) : head.rotation?.request?.force == true || isUnprepared
+        if same != current, !isWanted, store.activeRollout(of: head)?.state != .staged {
+            let advice = "conclave secret rotate --force \(head.name)"
+            set[0].rotation?.storeRemark(
+                "its source still gives version \(same), which was rolled back; to try that again: \(advice)",
+                level: at.level)
         }
-        for secret in set { putSilently(secret) }
+        for secret in set { store.putSilently(secret) }
         return isWanted ? same : nil
     }
 
     /// Whether the source still gives the content whose rollout was taken back.
     func repeatsRefused(_ made: [StoredVersion], of head: Secret) -> Bool {
-        guard let newest = head.newest, newest.rolledBack, newest.number != currentVersion(of: head) else {
+        guard let newest = head.newest, newest.rolledBack, newest.number != store.currentVersion(of: head) else {
             return false
         }
-        return Self.repeats(made, newest.number, of: [head] + members(of: head))
+        return Self.repeats(made, newest.number, of: [head] + store.members(of: head))
     }
 
     private static func repeats(_ made: [StoredVersion], _ number: UInt64, of set: [Secret]) -> Bool {
@@ -99,8 +101,8 @@ extension ReplicatedStore {
             for place in secret.versions.indices { secret.versions[place].obtained?.revoked = true }
         }
         secret.versions.append(version)
-        pruneVersions(&secret, sparing: version.number)
-        put(secret, at, spec: true)
+        store.pruneVersions(&secret, sparing: version.number)
+        store.put(secret, at, spec: true)
     }
 }
 
@@ -108,7 +110,7 @@ extension StoredVersion {
     fileprivate mutating func record(_ given: Obtained, isHead: Bool) {
         var given = given
         if !isHead { (given.driver, given.seeds, given.seedNames) = (nil, [], [:]) }
-        expires = given.expires.unlessZero ?? expires
+        overrideEnd(given.expires.unlessZero ?? expires)
         if given.isLease { hook = HookStatus { $0.state = .prepared } }
         obtained = given
     }
@@ -124,6 +126,6 @@ extension StoredVersion {
         let kept = new.expires == expires && result.obtained?.renews == .zero ? obtained?.renews : nil
         obtained = new.obtained
         if let kept, expires != .zero { obtained?.renews = kept }
-        expires = new.expires.unlessZero ?? expires
+        overrideEnd(new.expires.unlessZero ?? expires)
     }
 }

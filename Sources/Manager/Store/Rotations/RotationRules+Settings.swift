@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - What a user's command does to a secret's rotations
 
-extension ReplicatedStore {
+extension RotationRules {
     /// Checks a secret that a command creates or changes, and brings its `RotationStatus` in line. Stores nothing.
     func settleRotation(of secret: inout Secret, after old: Secret?, _ change: VersionChange?, _ at: ApplyContext)
         throws(Failure)
@@ -13,7 +13,7 @@ extension ReplicatedStore {
         let (spec, isAsked) = (secret.rotationSpec, change?.rotate == true)
         try checkOwnership(of: secret, after: old, isAsked: isAsked, at)
         if spec.seeds != old?.rotationSpec.seeds { try checkSeeds(of: secret) }
-        try checkMembers(of: secret, after: old)
+        try store.checkMembers(of: secret, after: old)
         if old?.spec?.driver != nil, secret.spec?.driver == nil { secret.forgetDriver() }
         guard secret.spec?.driver != nil || spec.isScheduled || isAsked || secret.rotation != nil else { return }
 

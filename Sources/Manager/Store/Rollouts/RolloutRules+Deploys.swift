@@ -5,32 +5,33 @@ import Wire
 // read the new file, and the new program the old one. So in that service the update carries the versions, at its own
 // pace, and no task changes in place.
 
-extension ReplicatedStore {
+extension RolloutRules {
     /// Joins a rollout that this entry has set running to the services that the same entry has created or given a new
     /// task spec: their positions are its first batch, and their old tasks keep their versions until they are replaced.
     ///
     /// - Parameter before: the store before the entry. A superseded rollout may have given tasks other versions than
     ///   the completed ones.
-    mutating func joinRollout(_ id: RolloutID, to named: [ServiceID], after before: Self, _ at: ApplyContext) {
-        guard var rollout = rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
+    mutating func joinRollout(_ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext)
+    {
+        guard var rollout = store.rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
         let joined = named.filter { id in
-            guard let service = services[id], service.replacesTasks(of: before.services[id]) else { return false }
+            guard let service = store.services[id], service.replacesTasks(of: before.services[id]) else { return false }
             return !(service.spec?.task).references(following: sources).isEmpty
         }
         guard !joined.isEmpty else { return }
         // An old task that has no node yet may still get one, and start before the update replaces it.
         for old in joined.flatMap(before.tasks(of:)) where old.isAlive {
-            guard var task = tasks[old.id] else { continue }
+            guard var task = store.tasks[old.id] else { continue }
             for reference in task.spec.references(following: sources) {
-                guard let object = versioned(reference.source) else { continue }
+                guard let object = store.versioned(reference.source) else { continue }
                 let had = before.version(of: reference, for: old).flatMap { object[version: $0.version] }
                 task.frozen[object.source] = SourceVersion(object.source, had?.number ?? object.completed)
             }
-            put(task, at)
+            store.put(task, at)
         }
         for (place, step) in rollout.steps.enumerated() {
-            let following = Set(serviceIDs(using: step.source)).intersection(joined)
+            let following = Set(store.serviceIDs(using: step.source)).intersection(joined)
             let added = following.sorted().map { id in
                 DeployedVersion {
                     $0.serviceID = id
@@ -47,7 +48,7 @@ extension ReplicatedStore {
     /// The rollout that began in the same entry as a service's current spec, if it has been reversed.
     package func reversedRollout(deployedWith service: Service) -> Rollout? {
         (service.spec?.task).references.lazy
-            .compactMap { versioned($0.source)?.standing.flatMap { rollouts[$0.rolloutID] } }
+            .compactMap { store.versioned($0.source)?.standing.flatMap { store.rollouts[$0.rolloutID] } }
             .first {
                 [.rollingBack, .rolledBack].contains($0.state) && $0.meta?.specRevision == service.meta?.specRevision
             }
@@ -59,7 +60,7 @@ extension ReplicatedStore {
         guard rollout.state.isForward else { return [:] }
         return rollout.steps.reduce(into: [:]) { lasting, step in
             lasting[step.source] = step.deployed.filter { deployed in
-                guard let service = services[deployed.serviceID] else { return false }
+                guard let service = store.services[deployed.serviceID] else { return false }
                 return [nil, .updating, .completed].contains(service.updateStatus?.state)
             }
         }
@@ -67,10 +68,10 @@ extension ReplicatedStore {
 
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.
     mutating func thawTasks(of rollout: Rollout, except lasting: Set<ServiceID> = [], _ at: ApplyContext) {
-        for var task in followers(of: rollout)
+        for var task in store.followers(of: rollout)
         where !task.frozen.isEmpty && !task.spec.restartsOnChange && !lasting.contains(task.serviceID) {
             for step in rollout.steps { task.frozen[step.source] = nil }
-            put(task, at)
+            store.put(task, at)
         }
     }
 }

@@ -5,7 +5,7 @@ import Wire
 
 // Versions that one entry completed together are a set. They carry that entry's index, so a set outlives its rollout.
 
-extension ReplicatedStore {
+extension RolloutRules {
     /// The steps that would take an object's set back; empty: it was changed alone.
     ///
     /// The set is that of the rollout under way or else, of those completed with it, the members that are unchanged.
@@ -20,20 +20,22 @@ extension ReplicatedStore {
         }
         let set = object[version: object.completed]?.set ?? .zero
         let steps: [RolloutStep]
-        if let rollout = activeRollout(of: object) {
+        if let rollout = store.activeRollout(of: object) {
             steps = rollout.steps.filter { $0.to != $0.from }.compactMap { one in
-                versioned(one.source).map { step($0, from: one.to, to: one.from) }
+                store.versioned(one.source).map { step($0, from: one.to, to: one.from) }
             }
         } else if set == .zero {
             // A set from below level 6 is known for as long as its rollout is remembered.
             steps = (completingRollout(of: object)?.steps ?? []).compactMap { one in
-                guard one.to != one.from, let member = versioned(one.source), member.completed == one.to else {
+                guard one.to != one.from, let member = store.versioned(one.source), member.completed == one.to else {
                     return nil
                 }
                 return step(member, from: one.to, to: one.from)
             }
         } else {
-            steps = indexes.sources.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(versioned).map {
+            steps = store.indexes.sources.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(
+                store.versioned
+            ).map {
                 step($0, from: $0.completed, to: $0[version: $0.completed]?.replaced ?? 0)
             }
         }
@@ -42,7 +44,7 @@ extension ReplicatedStore {
 
     /// The latest rollout that completed an object's present version.
     private func completingRollout(of object: some Versioned) -> Rollout? {
-        let completing = rollouts.values.filter { rollout in
+        let completing = store.rollouts.values.filter { rollout in
             rollout.state == .completed
                 && rollout.steps[object.source].map { $0.to == object.completed && $0.from != $0.to } == true
         }
@@ -54,7 +56,7 @@ extension ReplicatedStore {
     /// - Parameter asked: 0: the one before the current one.
     func rollbackTarget(of object: some Versioned, _ asked: UInt64) throws(Failure) -> UInt64 {
         let (kind, completed) = (object.source.kind, object.completed)
-        if asked == 0, activeRollout(of: object) != nil { return completed }
+        if asked == 0, store.activeRollout(of: object) != nil { return completed }
         let before = object.standing.map(\.previous).flatMap { $0 == 0 ? nil : $0 } ?? completed &- 1
         guard let version = object[version: asked == 0 ? before : asked] else {
             throw Failure(
@@ -71,7 +73,7 @@ extension ReplicatedStore {
         }
         var (seen, targets): (Set<Source>, [SourceVersion]) = ([first], [])
         for one in asked {
-            guard let object = versioned(one.source) else {
+            guard let object = store.versioned(one.source) else {
                 throw Failure(.notFound, "a \(one.source.kind) of the set has been removed", try: "the command again")
             }
             guard seen.insert(one.source).inserted else {

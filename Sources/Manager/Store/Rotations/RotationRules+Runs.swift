@@ -11,13 +11,13 @@ import Wire
 //
 // One entry stores a run's versions and moves the schedule on, so no change of leader skips or doubles a rotation.
 
-extension ReplicatedStore {
+extension RotationRules {
     private static let longestRenewalPauseMilliseconds: UInt64 = 3_600_000
 
     /// The runs that are due, the most urgent first. The cost does not grow with the secrets that are not due.
     package func dueRotations(at time: Timestamp) -> [HookCall] {
-        indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.compactMap { pair in
-            guard let secret = secrets[pair.key.second], let status = secret.rotation,
+        store.indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.compactMap { pair in
+            guard let secret = store.secrets[pair.key.second], let status = secret.rotation,
                 status.asked != .zero || blockingRollout(of: secret, at: time) == nil
             else { return nil }
             return HookCall(secret: secret.id, version: nextNumber(of: secret), program: .obtain, since: status.turn)
@@ -28,32 +28,41 @@ extension ReplicatedStore {
     package func rotationObstacle(of secret: Secret) -> String? {
         secret.versions.count < StoreLimits.rotatedVersions && nextNumber(of: secret) != 0
             ? nil
-            : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet try: conclave status"
+            : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet; see conclave status"
     }
 
     /// A rollout under way holds rotations back, unless it is paused and has no way back.
     func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
-        activeRollout(of: secret).flatMap { $0.state == .paused && endOfWayBack($0, at: time) != nil ? nil : $0 }
+        store.activeRollout(of: secret).flatMap { $0.state == .paused && endOfWayBack($0, at: time) != nil ? nil : $0 }
     }
 
     mutating func recordRotation(_ result: RotationResult, _ at: ApplyContext) throws(Failure) -> Outcome {
-        if let head = secrets[result.secretID], head.rotation?.turn == result.turn { releaseEndedLeases(of: head, at) }
-        guard var secret = secrets[result.secretID], var status = secret.rotation, status.turn == result.turn else {
+        if let head = store.secrets[result.secretID], head.rotation?.turn == result.turn {
+            store.releaseEndedLeases(of: head, at)
+        }
+        guard var secret = store.secrets[result.secretID], var status = secret.rotation, status.turn == result.turn
+        else {
             throw Failure(.conflict, "the secret was changed while it was being rotated")
         }
-        var outcome = Self.successOutcome(secret.id, at)
+        var outcome = ReplicatedStore.successOutcome(secret.id, at)
         status.turn = at.index
         status.owed = min(secret.nextRotation ?? at.time, at.time)
         if status.asked == result.asked { status.asked = .zero }
         secret.rotation = status
         let made: [StoredVersion]
         do throws(Failure) { made = try makeVersions(result, of: secret, at) } catch {
-            secret.recordFailure(error.message, isRefusal: result.refused, at)
-            put(secret, at)
+            if result.error.isEmpty {
+                secret.rotation?.storeFault(Fault(text: error.message), level: at.level)
+            } else {
+                secret.rotation?.storeFault(of: result, level: at.level)
+            }
+            secret.countFailure(isRefusal: result.refused, at)
+            store.put(secret, at)
             return outcome
         }
         secret.rotation?.next = result.next
-        secret.rotation?.warning = result.warning.abridged
+        secret.rotation?.storeRemark(
+            result.warning.isEmpty ? nil : Fault(text: "", output: ProgramOutput(result.warning)), level: at.level)
         guard let number = storeVersions(made, of: secret, result, at) else {
             if repeatsRefused(made, of: secret) {
                 postponeRotation(of: secret.id, at)
@@ -62,25 +71,36 @@ extension ReplicatedStore {
             }
             return outcome
         }
-        let targets = ([secret] + members(of: secret)).map { SourceVersion($0.source, number) }
+        let targets = ([secret] + store.members(of: secret)).map { SourceVersion($0.source, number) }
         // A rollout that this one supersedes must not end the rotation.
         amendRotation(of: secret.id) { $0.rolloutID = .none }
-        let rollout = rollOut(targets, rolloutSpec(for: secret, result, at), at).rollout
+        let rollout = store.rolloutRules.rollOut(targets, rolloutSpec(for: secret, result, at), at).rollout
         amendRotation(of: secret.id) { ($0.rolloutID, $0.error) = (rollout, "") }
         if rollout == .none { finishRotation(of: secret.id, at) } else { pauseRenewal(of: secret.id, at) }
         (outcome.version, outcome.rolloutID) = (number, rollout)
         return outcome
     }
 
+    /// No rotation is begun: after a trial restore, it would retire what the real cluster uses.
+    mutating func warnOfRestoredCredentials() {
+        for var secret in store.secrets.map(\.value)
+        where secret.rotation != nil && secret.hasCredential(secret.completed) {
+            let advice = "conclave secret rotate \(secret.name)"
+            secret.rotation?.storeRemark(
+                "its credential is from a backup, and may have been retired since; run: \(advice)", level: store.level)
+            store.putSilently(secret)
+        }
+    }
+
     /// Ends the rotations whose rollout has ended.
     mutating func noticeEnd(of rollout: Rollout, _ at: ApplyContext) {
-        for step in rollout.steps where secrets[step.secretID]?.rotation?.rolloutID == rollout.id {
+        for step in rollout.steps where store.secrets[step.secretID]?.rotation?.rolloutID == rollout.id {
             amendRotation(of: step.secretID) { $0.rolloutID = .none }
             switch rollout.state {
             case .completed: finishRotation(of: step.secretID, at)
             case .rolledBack:
-                let warning = "version \(step.to) was rolled back: \(rollout.message)".abridged
-                amendRotation(of: step.secretID) { $0.warning = warning }
+                let remark = (rollout.fault ?? Fault()).prefixed("version \(step.to) was rolled back: ")
+                amendRotation(of: step.secretID) { $0.storeRemark(remark, level: at.level) }
                 postponeRotation(of: step.secretID, at)
             default: amendRotation(of: step.secretID) { $0.settleDebt() }
             }
@@ -91,7 +111,7 @@ extension ReplicatedStore {
     /// for the next regular time; a secret without one owes nothing.
     private mutating func postponeRotation(of id: SecretID, _ at: ApplyContext) {
         pauseRenewal(of: id, at)
-        let renewal = secrets[id]?.renewalTime
+        let renewal = store.secrets[id]?.renewalTime
         amendRotation(of: id) { status in
             let times = [status.next.unlessZero, renewal.map { max($0, status.retry) }]
             guard let retry = times.compactMap({ $0 }).min() else { return status.settleDebt() }
@@ -102,14 +122,15 @@ extension ReplicatedStore {
 
     /// A rotation whose `prepare` has failed is tried again like one whose `obtain` has.
     mutating func noticeFailedPrepare(_ result: HookResult, in rollout: Rollout, _ at: ApplyContext) {
-        guard var secret = secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
+        guard var secret = store.secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
         secret.rotation?.rolloutID = .none
-        secret.recordFailure("prepare failed \(result.error)", isRefusal: result.refused, at)
-        putSilently(secret)
+        secret.rotation?.storeFault(of: result, after: "prepare failed ", level: at.level)
+        secret.countFailure(isRefusal: result.refused, at)
+        store.putSilently(secret)
     }
 
     func nextNumber(of head: Secret) -> UInt64 {
-        (([head] + members(of: head)).compactMap { $0.newest?.number }.max() ?? 0) &+ 1
+        (([head] + store.members(of: head)).compactMap { $0.newest?.number }.max() ?? 0) &+ 1
     }
 
     private func rolloutSpec(for secret: Secret, _ result: RotationResult, _ at: ApplyContext) -> RolloutSpec {
@@ -126,7 +147,7 @@ extension ReplicatedStore {
     }
 
     private mutating func finishRotation(of id: SecretID, _ at: ApplyContext) {
-        let isOutdated = secrets[id].map(hasOutdatedLease) == true
+        let isOutdated = store.secrets[id].map(hasOutdatedLease) == true
         amendRotation(of: id) { status in
             status.settleDebt()
             status.last = at.time
@@ -137,17 +158,17 @@ extension ReplicatedStore {
 
     /// A version that is still due for renewal after a run must not cause the next run at once.
     private mutating func pauseRenewal(of id: SecretID, _ at: ApplyContext) {
-        guard let secret = secrets[id] else { return }
+        guard let secret = store.secrets[id] else { return }
         let pause = min(secret.twelfthOfLifeMilliseconds ?? 60_000, Self.longestRenewalPauseMilliseconds)
         let isDue = secret.renewalTime.map { $0 <= at.time } == true
         amendRotation(of: id) { $0.retry = isDue ? at.time.adding(milliseconds: pause) : .zero }
     }
 
     private mutating func amendRotation(of id: SecretID, _ edit: (inout RotationStatus) -> Void) {
-        guard var secret = secrets[id], var status = secret.rotation else { return }
+        guard var secret = store.secrets[id], var status = secret.rotation else { return }
         edit(&status)
         secret.rotation = status
-        putSilently(secret)
+        store.putSilently(secret)
     }
 }
 
@@ -160,10 +181,10 @@ extension Secret {
         return max(2000, (version.expires.rawValue - version.created.rawValue) / 12_000_000)
     }
 
-    fileprivate mutating func recordFailure(_ error: String, isRefusal: Bool, _ at: ApplyContext) {
+    fileprivate mutating func countFailure(isRefusal: Bool, _ at: ApplyContext) {
         guard var status = rotation else { return }
         status.failures = min(status.failures, .max - 1) + 1
-        status.error = error.abridged
+
         let grown: UInt64 = 1000 << UInt64(min(status.failures, 20))
         let pause = min(grown, Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
         status.retry = at.time.adding(milliseconds: isRefusal ? RotationStatus.refusalMilliseconds : pause)

@@ -3,18 +3,20 @@ import Wire
 
 // MARK: - The secrets that hooks and drivers get
 
-extension ReplicatedStore {
+extension RotationRules {
     /// The other secrets whose programs get this one, by ID.
     package func seededSecrets(of seed: Secret) -> [Secret] {
-        indexes.secrets.bySeed.secondKeys(of: seed.name.folded, from: SecretID.none).filter { $0 != seed.id }
-            .compactMap { secrets[$0] }
+        store.indexes.secrets.bySeed.secondKeys(of: seed.name.folded, from: SecretID.none).filter { $0 != seed.id }
+            .compactMap { store.secrets[$0] }
     }
 
     /// The versions that a secret's programs get now, in the order of their files; `nil`: a seed has no valid value.
     package func seedVersions(of user: Secret, named names: StringMap? = nil) -> [SourceVersion]? {
         var versions: [SourceVersion] = []
         for (_, name) in (names ?? user.rotationSpec.seeds).pairs {
-            guard let seed = secret(named: name), seed.id == user.id || hasValidValue(seed) else { return nil }
+            guard let seed = store.secret(named: name), seed.id == user.id || store.hasValidValue(seed) else {
+                return nil
+            }
             versions.append(SourceVersion(seed.source, seed.completed))
         }
         return versions
@@ -26,14 +28,14 @@ extension ReplicatedStore {
             return user.rotationSpec.seeds
         }
         var names = StringMap()
-        for (file, name) in obtained.seedNames.pairs where secret(named: name) != nil { names[file] = name }
+        for (file, name) in obtained.seedNames.pairs where store.secret(named: name) != nil { names[file] = name }
         return names
     }
 
     func checkSeeds(of user: Secret) throws(Failure) {
         var ahead: [Secret] = []
         for name in user.rotationSpec.seedNames {
-            guard let seed = secret(named: name) else {
+            guard let seed = store.secret(named: name) else {
                 // The name is not repeated: it may be a password that was given here by mistake.
                 let key = user.rotationSpec.seeds.pairs.first { $0.value == name }?.key ?? ""
                 throw Failure(
@@ -47,11 +49,13 @@ extension ReplicatedStore {
             if seed.id != user.id || user.versions.isEmpty { ahead.append(seed) }
         }
         var seen: Set<SecretID> = []
-        while let seed = ahead.popLast().map(head) {
+        while let seed = ahead.popLast().map(store.head) {
             guard seed.id != user.id else {
                 throw Failure(.invalid, "the seeds of secret \(user.name) depend on it", try: "another seed")
             }
-            if seen.insert(seed.id).inserted { ahead += seed.rotationSpec.seedNames.compactMap { secret(named: $0) } }
+            if seen.insert(seed.id).inserted {
+                ahead += seed.rotationSpec.seedNames.compactMap { store.secret(named: $0) }
+            }
         }
     }
 
@@ -59,20 +63,22 @@ extension ReplicatedStore {
         let names = seededSecrets(of: secret).map(\.name).sorted()
         guard !names.isEmpty else { return }
         throw Failure(
-            .conflict, "secret '\(secret.name)' is in use as a seed of: \(Self.list(names))",
+            .conflict, "secret '\(secret.name)' is in use as a seed of: \(Caveats.list(names))",
             try: "remove those secrets first, or give them another --seed")
     }
 
     /// A seed has a new completed version. What has failed is tried again, and leases are taken anew, since they may
     /// end with the old login.
     mutating func noticeNewSeed(_ source: Source, _ at: ApplyContext) {
-        guard !indexes.secrets.bySeed.isEmpty, case .secret(let id) = source, let seed = secrets[id] else { return }
+        guard !store.indexes.secrets.bySeed.isEmpty, case .secret(let id) = source, let seed = store.secrets[id] else {
+            return
+        }
         for var user in seededSecrets(of: seed) {
             guard var status = user.rotation else { continue }
             status.retry = .zero
             if hasOutdatedLease(user) { status.owed = status.owed.unlessZero ?? at.time }
             user.rotation = status
-            putSilently(user)
+            store.putSilently(user)
         }
     }
 
@@ -81,20 +87,20 @@ extension ReplicatedStore {
         guard user.rotationSpec.schedule != RotationSpec.never, let version = user[version: user.completed],
             !version.isGivenUp
         else { return false }
-        return version.obtained?.seeds.contains { secrets[$0.secretID]?.completed != $0.version } == true
+        return version.obtained?.seeds.contains { store.secrets[$0.secretID]?.completed != $0.version } == true
     }
 
     /// The versions of a secret whose credentials other secrets depend on: its members' and its leases'.
     func versionsInOthersUse(_ source: Source) -> [UInt64] {
-        guard case .secret(let id) = source, let secret = secrets[id] else { return [] }
-        return members(of: secret).flatMap(\.versions).filter(\.isUnretired).map(\.number)
+        guard case .secret(let id) = source, let secret = store.secrets[id] else { return [] }
+        return store.members(of: secret).flatMap(\.versions).filter(\.isUnretired).map(\.number)
             + leaseSeedVersions(of: secret)
     }
 
     /// Whether a `retire` must wait, since a program that still runs, or a lease that it took, has that version as a seed.
     package func isSeedInUse(_ call: HookCall, running: [SourceVersion]) -> Bool {
-        guard call.program == .retire, let head = secrets[call.secret] else { return false }
-        return ([head] + members(of: head)).contains { secret in
+        guard call.program == .retire, let head = store.secrets[call.secret] else { return false }
+        return ([head] + store.members(of: head)).contains { secret in
             running.contains(SourceVersion(secret.source, call.version))
                 || leaseSeedVersions(of: secret).contains(call.version)
         }
@@ -108,8 +114,8 @@ extension ReplicatedStore {
 
     /// Whether a change of `source` may have freed an old version: its own, its set's or a seed's.
     package func mayRelease(after source: Source) -> Bool {
-        if isReleasable(source) { return true }
-        guard case .secret(let id) = source, !indexes.sources.releasable.isEmpty else { return false }
-        return secrets[id].map { $0.isObtained || $0.spec?.rotation != nil } ?? true
+        if store.isReleasable(source) { return true }
+        guard case .secret(let id) = source, !store.indexes.sources.releasable.isEmpty else { return false }
+        return store.secrets[id].map { $0.isObtained || $0.spec?.rotation != nil } ?? true
     }
 }

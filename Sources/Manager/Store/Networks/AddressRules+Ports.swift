@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - Published ports
 
-extension ReplicatedStore {
+extension AddressRules {
     /// The numbers that the cluster chooses from, as in Swarm. They lie below the kernel's ephemeral ports.
     private static let chosenPorts: ClosedRange<UInt32> = 30000...32767
 
@@ -40,14 +40,16 @@ extension ReplicatedStore {
                 .conflict,
                 "port '\(port.published)' is already in use by service '\(other.name)' (\(other.id)) as "
                     + (theirs.isHostMode ? "a host-published port" : "an ingress port"),
-                try: "another published port, or take this one from that service with --publish-rm")
+                try: "another published port, or take this one from that service with --publish-rm"
+            ).because(.portTaken)
         }
     }
 
     func holder(of port: PortConfig, besides own: ServiceID) -> (Service, PortConfig)? {
         guard port.published != 0 else { return nil }
-        for id in indexes.networks.publishers.secondKeys(of: port.indexKey, from: ServiceID.none) where id != own {
-            guard let other = services[id],
+        for id in store.indexes.networks.publishers.secondKeys(of: port.indexKey, from: ServiceID.none) where id != own
+        {
+            guard let other = store.services[id],
                 let theirs = other.ports.first(where: { $0.collides(with: port) && !($0.isHostMode && port.isHostMode) }
                 )
             else { continue }
@@ -57,17 +59,17 @@ extension ReplicatedStore {
     }
 
     private func isPublished(_ port: PortConfig) -> Bool {
-        indexes.networks.publishers.first(from: CompositeKey(port.indexKey, .none))?.key.first == port.indexKey
+        store.indexes.networks.publishers.first(from: CompositeKey(port.indexKey, .none))?.key.first == port.indexKey
     }
 
     /// The ports of a new task. A host-mode port without a number gets one that is free on its node, from the other
     /// end of the range than ingress ports.
     func ports(of spec: TaskSpec, service: ServiceID, on node: NodeID) -> [PortConfig] {
-        var numbered = services[service]?.ports ?? []
+        var numbered = store.services[service]?.ports ?? []
         guard spec.ports.contains(where: { $0.published == 0 }) else { return spec.ports }
         let named = Set(spec.ports.map(\.indexKey))
         numbered.removeAll { named.contains($0.indexKey) }
-        let used = named.union(tasks(on: node).filter { !$0.hasEnded }.flatMap(\.ports).map(\.indexKey))
+        let used = named.union(store.tasks(on: node).filter { !$0.hasEnded }.flatMap(\.ports).map(\.indexKey))
         var numbers = Self.chosenPorts.reversed().makeIterator()
         return spec.ports.compactMap { port in
             guard port.published == 0 else { return port }

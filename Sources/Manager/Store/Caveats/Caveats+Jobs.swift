@@ -1,21 +1,21 @@
 import Model
 import Wire
 
-extension ReplicatedStore {
+extension Caveats {
     /// What became of the labels `swarm.cronjob.*` of the specs that a command has put, and whether swarm-cronjob would
     /// run the same jobs a second time.
     func jobCaveats(of changes: [Change]) -> [String] {
-        guard level >= FeatureLevel.networks else { return [] }
+        guard store.level >= FeatureLevel.networks else { return [] }
         var seen: Set<ServiceID> = []
         let changed = changes.compactMap { change -> ServiceSpec? in
-            guard case .service(let id) = change.object, let service = services[id],
+            guard case .service(let id) = change.object, let service = store.services[id],
                 service.meta?.specRevision == change.index, seen.insert(id).inserted
             else { return nil }
             return service.spec
         }
         let lines = changed.compactMap(Self.labelCaveat)
         guard !lines.isEmpty || changed.contains(where: \.runsSwarmCronjob),
-            let scheduler = allServices.first(where: { $0.spec?.runsSwarmCronjob == true })
+            let scheduler = store.allServices.first(where: { $0.spec?.runsSwarmCronjob == true })
         else { return lines }
         return [
             "service \(scheduler.name) runs swarm-cronjob, but the managers follow the labels \(CronLabels.prefix)* "

@@ -7,7 +7,7 @@ import Wire
 
 // MARK: - Subnets
 
-extension ReplicatedStore {
+extension AddressRules {
     /// The pools, in order. Clouds, engines and people prefer the low end of 10.0.0.0/8.
     private static let pools = ["10.192.0.0/10", "10.128.0.0/10", "10.0.0.0/9", "100.64.0.0/10"].compactMap {
         Subnet($0)
@@ -18,13 +18,13 @@ extension ReplicatedStore {
     /// Gives the network the subnet of its spec, or else a free one.
     func allocateSubnet(of network: inout Network, beside others: [Network]) throws(Failure) {
         let (id, name) = (network.id, network.name)
-        var taken = indexes.networks.subnets
-        if let own = networks[id]?.subnet, let place = taken.firstIndex(of: own) { taken.remove(at: place) }
+        var taken = store.indexes.networks.subnets
+        if let own = store.networks[id]?.subnet, let place = taken.firstIndex(of: own) { taken.remove(at: place) }
         taken += others.filter { $0.id != id }.compactMap(\.subnet)
         let subnet: Subnet
         if let wanted = Subnet(network.spec?.subnet ?? "") {
             if taken.contains(where: { $0.overlaps(wanted) }),
-                let other = (networks.values + others).first(where: {
+                let other = (store.networks.values + others).first(where: {
                     $0.id != id && $0.subnet?.overlaps(wanted) == true
                 })
             {
@@ -32,10 +32,11 @@ extension ReplicatedStore {
                     .conflict, "network \(name) (\(wanted)) overlaps network \(other.name) (\(other.subnet ?? wanted))",
                     try: "another subnet, or none: the cluster then chooses one")
             }
-            for (_, node) in nodes {
+            for (_, node) in store.nodes {
                 guard let route = node.description?.network?.route(overlapping: wanted) else { continue }
                 throw Failure(
-                    .conflict, "network \(name) (\(wanted)) overlaps \(route.printable) of node \(shownName(node))",
+                    .conflict,
+                    "network \(name) (\(wanted)) overlaps \(route.printable) of node \(store.shownName(node))",
                     try: "another subnet, or none: the cluster then chooses one")
             }
             subnet = wanted
@@ -48,7 +49,7 @@ extension ReplicatedStore {
 
     private func freeSubnet(for name: String, avoiding taken: [Subnet]) throws(Failure) -> Subnet {
         var routes: Set<Subnet> = []
-        for (_, node) in nodes {
+        for (_, node) in store.nodes {
             routes.formUnion(node.description?.network?.routes.compactMap { Subnet($0.prefix { $0 != " " }) } ?? [])
             routes.formUnion([node.address, node.status?.address ?? ""].compactMap { Subnet($0.prefix { $0 != ":" }) })
         }
@@ -77,40 +78,30 @@ extension ReplicatedStore {
 
 // MARK: - Addresses
 
-extension ReplicatedStore {
+extension AddressRules {
     /// Takes the next free address; `nil`: the subnet is full. The caller stores the network.
     func takeAddress(in network: inout Network) -> UInt32? {
         guard let range = network.subnet?.assignable, hasFreeAddress(network) else { return nil }
         var address = network.lastAddress
         repeat {
             address = range.contains(address &+ 1) ? address + 1 : range.lowerBound
-        } while indexes.networks.addresses[CompositeKey(network.id, address)] != nil
+        } while store.indexes.networks.addresses[CompositeKey(network.id, address)] != nil
         network.lastAddress = address
         return address
     }
 
     private func hasFreeAddress(_ network: Network) -> Bool {
-        indexes.networks.addressCounts[network.id] ?? 0 < network.subnet?.assignable.count ?? 0
+        store.indexes.networks.addressCounts[network.id] ?? 0 < network.subnet?.assignable.count ?? 0
     }
 
     static func fullMessage(_ network: Network) -> String {
         "network \(network.name) (\(network.subnet.map { "\($0)" } ?? "")) has no free address"
     }
 
-    /// The stored networks of a task of this spec; first the one that its published ports lead to.
-    package func networks(of spec: TaskSpec) -> [Network] {
-        guard !spec.networks.isEmpty || !spec.ports.isEmpty else { return [] }
-        let named = spec.networkNames.compactMap(network(named:))
-        let (local, spanning) = (named.filter(\.isLocal), named.filter { !$0.isLocal })
-        let ingress = spanning.isEmpty && spec.publishesPorts ? network(named: Network.ingressName) : nil
-        return spanning.filter { $0.spec?.isInternal != true } + spanning.filter { $0.spec?.isInternal == true }
-            + (ingress.map { [$0] } ?? []) + local
-    }
-
     /// Why a task with these networks can't be assigned to the node now; `nil`: it can.
     package func obstacle(to networks: [Network], on node: Node) -> String? {
         for network in networks where !network.isLocal {
-            let needsTunnel = nodes.count > 1 && network.name != Network.ingressName
+            let needsTunnel = store.nodes.count > 1 && network.name != Network.ingressName
             if let why = node.lackOfNetworks(needsTunnel: needsTunnel) { return why }
             if let subnet = network.subnet, let route = node.description?.network?.route(overlapping: subnet) {
                 return "network \(network.name) (\(subnet)) overlaps \(route.prefix(bytes: 100).printable)"
@@ -125,13 +116,13 @@ extension ReplicatedStore {
     /// - Returns: `false` if a subnet is full; nothing has changed then, and the next plan says so.
     mutating func connectTask(_ task: inout StoredTask, on node: NodeID) -> Bool {
         guard let spec = task.spec else { return true }
-        let wanted = networks(of: spec)
+        let wanted = store.networks(of: spec)
         guard wanted.allSatisfy({ $0.isLocal || hasFreeAddress($0) }) else { return false }
         task.networks = wanted.map { network in
             var network = network
             var attached = TaskNetwork { $0.network = network.forNodes }
             guard !network.isLocal, let address = takeAddress(in: &network) else { return attached }
-            putSilently(network)
+            store.putSilently(network)
             attached.address = address
             return attached
         }

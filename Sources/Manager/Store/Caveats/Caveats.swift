@@ -1,28 +1,44 @@
 import Model
 import Wire
 
-// MARK: - What a command is told beside its success
+/// Words what a command is told beside its success.
+package struct Caveats {
+    let store: ReplicatedStore
 
-extension ReplicatedStore {
+    /// - Parameter store: with the command applied.
+    package init(_ store: ReplicatedStore) { self.store = store }
+
     /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
-    package func caveats(of changes: [Change]) -> String {
+    package func text(of changes: [Change]) -> String {
         guard changes.contains(where: { $0.object.kind != .secret }) else { return "" }
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {
-            case .service(let id) where change.name.grantName != nil: services[id].map(grantCaveats) ?? []
-            case .service(let id):
-                services[id].map {
-                    portCaveats($0) + loginCaveats($0)
-                        + [blindVerificationCaveat($0), crowdingCaveat($0), fatalSignalCaveat($0)].compactMap(\.self)
-                } ?? []
-            case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
-            case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
+            case .service(let id): store.services[id].map(workloadCaveats) ?? []
+            case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
+            case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .cluster, .node, .secret, .config, .task: []
             }
         }
         var said: Set<String> = []
         return (lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
+    }
+
+    private func workloadCaveats(_ service: Service) -> [String] {
+        switch service.kind {
+        case .grant: grantCaveats(service)
+        case .service, .job:
+            portCaveats(service) + loginCaveats(service)
+                + [blindVerificationCaveat(service), crowdingCaveat(service), fatalSignalCaveat(service)].compactMap(
+                    \.self)
+        }
+    }
+
+    private func grantCaveats(_ grant: Service) -> [String] {
+        let members = store.allNodes.filter(GrantNodes(grant).includes)
+        guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
+        let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
+        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
     }
 
     /// As in Swarm, a lower limit of replicas per node replaces no task.
@@ -31,7 +47,7 @@ extension ReplicatedStore {
             limit != service.previousSpec?.task?.placement?.maxReplicas
         else { return nil }
         var counts: [NodeID: Int] = [:]
-        for task in tasks(of: service.id)
+        for task in store.tasks(of: service.id)
         where task.isActive && task.nodeID != .none && service.isRun(by: task, task.status) {
             counts.addCount(1, of: task.nodeID)
         }
@@ -57,12 +73,13 @@ extension ReplicatedStore {
             })
         else { return nil }
         let constraints = spec.constraints
-        let blind = allNodes.filter { node in
+        let blind = store.allNodes.filter { node in
             node.hasRunner(for: spec) && node.description?.showsStaged != true
                 && constraints.allSatisfy { $0.matches(node) }
         }
         guard !blind.isEmpty else { return nil }
-        return "on \(Self.list(blind.map(shownName))), the verify of service \(service.name) finds new files only in "
+        return
+            "on \(Self.list(blind.map(store.shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
@@ -70,8 +87,8 @@ extension ReplicatedStore {
     private func loginCaveats(_ service: Service) -> [String] {
         let ids = (service.spec?.task).secretIDs
         return ids.compactMap { id -> String? in
-            guard let head = secrets[id], let name = head.rotationSpec.members["username"],
-                let user = secret(named: name), !ids.contains(user.id)
+            guard let head = store.secrets[id], let name = head.rotationSpec.members["username"],
+                let user = store.secret(named: name), !ids.contains(user.id)
             else { return nil }
             return "service \(service.name) has \(head.name) without \(name), the user's name that may change with it"
         }
@@ -81,9 +98,9 @@ extension ReplicatedStore {
     private func jointCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state == .running else { return [] }
         let names = rollout.steps.flatMap { step in
-            step.deployed.compactMap { services[$0.serviceID] }.filter { service in
+            step.deployed.compactMap { store.services[$0.serviceID] }.filter { service in
                 service.meta?.specRevision == rollout.attempt
-                    && reactingFiles(of: service.spec?.task, following: [step.source]).contains {
+                    && store.reactingFiles(of: service.spec?.task, following: [step.source]).contains {
                         $0.reaction?.verify.isEmpty == false
                     }
             }.map(\.name)
@@ -99,20 +116,20 @@ extension ReplicatedStore {
         guard rollout.state.isForward, rollout.state != .paused else { return [] }
         return rollout.steps.compactMap { step in
             // An old value that keeps working harms nobody; one that is retired or expires does.
-            guard step.to != step.from, let secret = secrets[step.secretID],
+            guard step.to != step.from, let secret = store.secrets[step.secretID],
                 secret.hasCredential(step.from) || secret[version: step.from]?.expires ?? .zero != .zero
             else { return nil }
-            let names = Set(untoldTasks(of: step.source).map(\.serviceName)).sorted()
+            let (noun, names) = Set(store.untoldTasks(of: step.source).map(\.workload)).sorted().nounAndNames
             guard !names.isEmpty else { return nil }
             let fate =
                 if !secret.hasCredential(step.from) {
                     "a program that does not read its file again keeps the old value, which expires"
-                } else if level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
+                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
                     "a program that does not read its file again loses its login when the old credential is retired"
                 }
-            return "no on-change tells \(names.kindAndNames.kind) \(Self.list(names.kindAndNames.names)) "
+            return "no on-change tells \(noun) \(Self.list(names)) "
                 + "of the new \(step.name): \(fate)"
         }
     }

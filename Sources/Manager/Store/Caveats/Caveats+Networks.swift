@@ -1,0 +1,36 @@
+import Model
+import Wire
+
+extension Caveats {
+    func networkCaveats(_ network: Network, isNew: Bool) -> [String] {
+        let spec = network.spec ?? NetworkSpec()
+        guard network.isLocal else {
+            guard isNew, network.isImplicit else {
+                return ProblemFinder.nodesLackingNetworks(in: store).prefix(3).map(\.sentence)
+            }
+            return ["network \(network.name) did not exist, and was created"]
+        }
+        guard spec.driver != "bridge" else { return [] }
+        let why = store.reasonToStayLocal(spec)
+        var lines: [String] = []
+        if spec.isInternal, !isNew || store.nodeWithEngineNetwork(spec.name) != nil || store.obstacleToSpanning == nil {
+            lines.append("network \(network.name) may not be internal on the nodes that have its bridge already")
+        }
+        // On one host, a bridge does all that was asked for.
+        guard store.nodes.count > 1 else { return lines }
+        return lines + [
+            why.map { "the services of network \(network.name) find each other only on the same node: \($0)" }
+                ?? ProblemFinder.localNetwork(network).warning
+        ]
+    }
+
+    func portCaveats(_ service: Service) -> [String] {
+        guard let spec = service.spec?.task, !spec.ports.isEmpty else { return [] }
+        guard spec.usesHostNetwork else {
+            return ProblemFinder.nodesLackingNetworks(in: store).prefix(3).map(\.sentence)
+        }
+        return [
+            "service \(service.name) is in the network host, so its ports are not published: its program opens them itself"
+        ]
+    }
+}

@@ -1,0 +1,80 @@
+import Model
+import Wire
+
+/// What the tasks of one position say about its present: whether one serves, and if none does, since when and why.
+struct PositionHistory {
+    /// How long a position may be vacant after a failure: a first restart, or a wait for room, is part of many deploys.
+    static let failureMilliseconds: UInt64 = 15_000
+    /// How long a task may take to stop and its successor to start, the pull included, while nothing fails.
+    static let startMilliseconds: UInt64 = 300_000
+    /// A program that keeps failing counts as running only once it has lasted so long.
+    private static let steadyMilliseconds: UInt64 = 10_000
+
+    /// Oldest first; not empty.
+    private let tasks: [StoredTask]
+    private let observed: ProblemFinder.Observations
+    private let time: Timestamp
+    let serves: Bool
+
+    init(_ tasks: [StoredTask], _ observed: ProblemFinder.Observations, at time: Timestamp) {
+        self.tasks = tasks.sorted { ($0.meta?.specRevision ?? .zero, $0.id) < ($1.meta?.specRevision ?? .zero, $1.id) }
+        self.observed = observed
+        self.time = time
+        serves = tasks.contains { Self.serves($0, observed, at: time) }
+    }
+
+    static func serves(_ task: borrowing StoredTask, _ observed: ProblemFinder.Observations, at time: Timestamp) -> Bool
+    {
+        guard task.isActive, let status = observed.tasks[task.id], status.state == .running else { return false }
+        return task.failures < 2 || status.since.adding(milliseconds: steadyMilliseconds) <= time
+    }
+
+    var last: StoredTask { tasks[tasks.count - 1] }
+    var active: StoredTask? { tasks.last(where: \.isActive) }
+
+    /// Whether the position is vacant for longer than an ordinary deploy explains.
+    var lacksTask: Bool {
+        guard !serves, !isFinished else { return false }
+        if isGivenUp { return true }
+        let isUnreported = active.map { $0.nodeID != .none && observed.tasks[$0.id] == nil } == true
+        if isUnreported, time < observed.begun.adding(milliseconds: Self.failureMilliseconds) { return false }
+        let isOrdinary = fault == nil && active?.failures ?? 0 == 0
+        return vacantSince.adding(milliseconds: isOrdinary ? Self.startMilliseconds : Self.failureMilliseconds) <= time
+    }
+
+    /// When the last task that served left, or else when the oldest was created.
+    var vacantSince: Timestamp {
+        guard let served = lastServed.map({ tasks[$0] }) else { return min(tasks[0].meta?.created ?? time, time) }
+        return min((served.hasEnded ? served.status?.since : served.meta?.updated) ?? time, time)
+    }
+
+    /// The latest failure since a task served.
+    var fault: Fault? { tasks[(lastServed ?? 0)...].reversed().lazy.compactMap(\.status?.fault).first }
+
+    var hasFailedTask: Bool {
+        tasks.contains {
+            [.failed, .rejected].contains($0.state) && $0.status?.fault?.reason.isOfNode != true || $0.isLostWithHost
+        }
+    }
+
+    private var lastServed: Int? {
+        tasks.lastIndex { task in
+            guard !task.isActive, task.nodeID != .none else { return false }
+            guard task.hasEnded, let status = task.status, status.state != .orphaned else { return true }
+            // A task that was replaced on request has served, however briefly.
+            return status.state == .shutdown && status.error.isEmpty && task.failures == 0
+                || status.started != .zero
+                    && status.started.adding(milliseconds: Self.steadyMilliseconds) <= status.since
+        }
+    }
+
+    /// A program that is not restarted after success, such as a migration, has done its work.
+    private var isFinished: Bool { last.state == .complete && (last.spec.isMeantToEnd || last.kind == .job) }
+
+    /// Whether the restart policy gives the last task no successor.
+    private var isGivenUp: Bool {
+        guard active == nil, hasFailedTask, last.hasEnded else { return false }
+        let policy = last.spec?.restart ?? RestartPolicy()
+        return policy.condition == .none || policy.maxAttempts > 0 && last.failures >= policy.maxAttempts
+    }
+}

@@ -1,0 +1,70 @@
+import Model
+import Text
+import Wire
+
+extension ProblemFinder {
+    var nodeProblems: [Problem] { store.troubledNodes.flatMap(problems(of:)) }
+
+    private func problems(of node: Node) -> [Problem] {
+        let name = store.shownName(node)
+        let object = ProblemObject.node(name, node.id)
+        let journal = "ssh \(SocketAddress(node.address)?.host ?? node.name) journalctl -u conclaved"
+        if node.pending {
+            return [
+                Problem(
+                    .nodeAwaitsApproval, object, since: node.meta?.created ?? .zero, "node \(name) waits for approval",
+                    try: "conclave node approve \(node.id.short)")
+            ]
+        }
+        guard node.status?.state != .down else {
+            // A drained worker was taken out of service on purpose, and a manager has a problem of its own.
+            guard node.role != .manager, node.spec?.availability != .drain else { return [] }
+            return [
+                Problem(.nodeDown, object, since: node.status?.since ?? .zero, "node \(name) is down", try: journal)
+            ]
+        }
+        return (node.description?.problems(of: object, try: journal) ?? []).map { problem in
+            // A node chooses its own words and times, and may be hostile.
+            var problem = problem
+            problem.fault = "node \(name): \(problem.sentence.prefix(bytes: 400).printable)"
+            problem.since = min(problem.since, time)
+            return problem
+        }
+    }
+}
+
+// MARK: - Networks
+
+extension ProblemFinder {
+    /// Local networks that could span the nodes, and nodes that lack what the services need.
+    var networkProblems: [Problem] {
+        guard store.level >= FeatureLevel.networks else { return [] }
+        let local =
+            store.networks.values.filter { $0.isLocal && store.isNamedByServices($0.name) } + store.unstoredNetworks
+        let movable = local.filter { store.reasonToStayLocal($0.spec ?? NetworkSpec()) == nil }
+        let isNeeded = store.networks.contains {
+            !$0.value.isLocal && store.indexes.networks.addressCounts[$0.key] != nil
+        }
+        return movable.map(Self.localNetwork) + (isNeeded ? Self.nodesLackingNetworks(in: store) : [])
+    }
+
+    static func localNetwork(_ network: Network) -> Problem {
+        Problem(
+            .networkLocal, ProblemObject("network", network.name, id: ""), since: network.meta?.created ?? .zero,
+            "network \(network.name) is a bridge of each node, so its services find each other only on the same node",
+            try: "conclave network move \(network.name) makes it span the nodes, and restarts their tasks")
+    }
+
+    static func nodesLackingNetworks(in store: ReplicatedStore) -> [Problem] {
+        store.nodes.compactMap { _, node in
+            guard node.hasRegistered, let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1) else {
+                return nil
+            }
+            let name = store.shownName(node)
+            return Problem(
+                .nodeLacksNetworks, .node(name, node.id),
+                "node \(name) has no networks between hosts, and does not answer other nodes' ports: \(why)",
+                try: "conclaved diagnose on that host")
+        }
+    }
+}

@@ -1,0 +1,179 @@
+import Model
+import Wire
+
+// MARK: - Secrets and configs
+
+extension ProblemFinder {
+    var valueProblems: [Problem] {
+        let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
+        let parts = [
+            store.expiringSources(at: time).compactMap(store.versioned).map { expiry(of: $0) }, rollouts.map(pause),
+            failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], store.dueHooks.compactMap(failedRetire),
+            store.releasableSources.compactMap(store.versioned).compactMap { keptVersions(of: $0) },
+        ]
+        return Array(parts.joined())
+    }
+
+    private func expiry(of object: some Versioned) -> Problem {
+        let (version, kind) = (object[version: object.completed] ?? StoredVersion(), object.source.kind)
+        let hasExpired = version.expires <= time
+        return Problem(
+            hasExpired ? .valueExpired : .valueExpiring, ProblemObject(object),
+            since: max(version.created, hasExpired ? version.expires : version.warnsFrom ?? .zero),
+            "\(kind) \(object.name) expire\(hasExpired ? "d" : "s") on \(version.expires.wholeSecondsText)",
+            try: "conclave \(kind) update \(object.name) FILE")
+    }
+
+    // MARK: Rollouts
+
+    private func object(of rollout: Rollout) -> ProblemObject {
+        rollout.steps.first.flatMap { store.versioned($0.source) }.map { ProblemObject($0) } ?? .cluster
+    }
+
+    private func command(for rollout: Rollout) -> String {
+        "conclave \(rollout.steps.first?.source.kind ?? "secret") rollout"
+    }
+
+    private func pause(of rollout: Rollout) -> Problem {
+        let (text, command, id) = ("the rollout of \(rollout.name) is paused", command(for: rollout), rollout.id.short)
+        let isUnused = store.followingServices(of: rollout).allSatisfy { store.services[$0] == nil }
+        return Problem(
+            .rolloutPaused, object(of: rollout), since: rollout.meta?.updated ?? .zero,
+            isUnused ? "\(text), and no service uses it any more" : (rollout.fault ?? Fault()).prefixed("\(text): "),
+            try: "\(command) abort \(id), or to keep the new version, \(command) resume \(id)")
+    }
+
+    /// A rollback that failed is a problem for a day, unless a later rollout has followed it. One that worked is none.
+    private var failedRollbacks: [Problem] {
+        store.rollouts.compactMap { id, rollout in
+            guard rollout.state == .rolledBack, let ended = rollout.meta?.updated,
+                time.seconds < ended.seconds + 86_400,
+                rollout.hasFailedBack || rollout.spec?.rollback == true && !rollout.troubles.isEmpty,
+                rollout.steps.contains(where: { store.versioned($0.source)?.standing?.rolloutID == id })
+            else { return nil }
+            return Problem(
+                .rollbackFailed, object(of: rollout), since: ended,
+                (rollout.fault ?? Fault()).prefixed("\(rollout.failureText): "),
+                try: "\(command(for: rollout)) inspect --pretty \(id.short)")
+        }
+    }
+
+    /// For each secret and config, the tasks that failed to take their version, or lack it after its rollout.
+    private var tasksBehind: [Problem] {
+        var standings: [Source: (completed: UInt64, isRolling: Bool)] = [:]
+        var behind: [Source: [(task: StoredTask, line: HeldVersion)]] = [:]
+        for line in observed.ledger.values.joined() {
+            if standings[line.source] == nil, let object = store.versioned(line.source) {
+                standings[line.source] = (object.completed, store.activeRollout(of: object) != nil)
+            }
+            guard let (completed, isRolling) = standings[line.source],
+                !line.error.isEmpty || !isRolling && line.shown != 0 && line.shown != completed,
+                let task = store.tasks[line.taskID], task.isActive,
+                !task.spec.references(following: [line.source]).isEmpty
+            else { continue }
+            behind[line.source, default: []].append((task, line))
+        }
+        return behind.sorted { $0.key < $1.key }.compactMap { source, all in
+            guard let object = store.versioned(source) else { return nil }
+            let first = all.sorted { $0.task.name.precedesNaturally($1.task.name) }.prefix(5)
+            let list = first.map { "\($0.task.name) holds \($0.line.holdingText)" } + (all.count > 5 ? ["…"] : [])
+            let count = "\(all.count) \(all.count == 1 ? "task is" : "tasks are")"
+            return Problem(
+                .tasksBehind, ProblemObject(object), since: lastChange(of: object),
+                "\(count) behind on \(object.name): \(list.joined(separator: "; "))",
+                try: "conclave \(source.kind) usage \(object.name)")
+        }
+    }
+
+    private func lastChange(of object: some Versioned) -> Timestamp {
+        (object.standing.flatMap { store.rollouts[$0.rolloutID] }?.meta ?? object.meta)?.updated ?? .zero
+    }
+
+    // MARK: Credentials
+
+    private func failedRetire(_ call: HookCall) -> Problem? {
+        guard let secret = store.secrets[call.secret], var fault = secret[version: call.version]?.hook?.fault else {
+            return nil
+        }
+        fault.output = fault.output.asOneSentence
+        return Problem(
+            .retireFailed, ProblemObject(secret), since: lastChange(of: secret),
+            fault.prefixed("the retire hook of \(secret.name)@\(call.version) failed "),
+            try: "conclave secret history \(secret.name)")
+    }
+
+    private func keptVersions(of object: some Versioned) -> Problem? {
+        if let user = store.keptCredentials(of: object).first?.task.workload {
+            let cure =
+                switch user.kind {
+                case .service, .job: "conclave service update --force \(user.name)"
+                case .grant: "restart the consumers that conclave grant ps \(user.name) lists"
+                }
+            return Problem(
+                .credentialKept, ProblemObject(object), since: lastChange(of: object),
+                "an old credential of \(object.name) stays valid, since \(user) is not told of changes and may still use it",
+                try: cure)
+        }
+        guard let due = store.nextRelease(of: object), due.adding(milliseconds: 60_000) < time,
+            max(lastChange(of: object), observed.begun).adding(milliseconds: PositionHistory.failureMilliseconds)
+                < time,
+            let task = store.taskBehind(on: object.source, observed: observed.tasks, ledger: observed.ledger)
+        else { return nil }
+        let (kept, since) = ("the old versions of \(object.name) are kept", max(due, lastChange(of: object)))
+        guard task.kind == .grant, let node = store.nodes[task.nodeID], node.status?.state == .down else {
+            return Problem(
+                .versionsKept, ProblemObject(object), since: since,
+                "\(kept) because task \(task.name) is behind, or has not reported",
+                try: "conclave \(object.source.kind) usage \(object.name)")
+        }
+        return Problem(
+            .versionsKept, ProblemObject(object), since: since, "\(kept) for \(task.workload) on a node that is down",
+            try: "if it is lost for good: conclave node rm \(store.shownName(node))")
+    }
+}
+
+// MARK: - Rotations
+
+extension ProblemFinder {
+    /// The rotations that fail, are overdue or have left a remark.
+    var rotationProblems: [Problem] {
+        let late = store.indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.map(\.key.second)
+        let troubled = Set(late + store.indexes.secrets.withRotationTrouble.map(\.key)).sorted()
+        return troubled.compactMap { store.secrets[$0] }.compactMap(rotationProblem)
+    }
+
+    private func rotationProblem(of secret: Secret) -> Problem? {
+        guard let status = secret.rotation else { return nil }
+        let (object, subject) = (ProblemObject(secret), "the rotation of \(secret.name)")
+        let advice = "conclave secret inspect --pretty \(secret.name)"
+        if var fault = status.fault {
+            fault.output = fault.output.asOneSentence
+            let count = status.failures == 1 ? "once" : "\(status.failures) times"
+            return Problem(
+                .rotationFailed, object, since: status.owed, fault.prefixed("\(subject) has failed \(count): "),
+                try: advice)
+        }
+        guard secret.isRotationOverdue(at: time), let due = secret.nextRotation else {
+            guard var remark = status.remark else { return nil }
+            if remark.text.isEmpty { remark.text = "its source has a warning" }
+            return Problem(
+                .rotationRemark, object, since: lastChange(of: secret), remark.prefixed("secret \(secret.name): "),
+                try: advice)
+        }
+        let rules = store.rotationRules
+        let why: Fault? =
+            rules.blockingRollout(of: secret, at: time).map { "its rollout is \($0.state.word)" }
+            ?? (rules.seedVersions(of: secret) == nil ? "one of its seeds has no valid value" : status.remark)
+        return Problem(
+            .rotationOverdue, object, since: due,
+            (why ?? Fault()).prefixed("\(subject) is overdue since \(due.wholeSecondsText): "), try: advice)
+    }
+}
+
+extension ProgramOutput {
+    /// A driver's lines as one sentence.
+    fileprivate var asOneSentence: ProgramOutput {
+        let (cause, advice) = causeAndAdvice
+        return advice.isEmpty ? cause : ProgramOutput("\(cause.revealed); try: \(advice.revealed)")
+    }
+}

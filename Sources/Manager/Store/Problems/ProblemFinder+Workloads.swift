@@ -1,0 +1,105 @@
+import Model
+import Wire
+
+extension ProblemFinder {
+    var workloadProblems: [Problem] {
+        store.services.flatMap { _, service -> [Problem] in
+            switch service.kind {
+            case .service: [missingReplicas(of: service), pausedUpdate(of: service)].compactMap(\.self)
+            case .job: problems(ofJob: service)
+            case .grant: problems(ofGrant: service)
+            }
+        }
+    }
+
+    // MARK: - Services
+
+    private func missingReplicas(of service: Service) -> Problem? {
+        guard let spec = service.spec?.task else { return nil }
+        let rows = store.sharedTasks(of: service.id)
+        let replicas = service.spec?.global == nil ? Int(clamping: service.spec?.replicated?.replicas ?? 0) : nil
+        // Most services are whole, which shows without a copy of any task.
+        if let replicas, rows.count(where: { PositionHistory.serves($0.value, observed, at: time) }) >= replicas {
+            return nil
+        }
+        let constraints = spec.constraints
+        let positions = histories(of: rows.map(\.value)).filter { position in
+            guard replicas == nil, !position.serves else { return true }
+            return store.node(position.last.boundNode).map {
+                GlobalNodes.includes($0, spec, constraints, task: position.active)
+            } == true
+        }
+        return problem(of: service, lacking: positions.filter(\.lacksTask), among: positions, wanted: replicas)
+    }
+
+    private func problem(
+        of service: Service, lacking: [PositionHistory], among all: [PositionHistory], wanted: Int? = nil
+    )
+        -> Problem?
+    {
+        let (serving, wanted) = (all.count(where: \.serves), wanted ?? all.count)
+        guard serving < wanted, let since = lacking.map(\.vacantSince).min() else { return nil }
+        let text = "\(service.kind.rawValue) \(service.name) runs \(serving) of \(wanted) tasks"
+        return Problem(
+            .serviceBelowReplicas, ProblemObject(service), since: since,
+            lacking.lazy.compactMap(\.fault).first?.prefixed("\(text): ") ?? Fault(text: text),
+            try: "conclave service ps --no-trunc \(service.name)")
+    }
+
+    private func pausedUpdate(of service: Service) -> Problem? {
+        guard let status = service.updateStatus, status.isPaused else { return nil }
+        let failed = TaskID(status.fault?.subject ?? "").flatMap(store.task)?.status
+        let cure = status.state == .paused ? ", or conclave service rollback \(service.name)" : ""
+        return Problem(
+            .updatePaused, ProblemObject(service), since: service.meta?.updated ?? .zero,
+            (failed?.fault ?? status.fault ?? Fault()).prefixed("the update of \(service.name) is paused: "),
+            try: "correct it with conclave service update\(cure)")
+    }
+
+    // MARK: - Jobs and grants
+
+    private func problems(ofJob job: Service) -> [Problem] {
+        let replicas = job.spec?.replicated?.replicas ?? 0
+        let positions = histories(of: store.tasks(of: job.id).filter { job.isOfLatestRun($0) && $0.slot <= replicas })
+        let open = positions.filter { $0.last.state != .complete }
+        let failed = open.filter { $0.hasFailedTask && ($0.lacksTask || job.openRun == nil) }
+        guard let since = failed.map(\.vacantSince).min() else {
+            let waiting = open.filter { $0.active != nil && $0.lacksTask }
+            return problem(of: job, lacking: waiting, among: open).map { [$0] } ?? []
+        }
+        let text = "job \(job.name) has failed in \(failed.count) of \(positions.count) tasks"
+        return [
+            Problem(
+                .jobFailed, ProblemObject(job), since: since,
+                failed.lazy.compactMap(\.fault).first?.prefixed("\(text): ") ?? Fault(text: text),
+                try: "conclave logs \(job.name); conclave service update --force \(job.name) runs it again")
+        ]
+    }
+
+    private func problems(ofGrant grant: Service) -> [Problem] {
+        var found: [Problem] = []
+        if let task = store.tasks(of: grant.id).last(where: { $0.state == .failed || $0.state == .rejected }) {
+            let words = "a folder of \(grant.workload) has failed on \(store.node(task.nodeID)?.name ?? ""): "
+            found.append(
+                Problem(
+                    .grantFolderFailed, ProblemObject(grant), since: task.status?.since ?? .zero,
+                    (task.status?.fault ?? Fault()).prefixed(words), try: "conclave grant ps \(grant.workload.name)"))
+        }
+        let members = GrantNodes(grant)
+        let old = store.nodes.compactMap { _, node in
+            (node.description?.level ?? .max) < FeatureLevel.consumers && members.includes(node)
+                ? store.shownName(node) : nil
+        }
+        guard !old.isEmpty else { return found }
+        return found + [
+            Problem(
+                .grantNeedsUpgrade, ProblemObject(grant), since: grant.meta?.created ?? .zero,
+                "\(Caveats.list(old)) can't hold \(grant.workload) before an upgrade", try: "upgrade Conclave there")
+        ]
+    }
+
+    private func histories(of tasks: [StoredTask]) -> [PositionHistory] {
+        Dictionary(grouping: tasks.filter { $0.desired != .remove }, by: \.position).sorted { $0.key < $1.key }
+            .map { PositionHistory($0.value, observed, at: time) }
+    }
+}

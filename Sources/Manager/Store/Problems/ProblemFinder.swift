@@ -1,0 +1,70 @@
+import Model
+import Wire
+
+/// Makes the one list of what is wrong with a cluster, from its state and from what the leader has observed.
+///
+/// Nothing is remembered between two calls, so a new leader finds the same problems.
+package struct ProblemFinder {
+    /// What the leader knows beside the store.
+    package struct Observations {
+        package var tasks: [TaskID: TaskStatus] = [:]
+        package var ledger: [TaskID: [HeldVersion]] = [:]
+        /// `false` spares the search of the ledger.
+        package var mayHaveTasksBehind = true
+        /// When this leader began: nodes may not have reported to it yet.
+        package var begun = Timestamp.zero
+        /// The managers' health, and the nodes' certificates and clocks.
+        package var ofLinks: [Problem] = []
+
+        package init() {}
+    }
+
+    let store: ReplicatedStore
+    let observed: Observations
+    let time: Timestamp
+
+    package init(_ store: ReplicatedStore, _ observed: Observations = Observations(), at time: Timestamp) {
+        self.store = store
+        self.observed = observed
+        self.time = time
+    }
+
+    package var problems: [Problem] {
+        let parts = [
+            observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, valueProblems,
+            rotationProblems,
+            clusterProblems,
+        ]
+        return Array(parts.joined())
+    }
+
+    /// A manager that can't be reached has been away since its node went down.
+    private func dated(_ problem: Problem) -> Problem {
+        guard problem.knownCode == .managerUnreachable, let id = NodeID(problem.object?.id ?? ""),
+            let status = store.node(id)?.status, status.state == .down
+        else { return problem }
+        var problem = problem
+        problem.since = status.since
+        return problem
+    }
+
+    private var clusterProblems: [Problem] {
+        var found: [Problem] = []
+        if let audit = store.auditHead, audit.bytes > StoreLimits.auditBytes / 100 * 99 {
+            found.append(
+                Problem(
+                    .auditFull, .cluster,
+                    "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over",
+                    try: "export them with conclave audit"))
+        }
+        if store.isLastBackupOutdated { found.append(.backupOutdated) }
+        if let lock = store.cluster?.lock, lock.unseen || !lock.previousKey.isEmpty {
+            let fault: Fault =
+                lock.unseen
+                ? "the managers are not locked until somebody has seen the key"
+                : "there is a new unlock key that nobody has seen, so the old one still works"
+            found.append(Problem(.unlockKeyUnseen, .cluster, fault, try: "conclave swarm unlock-key"))
+        }
+        return found
+    }
+}

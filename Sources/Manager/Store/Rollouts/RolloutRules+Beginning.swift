@@ -1,0 +1,195 @@
+import Model
+import Wire
+
+// MARK: - Beginning
+
+extension RolloutRules {
+    /// Sends a version that was just stored or chosen on its way, and completes the command's outcome.
+    mutating func rollOut(_ update: VersionUpdate, _ change: VersionChange?, _ outcome: Outcome, _ at: ApplyContext)
+        -> Outcome
+    {
+        var outcome = outcome
+        outcome.version = update.target.version
+        guard update.isAsked else { return outcome }
+        var spec = change.map { $0.rollout ?? RolloutSpec() }
+        if at.level >= FeatureLevel.sets { spec?.rollback = change?.rollback == true }
+        (outcome.rolloutID, outcome.unchanged) = rollOut([update.target] + update.along, spec, at)
+        // The same content again makes no revision, and the next update may expect the one that is answered.
+        if outcome.unchanged, let meta = store.versioned(update.target.source)?.meta {
+            outcome.revision = meta.specRevision
+        }
+        return outcome
+    }
+
+    /// Makes `targets` the versions that tasks head for.
+    ///
+    /// - Parameter spec: `nil`: they are completed at once, as entries from before rollouts mean it.
+    /// - Returns: the rollout that leads there, if one is needed; and whether the tasks were heading there anyway.
+    mutating func rollOut(_ targets: [SourceVersion], _ spec: RolloutSpec?, _ at: ApplyContext)
+        -> (rollout: RolloutID, isUnchanged: Bool)
+    {
+        let objects = targets.compactMap { target in
+            store.versioned(target.source).map { (object: $0, to: target.version) }
+        }
+        guard let spec else {
+            for (object, to) in objects where object.standing != nil { completeVersion(to, of: object.source, nil, at) }
+            return (.none, false)
+        }
+        let moving = objects.filter { !isHeading($0.object, for: $0.to, spec) }
+        guard !moving.isEmpty else {
+            return (objects.lazy.compactMap { [self] in store.activeRollout(of: $0.object)?.id }.first ?? .none, true)
+        }
+        if var rollout = store.activeRollout(of: moving[0].object), rollout.state.isForward,
+            rollout.steps.count == 1 || spec.rollback && at.level >= FeatureLevel.sets,
+            moving.allSatisfy({ object, to in
+                to == object.completed && rollout.steps[object.source].map { $0.to != to } == true
+            })
+        {
+            rollout.storeFault(.askedBack, level: at.level)
+            reverseRollout(&rollout, at)
+            putRollout(rollout, at)
+            return (rollout.id, false)
+        }
+        guard spec.stage || moving.contains(where: { object, to in isWatched(object, to: to) }) else {
+            for (object, to) in moving {
+                completeVersion(to, of: object.source, Rollout { $0.spec = spec }, isOfSet: moving.count > 1, at)
+                if store.versioned(object.source)?.meta?.revision != at.index {
+                    store.amend(object.source, at) { _ in }
+                }
+            }
+            return (.none, false)
+        }
+        return (beginRollout(to: moving.map { SourceVersion($0.object.source, $0.to) }, spec, at), false)
+    }
+
+    /// Whether a version needs a rollout, since a credential, another rollout or a task is concerned.
+    func isWatched(_ object: some Versioned, to version: UInt64) -> Bool {
+        store.hasTasks(using: object.source) || object.hasCredential(version)
+            || store.activeRollout(object.standing)?.id != nil
+    }
+
+    private func isHeading(_ object: any Versioned, for version: UInt64, _ spec: RolloutSpec) -> Bool {
+        guard let rollout = store.activeRollout(of: object), rollout.state.isForward else {
+            // A first credential that could not be prepared is tried again.
+            return version == object.completed
+                && (!object.hasCredential(version) || object[version: version]?.credential == .prepared)
+        }
+        let isWaiting = rollout.state == .staged || rollout.state == .paused
+        return rollout.steps[object.source]?.to == version && (!isWaiting || spec.stage)
+    }
+
+    mutating func beginRollout(to targets: [SourceVersion], _ spec: RolloutSpec, _ at: ApplyContext) -> RolloutID {
+        let (along, deployed) = supersedeRollouts(of: targets, at)
+        let targets = targets + along
+        var rollout = Rollout {
+            $0.id = Self.rolloutID(at)
+            $0.actor = at.actor
+            $0.spec = spec
+            $0.attempt = at.index
+        }
+        rollout.steps = targets.compactMap { target in
+            store.versioned(target.source).map { object in
+                RolloutStep {
+                    $0.source = object.source
+                    $0.name = object.name
+                    $0.from = object.completed
+                    $0.to = target.version
+                    $0.setDeployed(deployed[object.source] ?? [], steps: targets.count)
+                }
+            }
+        }
+        if rollout.steps.count > 1 {
+            let set = Set(rollout.steps.map(\.source))
+            for var task in store.followers(of: rollout) where task.isActive && task.nodeID != .none {
+                let count = task.frozen.count
+                store.freezeVersions(of: &task, along: set)
+                if task.frozen.count > count { store.put(task, at) }
+            }
+        }
+        for step in rollout.steps {
+            store.amend(step.source) {
+                var standing = $0.standing ?? Standing()
+                standing.completed = step.from
+                standing.rolloutID = rollout.id
+                $0.standing = standing
+            }
+        }
+        if spec.stage { rollout.state = .staged } else { startRollout(&rollout, at) }
+        putRollout(rollout, at)
+        return rollout.id
+    }
+
+    /// An entry begins one rollout at most, and no index is ever used twice (B1).
+    private static func rolloutID(_ at: ApplyContext) -> RolloutID {
+        var hash = RollingHash(at.index.rawValue)
+        hash.fold(at.time.rawValue)
+        return RolloutID(high: hash.value | 1, low: at.index.rawValue)
+    }
+
+    /// Ends the rollouts that `targets` take over. One that every task has taken counts as completed.
+    ///
+    /// - Returns: the other members of their sets, which go along, so that no set is taken apart; and the versions
+    ///   that services keep until the new rollout reaches them.
+    private mutating func supersedeRollouts(of targets: [SourceVersion], _ at: ApplyContext)
+        -> (along: [SourceVersion], deployed: [Source: [DeployedVersion]])
+    {
+        var taken = Set(targets.map(\.source))
+        var along: [SourceVersion] = []
+        var deployed: [Source: [DeployedVersion]] = [:]
+        for target in targets {
+            guard var old = store.versioned(target.source).flatMap({ store.activeRollout(of: $0) }) else { continue }
+            if old.state == .monitoring {
+                completeRollout(&old, at)
+            } else {
+                for step in old.steps where taken.count < StoreLimits.pieces && taken.insert(step.source).inserted {
+                    along.append(SourceVersion(step.source, old.state.isForward ? step.to : step.from))
+                }
+                let lasting = lastingDeploys(of: old)
+                deployed.merge(lasting) { $1 }
+                old.state = .superseded
+                old.storeFault("rollout \(Self.rolloutID(at)) took over", level: at.level)
+                thawTasks(of: old, except: Set(lasting.values.joined().map(\.serviceID)), at)
+                abandonVersions(of: old, at)
+            }
+            putRollout(old, at)
+        }
+        return (along, deployed)
+    }
+
+    /// Asks for the credentials that are missing or, if none is, lets the tasks be reached.
+    mutating func startRollout(_ rollout: inout Rollout, _ at: ApplyContext) {
+        guard store.prepareCredentials(of: rollout, at) else { return rollout.state = .preparing }
+        rollout.state = .running
+        var pace = rollout.pace
+        pace.parallelism = parallelism(of: rollout)
+        rollout.spec?.pace = pace
+        // The one batch begins with this entry: waiting for the planner would double the time to the tasks.
+        if pace.parallelism == 0, rollout.spec?.canary == 0, rollout.batches.isEmpty { addBatch(nil, to: &rollout, at) }
+    }
+
+    /// The size of a rollout's batches: as asked; else 1 if any task reacts to the change; else 0, all at once.
+    package func parallelism(of rollout: Rollout) -> UInt64 {
+        let sources = Set(rollout.steps.map(\.source))
+        let reacts = Set(sources.flatMap(store.serviceIDs(using:))).contains { id in
+            store.reactingFiles(of: store.services[id]?.spec?.task, following: sources).contains {
+                $0.reaction?.unlessEmpty != nil
+            }
+        }
+        return rollout.pace.parallelism ?? (reacts ? 1 : 0)
+    }
+
+    /// - Parameter positions: `nil`: all that are left.
+    func addBatch(_ positions: [RolloutPosition]?, to rollout: inout Rollout, _ at: ApplyContext) {
+        guard !rollout.reachesAll else { return }
+        rollout.reachesAll = positions.map { rollout.reached.count + $0.count > StoreLimits.rolloutPositions } ?? true
+        for var position in positions ?? [] where !rollout.reachesAll && rollout.batch(of: position) == nil {
+            position.batch = UInt32(rollout.batches.count)
+            rollout.reached.insert(position, at: rollout.insertionIndex(of: position))
+        }
+        rollout.batches.append(
+            RolloutBatch {
+                $0.index = at.index
+                $0.begun = at.time
+            })
+    }
+}
