@@ -209,7 +209,7 @@ extension World {
         world.run(.changeTasks(ChangeTasks { $0.changes = [change] }))
         world.set(2, .ready, level: 0)
         #expect(
-            world.store.versionWarnings(at: world.now, observed: [:], ledger: [:]) == [
+            world.problems.map(\.sentence) == [
                 "a folder of grant web has failed on n1: no space", "n2 can't hold grant web before an upgrade",
             ])
     }

@@ -21,7 +21,7 @@ extension World {
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
         var change = TaskChange { $0.id = task.id }
         change.status = TaskStatus {
-            ($0.state, $0.message, $0.exitCode) = (.shutdown, TaskStatus.hostShutDownMessage, 0)
+            ($0.state, $0.message, $0.exitCode) = (.shutdown, "the node's host was shut down", 0)
         }
         observed[task.id] = nil
         run(.changeTasks(ChangeTasks { $0.changes = [change] }))

@@ -165,7 +165,7 @@ import Wire
             world.news.insert(task.id)
         }
         world.plan()
-        #expect(world.rollout.troubles.last?.reason.hasPrefix(Rollout.failedBack) == true)
+        #expect(world.rollout.troubles.last?.fault?.reason == .rollbackFailed)
     }
 
     @Test func `a version that no task uses completes`() {

@@ -50,7 +50,7 @@ struct RoomlessTests {
             $0.task?.placement?.maxReplicas = limit
             if isForced { $0.task?.forceUpdate += 1 }
         }
-        let caveats = world.store.caveats(of: world.store.changes(after: before) ?? [])
+        let caveats = Caveats(world.store).text(of: world.store.changes(after: before) ?? [])
         #expect(caveats.contains("a node runs 2 tasks") == isTold)
     }
 }

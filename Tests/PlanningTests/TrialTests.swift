@@ -57,7 +57,8 @@ struct TrialTests {
         let before = world.store.index
         world.forceRun()
         #expect(
-            world.store.caveats(of: world.store.changes(after: before) ?? []).contains("on-change=restart") == isWarned)
+            Caveats(world.store).text(of: world.store.changes(after: before) ?? []).contains("on-change=restart")
+                == isWarned)
     }
 
     @Test(arguments: 1...12 as ClosedRange<UInt64>)

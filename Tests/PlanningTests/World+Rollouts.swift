@@ -100,3 +100,27 @@ extension World {
         running.sorted { $0.slot < $1.slot }.flatMap { store.versions(for: $0).map(\.version) }
     }
 }
+
+extension World {
+    var problems: [Problem] {
+        var seen = ProblemFinder.Observations()
+        (seen.tasks, seen.ledger) = (reported, ledger)
+        return ProblemFinder(store, seen, at: now).problems
+    }
+
+    /// A node reports a fault, or none.
+    mutating func sicken(_ number: UInt64, _ reason: FaultReason?) {
+        var observation = NodeObservation { $0.id = Self.node(number) }
+        observation.description = store.node(observation.id)?.description
+        observation.description?.recordedFaults = reason.map { [Fault($0, text: "it is sick")] } ?? []
+        run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+    }
+
+    /// Ends a task with a status of the test's choice.
+    mutating func finish(_ task: StoredTask, _ edit: (inout TaskStatus) -> Void) {
+        var status = TaskStatus { $0.since = now }
+        edit(&status)
+        run(.changeTasks(ChangeTasks { $0.changes = [TaskChange { ($0.id, $0.status) = (task.id, status) }] }))
+        plan()
+    }
+}

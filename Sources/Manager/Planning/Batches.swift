@@ -53,13 +53,6 @@ struct Batches {
         } == 0
     }
 
-    /// Whether a service's other positions must wait, because its first one took the change only at `since`.
-    mutating func isOnTrial(since: Timestamp, isNewProgram: Bool) -> Bool {
-        guard config.failureAction != .continue, config.effectiveMonitorMilliseconds > 0 else { return false }
-        let trial = isNewProgram ? PlanLimits.startTrialMilliseconds : PlanLimits.reloadTrialMilliseconds
-        return isBefore(since.adding(milliseconds: min(trial, config.effectiveMonitorMilliseconds)))
-    }
-
     /// Whether the share of failed positions, among those that the change concerns, ends it.
     func isTooMany(failures: Int, _ stages: [Stage]) -> Bool {
         let all = Double(max(1, stages.count { $0 != .untouched }))

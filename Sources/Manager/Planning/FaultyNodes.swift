@@ -6,17 +6,16 @@ import Store
 enum FaultyNodes {
     static func findFaultyNodes(for task: StoredTask, _ view: PlanView) -> Set<NodeID> {
         var failures: [NodeID: Int] = [:]
-        for past in view.store.tasks(of: task.serviceID) where isFailure(past, of: task, view) {
-            failures[past.nodeID, default: 0] += 1
+        for past in view.store.tasks(of: task.serviceID) where isRecentFailure(past, view) {
+            // A node's own failure counts fully, for any spec. Otherwise another spec may do better.
+            if past.status?.nodeFault != nil { failures[past.nodeID, default: 0] += PlanLimits.faults }
+            if past.serviceRevision == task.serviceRevision { failures[past.nodeID, default: 0] += 1 }
         }
         return Set(failures.filter { $0.value >= PlanLimits.faults }.keys)
     }
 
-    /// Another spec may do better: failures of an earlier one don't count.
-    private static func isFailure(_ past: StoredTask, of task: StoredTask, _ view: PlanView) -> Bool {
-        guard past.state == .failed || past.state == .rejected, past.serviceRevision == task.serviceRevision else {
-            return false
-        }
+    private static func isRecentFailure(_ past: StoredTask, _ view: PlanView) -> Bool {
+        guard past.state == .failed || past.state == .rejected else { return false }
         return (past.status?.since ?? .zero).adding(milliseconds: PlanLimits.faultMilliseconds) > view.time
     }
 }

@@ -54,11 +54,11 @@ struct GrantSupervisor {
     func decideUpdate(_ tasks: [StoredTask]) -> UpdateProgress? {
         let folders = tasks.filter { $0.isPlaced && view.loss($0) != .gone }
         if state == .updating, grant.canRollBack, let failure = firstFailure(among: folders) {
-            return progress(.rollbackStarted, "on \(failure.node): \(failure.reason)")
+            return progress(.rollbackStarted, failure.fault?.prefixed("on \(failure.node): "))
         }
         guard folders.allSatisfy({ view.status($0).folder?.revision == $0.serviceRevision }) else { return nil }
         return state == .updating
-            ? progress(.completed, "update completed") : progress(.rollbackCompleted, grant.updateStatus?.message ?? "")
+            ? progress(.completed, "update completed") : progress(.rollbackCompleted, grant.updateStatus?.fault)
     }
 
     /// Only a new file can fail an update: no consumer may prevent that a secret is taken away.
@@ -68,22 +68,22 @@ struct GrantSupervisor {
         guard !added.isEmpty else { return nil }
         for task in folders {
             for file in added {
-                guard let line = view.ledger[task.id]?[file.source], line.stage == .failed,
+                guard let line = view.ledger[task.id]?[file.source], line.hasFailed,
                     line.version == view.store.version(of: file, for: task)?.version
                 else { continue }
-                return view.store.taskFailure(of: task, line.failureText)
+                return view.store.taskFailure(of: task, line.fault ?? Fault())
             }
             if let folder = view.status(task).folder, folder.failedRevision == task.serviceRevision {
-                return view.store.taskFailure(of: task, folder.failure)
+                return view.store.taskFailure(of: task, folder.fault ?? Fault())
             }
         }
         return nil
     }
 
-    private func progress(_ state: UpdateState, _ message: String) -> UpdateProgress {
+    private func progress(_ state: UpdateState, _ outcome: Fault?) -> UpdateProgress {
         var status = grant.updateStatus ?? UpdateStatus()
         status.state = state
-        status.message = message
+        status.fault = outcome
         if state != .rollbackStarted { status.completed = view.time }
         return UpdateProgress {
             $0.serviceID = grant.id

@@ -47,7 +47,7 @@ package struct HookPacer {
             rests[call] = Rest(until: now + (ending == .refused ? LoginGuard.hold : length), length: length, run: run)
         }
         guard running.count < Self.maxAtOnce else { return [] }
-        let due = store.dueHooks + store.dueRotations(at: time)
+        let due = store.dueHooks + store.rotationRules.dueRotations(at: time)
         if !rests.isEmpty {
             let isDue = Set(due)
             rests = rests.filter { isDue.contains($0.key) }
@@ -71,6 +71,7 @@ package struct HookPacer {
         }
         guard logins.allowsStart(of: run, at: now) else { return false }
         guard !run.isOfHook || running.values.count(where: \.isOfHook) < Self.maxHooksAtOnce else { return false }
-        return run.call.program != .retire || !store.isSeedInUse(run.call, running: running.values.flatMap(\.seeds))
+        return run.call.program != .retire
+            || !store.rotationRules.isSeedInUse(run.call, running: running.values.flatMap(\.seeds))
     }
 }

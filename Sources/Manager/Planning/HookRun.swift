@@ -23,8 +23,10 @@ package struct HookRun: Sendable {
     package init?(_ call: HookCall, in store: ReplicatedStore) {
         guard let secret = store.secret(call.secret) else { return nil }
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
-        seedNames = store.seedNames(of: secret, version: call.version)
-        guard let seeds = isGenerating ? [] : store.seedVersions(of: secret, named: seedNames) else { return nil }
+        seedNames = store.rotationRules.seedNames(of: secret, version: call.version)
+        guard let seeds = isGenerating ? [] : store.rotationRules.seedVersions(of: secret, named: seedNames) else {
+            return nil
+        }
         self.call = call
         self.secret = secret
         self.seeds = seeds

@@ -40,10 +40,18 @@ struct Orchestrator {
     mutating func planService(_ id: ServiceID) -> Bool {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
-        if service.isGrant { return planGrant(service) }
-        pinImage(service)
-        if let job = JobSupervisor(service, view) { return planJob(job) }
-        guard let supervisor = UpdateSupervisor(service, view) else { return true }
+        switch service.kind {
+        case .grant: return planGrant(service)
+        case .job:
+            pinImage(service)
+            return JobSupervisor(service, view).map { planJob($0) } ?? true
+        case .service:
+            pinImage(service)
+            return UpdateSupervisor(service, view).map { planReplicas(of: service, $0) } ?? true
+        }
+    }
+
+    private mutating func planReplicas(of service: Service, _ supervisor: UpdateSupervisor) -> Bool {
         let firstChange = plan.changes.count
         defer { drainStoppedTasks(of: service, from: firstChange) }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
@@ -111,10 +119,11 @@ extension Orchestrator {
         }
         guard task.desired <= .running, let node = view.store.sharedNode(task.nodeID) else { return }
         if ConstraintEnforcer.violates(task, constraints, of: spec, on: node.value) || crowdedOut.contains(task.id) {
-            return stopTask(&task, because: ConstraintEnforcer.reason)
+            return stopTask(&task, because: Fault(text: ConstraintEnforcer.reason))
         }
         switch TimeLimits.checkTimeLimit(task, view) {
-        case .overrun(let reason): stopTask(&task, because: reason)
+        case .overrun(let text):
+            stopTask(&task, because: Fault(node.value.fault(hindering: task.spec)?.reason ?? .unspecified, text: text))
         case .inTime(let end): plan.wake(at: end)
         case nil: break
         }
@@ -363,15 +372,15 @@ extension Orchestrator {
         stopTask(&task)
     }
 
-    /// - Parameter reason: kept in the task's status; empty: the task is not at fault.
-    private mutating func stopTask(_ task: inout StoredTask, because reason: String = "") {
+    /// - Parameter reason: kept in the task's status; `nil`: nothing has failed.
+    private mutating func stopTask(_ task: inout StoredTask, because reason: Fault? = nil) {
         guard task.desired < .shutdown else { return }
         task.desired = .shutdown
         // Apply does the same: the task's time to stop counts from here.
         task.meta?.updated = view.time
         plan.editChange(task.id) { $0.desired = max($0.desired, .shutdown) }
-        guard !reason.isEmpty, var status = task.status else { return }
-        status.error = reason
+        guard let reason, var status = task.status else { return }
+        status.fault = reason
         task.status = status
         plan.editChange(task.id) { $0.status = status }
     }

@@ -19,6 +19,9 @@ package enum PlanLimits {
     /// The delay before a restart doubles with each failure in a row, up to this.
     package static let maxRestartDelayMilliseconds: UInt64 = 300_000
 
+    /// The delay after a task that its node could not start.
+    static let nodeDelayMilliseconds: ClosedRange<UInt64> = 1000...60_000
+
     // MARK: How long a task may stay in a state, in milliseconds
 
     /// How long an update waits for a task that has no node.

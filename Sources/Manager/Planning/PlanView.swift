@@ -40,18 +40,20 @@ struct PlanView {
         return status.state == .running || status.state == .assigned && status.since < begun
     }
 
-    /// Stands for the start of a trial whose task is not known to run. It lies ahead, or a short trial would keep the planner busy.
-    var unprovenStart: Timestamp { time.adding(milliseconds: PlanLimits.reloadTrialMilliseconds) }
+    /// Whether a task's node reports a fault that would keep it from running `spec`.
+    func isOnSickNode(_ task: StoredTask, for spec: @autoclosure () -> TaskSpec?) -> Bool {
+        store.fault(of: task.nodeID, hindering: spec()) != nil
+    }
 
     /// Whether a task is a grant's folder without a consumer, which can't vouch for a version (G3).
-    func isUnattended(_ task: StoredTask) -> Bool { task.isOfGrant && status(task).folder?.count ?? 0 == 0 }
+    func isUnattended(_ task: StoredTask) -> Bool { task.kind == .grant && status(task).folder?.count ?? 0 == 0 }
 
     func deliveryStatus(of sources: Set<Source>, by task: StoredTask) -> DeliveryStatus {
         store.deliveryStatus(of: sources, by: task, status(task), ledger: ledger[task.id] ?? [])
     }
 
     func awaitsVerification(_ task: StoredTask) -> Bool {
-        store.awaitsVerification(task, observed: observed[task.id], ledger: ledger[task.id] ?? [])
+        store.rolloutRules.awaitsVerification(task, observed: observed[task.id], ledger: ledger[task.id] ?? [])
     }
 
     /// The positions of a global service.

@@ -15,7 +15,7 @@ package struct Planner: Sendable {
     /// The index up to which the store's changes were processed; `nil`: none yet.
     private var seen: Index?
     /// When this planner first planned.
-    var begun: Timestamp?
+    package internal(set) var begun: Timestamp?
     /// The services to be examined.
     private var due: Set<ServiceID> = []
     /// The next deadline of each service that has one.
@@ -137,11 +137,13 @@ extension Planner {
                 let isInPlace =
                     rollout.state == .completed && !rollout.steps.contains { store.hasFixedVersions($0.source) }
                 due.formUnion(
-                    store.followingServices(of: rollout).filter { !isInPlace || store.service($0)?.isGrant == true })
+                    store.followingServices(of: rollout).filter { !isInPlace || store.service($0)?.kind == .grant })
             default: break
             }
         }
         guard isGlobalDue else { return }
+        // An update may have waited for a sound node.
+        due.formUnion(watched)
         due.formUnion(store.globalServiceIDs)
     }
 

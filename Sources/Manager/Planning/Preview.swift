@@ -25,7 +25,7 @@ package struct Preview {
         return Reply {
             $0.index = store.index
             $0.result = .preview(preview.preview)
-            $0.warning = after.caveats(of: changes)
+            $0.warning = Caveats(after).text(of: changes)
         }
     }
 
@@ -34,7 +34,7 @@ package struct Preview {
         case .secret(let id): addSource(.secret(id))
         case .config(let id): addSource(.config(id))
         case .network: addObject("network", change.name, change.action.word)
-        case .service(let id) where change.name.grantName != nil: addGrant(id)
+        case .service(let id) where Workload(storedName: change.name).kind == .grant: addGrant(id)
         case .service(let id): addService(id, named: change.name)
         case .rollout(let id): if let rollout = after.rollouts[id], !rollout.state.hasEnded { addRollout(rollout) }
         default: break
@@ -70,7 +70,7 @@ package struct Preview {
         for (number, slot) in slots.enumerated() {
             guard let task = slot.tasks.last(where: \.isPlaced) else { continue }
             let batch = Batches.number(
-                of: number, parallelism: after.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
+                of: number, parallelism: after.rolloutRules.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
             addTask(
                 task,
                 view.isUnattended(task)

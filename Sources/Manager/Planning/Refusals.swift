@@ -1,3 +1,5 @@
+import Model
+
 /// Why no node would take a task: how many nodes failed each condition, in Swarm's words, the most frequent first.
 struct Refusals: Error {
     enum Reason: Int, CaseIterable {
@@ -10,15 +12,38 @@ struct Refusals: Error {
     /// How many nodes have each obstacle to the task's networks.
     var obstacles: [String: Int] = [:]
 
+    /// The faults of the nodes that would suit the task but for them.
+    private var faults: [FaultReason: Int] = [:]
+
+    mutating func countFault(_ fault: Fault) { faults[fault.reason, default: 0] += 1 }
+
     mutating func countRefusal(_ reason: Reason) { counts[reason, default: 0] += 1 }
+
+    private var sortedFaults: [(key: FaultReason, value: Int)] { faults.sorted { $0.key.rawValue < $1.key.rawValue } }
+
+    var fault: Fault {
+        let lacksEngine = counts[.runner] != nil && runner == "container"
+        return Fault(sortedFaults.first?.key ?? (lacksEngine ? .noContainerRunner : .unspecified), text: explanation)
+    }
 
     var explanation: String {
         let reasons = Reason.allCases.filter { counts[$0] != nil }
             .sorted { (counts[$1] ?? 0, $0.rawValue) < (counts[$0] ?? 0, $1.rawValue) }
         let sentences =
-            reasons.map { sentence($0, counts[$0] ?? 0) }
+            sortedFaults.map(sentence) + reasons.map { sentence($0, counts[$0] ?? 0) }
             + obstacles.sorted { $0.key < $1.key }.prefix(3).map { "on \($1) node\($1 == 1 ? "" : "s"): \($0)" }
         return sentences.isEmpty ? "no suitable node" : "no suitable node (\(sentences.joined(separator: "; ")))"
+    }
+
+    private func sentence(_ fault: FaultReason, _ count: Int) -> String {
+        let words =
+            switch fault {
+            case .engineFailed: "the container engine is down"
+            case .diskFailed: "the disk is full or refuses writes"
+            case .networkFailed: "tasks can't be connected to networks"
+            default: "the host fails"
+            }
+        return "\(words) on \(count) node\(count == 1 ? "" : "s")"
     }
 
     private func sentence(_ reason: Reason, _ count: Int) -> String {

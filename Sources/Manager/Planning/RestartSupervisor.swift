@@ -14,6 +14,9 @@ enum RestartSupervisor {
     /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
     static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
         guard !last.isLostWithHost else { return .never }
+        if wasRefusedByNode(last) {
+            return .create(after: time.adding(milliseconds: nodeDelay(after: last)), failures: last.failures)
+        }
         guard endedByItself(last) else {
             return .create(after: .zero, failures: wasHealthy(last, policy) ? 0 : last.failures)
         }
@@ -29,6 +32,20 @@ enum RestartSupervisor {
         // An agent's clock may be ahead: the delay starts no later than now.
         let start = min(ended, time).adding(milliseconds: delay(after: failures, base: base))
         return .create(after: start, failures: failures)
+    }
+
+    /// Whether a failure of its node kept a task from ever running. That uses up no attempt, whatever the policy says.
+    private static func wasRefusedByNode(_ task: StoredTask) -> Bool {
+        guard task.hasEnded, let status = task.status else { return false }
+        return status.nodeFault != nil && status.started == .zero && status.exitCode == nil
+    }
+
+    /// Twice the delay that the refused task had, so that a node which does not know of its fault is not asked without end.
+    private static func nodeDelay(after task: StoredTask) -> UInt64 {
+        let last = task.startAfter.rawValue - min(task.meta?.created ?? task.startAfter, task.startAfter).rawValue
+        return min(
+            max(last / 500_000, PlanLimits.nodeDelayMilliseconds.lowerBound),
+            PlanLimits.nodeDelayMilliseconds.upperBound)
     }
 
     /// Whether a task ended without being asked to. A task that was stopped with an error in its status counts as

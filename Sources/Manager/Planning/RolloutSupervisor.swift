@@ -14,6 +14,8 @@ struct RolloutSupervisor {
         var ends = TaskEnds.Verdict.none
         /// Whether a live task has the versions, or is waited for.
         var hasLiveTask = false
+        /// The task that its node's failure keeps from taking the versions. The rollout passes it by.
+        var obstructed: TaskTrouble?
         var batch = (index: Index.zero, isSettled: false)
         /// From when the position is monitored, unless it is behind.
         var monitorStart = Timestamp.zero
@@ -36,6 +38,8 @@ struct RolloutSupervisor {
     private let services: [ServiceID]
     private var behind: Set<TaskID> = []
     private var hasSilentNode = false
+    private var passedBy: [TaskTrouble] = []
+    private var judge: TaskJudge { TaskJudge(pace: rollout.pace, view: view) }
 
     /// The next deadline that will change the decision.
     var wakeAt: Timestamp? { batches.wakeAt }
@@ -84,7 +88,12 @@ struct RolloutSupervisor {
         var (verifying, swapping, restarting, starting) = (
             [RolloutSlot](), [RolloutSlot](), [RolloutSlot](), [RolloutSlot]()
         )
+        var ailing: [RolloutSlot] = []
         for slot in slots where rollout.batch(of: slot.position) == nil && !hasOnlyLateJobTasks(slot) {
+            guard !isOnSickNode(slot) else {
+                ailing.append(slot)
+                continue
+            }
             guard let task = slot.followers.first(where: { $0.value.isPlaced && isSound($0.value) })?.value else {
                 if slot.hasPlaced { starting.append(slot) }
                 continue
@@ -99,14 +108,18 @@ struct RolloutSupervisor {
                 swapping.append(slot)
             }
         }
-        return verifying + swapping + restarting + starting
+        return verifying + swapping + restarting + starting + ailing
+    }
+
+    private func isOnSickNode(_ slot: RolloutSlot) -> Bool {
+        slot.followers.contains { $0.value.isPlaced && view.isOnSickNode($0.value, for: $0.value.spec) }
     }
 
     /// A job goes on starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
     /// begin during the rollout get the versions when it completes.
     private func hasOnlyLateJobTasks(_ slot: RolloutSlot) -> Bool {
         slot.followers.allSatisfy {
-            !$0.value.isPlaced || $0.value.jobIteration > 0 && $0.value.creation > rollout.attempt
+            !$0.value.isPlaced || $0.value.kind == .job && $0.value.creation > rollout.attempt
         }
     }
 
@@ -138,24 +151,27 @@ struct RolloutSupervisor {
         let tried = verdicts.compactMap { $0.hasTried ? $0.batch.index : nil }
         let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
+        passedBy = verdicts.compactMap(\.obstructed)
         // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
         let isUntaken = tried.isEmpty && dirty.isEmpty && isSettled
         if batches.isTooMany(failures: failures.count, stages) || isUntaken,
             let first = failures.first ?? rollout.troubles.first
         {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
-            progress.message =
-                "\(first.task.grantName.map(Self.folderWords) ?? "task \(first.task)") on \(first.node): \(first.reason)"
+            progress.fault = (first.fault ?? Fault()).prefixed("\(Self.words(forTask: first.task)) on \(first.node): ")
+        } else if isUntried, !passedBy.isEmpty, dirty.first.map(isOnSickNode) != false, isSettled {
+            // No sound node can judge the versions, so the rollout waits for one.
+            return
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
             let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
             if needsTrial, canary > 0 {
                 progress.state = .paused
-                let hasGrant = services.contains { [view] in view.store.service($0)?.isGrant == true }
-                progress.message = "no task \(hasGrant ? "or consumer " : "")is left to be the canary"
+                let hasGrant = services.contains { [view] in view.store.service($0)?.kind == .grant }
+                progress.fault = "no task \(hasGrant ? "or consumer " : "")is left to be the canary"
             } else if needsTrial, hasLostVerifier {
                 progress.state = .paused
-                progress.message = "no task has verified it, since their nodes are down"
+                progress.fault = "no task has verified it, since their nodes are down"
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
             }
@@ -169,25 +185,26 @@ struct RolloutSupervisor {
     /// Whether a service with dirty positions has only just tried the version. Each service has its own trial, since
     /// one program may fail by a value that another accepts.
     private mutating func isOnTrial(_ verdicts: [Verdict], before dirty: [RolloutSlot]) -> Bool {
-        var firsts: [ServiceID: (since: Timestamp, isNew: Bool)] = [:]
+        var trials: [ServiceID: [TaskVerdict]] = [:]
         let reached = slots.filter { rollout.batch(of: $0.position) != nil }
         for (slot, verdict) in zip(reached, verdicts) where verdict.hasLiveTask && verdict.failure == nil {
             guard let task = slot.followers.last(where: { $0.value.isPlaced })?.value else { continue }
-            let isSilent = view.isSilent(task.nodeID)
-            if isSilent { hasSilentNode = true }
-            let since = isSilent ? view.unprovenStart : verdict.monitorStart
-            if firsts[task.serviceID].map({ since < $0.since }) ?? true {
-                firsts[task.serviceID] = (since, task.creation >= verdict.batch.index)
-            }
+            if view.isSilent(task.nodeID) { hasSilentNode = true }
+            let trial = judge.verdict(
+                on: task, since: verdict.monitorStart, isNewProgram: task.creation >= verdict.batch.index)
+            if trial != .waiting { trials[task.serviceID, default: []].append(trial) }
         }
-        return dirty.contains { slot in
-            guard let first = firsts.removeValue(forKey: slot.position.serviceID) else { return false }
-            return batches.isOnTrial(since: first.since, isNewProgram: first.isNew)
+        let judge = judge
+        return dirty.contains {
+            judge.awaitsTrial(of: trials.removeValue(forKey: $0.position.serviceID) ?? [], &batches)
         }
     }
 
-    /// `grant db, volume v,` for `db@v.NODE`.
-    private static func folderWords(_ name: String) -> String {
+    /// `task web.1`, or `grant db, volume v,` for a folder.
+    private static func words(forTask storedName: String) -> String {
+        let owner = Workload(storedName: storedName)
+        guard owner.kind == .grant else { return "task \(storedName)" }
+        let name = owner.name
         let parts = name[..<(name.lastIndex(of: ".") ?? name.endIndex)].split(separator: "@")
         return "grant " + parts.joined(separator: ", volume ") + (parts.count > 1 ? "," : "")
     }
@@ -204,7 +221,7 @@ struct RolloutSupervisor {
     /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks. A job
     /// is not waited for, since its next task may be months away.
     private func isFollower(_ id: ServiceID) -> Bool {
-        guard let spec = view.store.service(id)?.spec, spec.job == nil else { return false }
+        guard let spec = view.store.service(id)?.spec, spec.kind != .job else { return false }
         return !spec.task.references(following: sources).isEmpty
     }
 
@@ -229,7 +246,7 @@ struct RolloutSupervisor {
     private func monitorStart(of task: StoredTask, in batch: RolloutBatch, isWatched: Bool = false) -> Timestamp {
         let status = view.status(task)
         let started = status.state == .running ? status.since : status.started
-        return (task.failures == 0 && task.jobIteration == 0 || isWatched) && !view.isAhead(started)
+        return (task.failures == 0 && task.kind != .job || isWatched) && !view.isAhead(started)
             ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 
@@ -297,17 +314,22 @@ struct RolloutSupervisor {
     ) {
         guard task.isAlive, !slot.hasLoss || view.loss(task) != .gone else { return }
         guard task.isPlaced else {
-            if isAwaited(task, in: slot) { verdict.isBehind = true }
+            if task.isActive, case .notItsFault(let fault?) = judge.verdict(on: task) {
+                verdict.obstructed = view.store.taskFailure(of: task, fault)
+            } else if isAwaited(task, in: slot) {
+                verdict.isBehind = true
+            }
             return
         }
-        switch view.deliveryStatus(of: sources, by: task) {
-        case .behind where firstTry ?? Index(.max) < task.creation: break
-        case .behind:
+        switch judge.verdict(on: task, taking: sources) {
+        case .waiting where firstTry ?? Index(.max) < task.creation: break
+        case .waiting:
             verdict.isBehind = true
             verdict.hasLiveTask = !view.isUnattended(task)
             behind.insert(task.id)
-        case .confirmed: verdict.hasLiveTask = !view.isUnattended(task)
-        case .failed(let reason): verdict.failure = view.store.taskFailure(of: task, reason)
+        case .onTrial, .sound: verdict.hasLiveTask = !view.isUnattended(task)
+        case .failed(let fault): verdict.failure = view.store.taskFailure(of: task, fault)
+        case .notItsFault(let fault): verdict.obstructed = fault.map { view.store.taskFailure(of: task, $0) }
         }
     }
 
@@ -337,17 +359,21 @@ struct RolloutSupervisor {
         let isStopping = slots.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
         guard !verdicts.contains(where: \.isBehind), !isStopping else { return }
         progress.state = .rolledBack
+        passedBy = verdicts.compactMap(\.obstructed)
         progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.rolloutFailures).map { failure in
             var failure = failure
-            failure.reason = "\(Rollout.failedBack): \(failure.reason)".abridged
+            failure.fault = failure.fault?.prefixed("while rolling back: ", as: .rollbackFailed)
             return failure
         }
     }
 
-    // MARK: - Lost nodes
+    // MARK: - Lost and sick nodes
 
     private var unreachableTasks: [TaskTrouble] {
-        lostTasks.prefix(StoreLimits.rolloutFailures).map { view.store.taskFailure(of: $0, "its node is down") }
+        let lost = lostTasks.prefix(StoreLimits.rolloutFailures).map {
+            view.store.taskFailure(of: $0, "its node is down")
+        }
+        return Array((lost + passedBy).prefix(StoreLimits.rolloutFailures))
     }
 
     private var hasLostVerifier: Bool {

@@ -26,7 +26,7 @@ struct RolloutWait: Sendable {
             guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }
             hasNews = true
             switch view.deliveryStatus(of: sources, by: task.value) {
-            case .failed: return false
+            case .failed, .obstructed: return false
             case .confirmed: behind.remove(id)
             case .behind: break
             }

@@ -46,7 +46,7 @@ struct Scheduler {
             placed[task.serviceID, default: [:]][nodes[node].id, default: 0] += 1
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
         case .failure(let refusals):
-            explainPending(refusals.explanation, task, &plan)
+            explainPending(refusals.fault, task, &plan)
         }
         groups[key] = group
     }
@@ -71,7 +71,7 @@ struct Scheduler {
         else {
             return false
         }
-        return refusals.explanation == task.status?.error
+        return refusals.explanation.abridged == task.status?.error
     }
 
     /// The nodes to rank last for a task; empty if it has only one possible node.
@@ -91,13 +91,13 @@ struct Scheduler {
         return loads.counts(of: task.serviceID).merging(placed[task.serviceID] ?? [:], uniquingKeysWith: +)
     }
 
-    private func explainPending(_ explanation: String, _ task: StoredTask, _ plan: inout Plan) {
-        guard task.status?.error != explanation else { return }
+    private func explainPending(_ fault: Fault, _ task: StoredTask, _ plan: inout Plan) {
+        guard task.status?.error != fault.text.abridged else { return }
         let status = TaskStatus {
             $0.state = .pending
             $0.since = task.status?.since ?? view.time
             $0.message = "pending task scheduling"
-            $0.error = explanation
+            $0.fault = fault
         }
         plan.editChange(task.id) { $0.status = status }
     }

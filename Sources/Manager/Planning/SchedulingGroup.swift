@@ -57,8 +57,12 @@ struct SchedulingGroup {
                 refused.countRefusal(.release)
                 continue
             }
-            if let obstacle = store.obstacle(to: networks, on: node) {
+            if let obstacle = store.addressRules.obstacle(to: networks, on: node) {
                 refused.obstacles[obstacle, default: 0] += 1
+                continue
+            }
+            if let fault = node.fault(hindering: task.spec) {
+                refused.countFault(fault)
                 continue
             }
             let ofService = counts[node.id] ?? 0
@@ -79,7 +83,8 @@ struct SchedulingGroup {
 
     private static func refusal(_ task: StoredTask, _ node: Node, _ constraints: [Constraint]) -> Refusals.Reason? {
         guard node.takesTasks else { return .unavailable }
-        guard let spec = task.spec, node.hasRunner(for: spec) else { return .runner }
+        guard let spec = task.spec, node.hasRunner(for: spec) || node.fault(hindering: spec)?.reason == .engineFailed
+        else { return .runner }
         return constraints.allSatisfy { $0.matches(node) } ? nil : .constraints
     }
 

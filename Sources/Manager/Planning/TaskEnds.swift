@@ -15,7 +15,7 @@ struct TaskEnds {
         case passed(hasTried: Bool)
         /// The replacement of this task will tell, unless its restart delay is longer than the timeout.
         indirect case open(StoredTask, timeoutMilliseconds: UInt64)
-        indirect case failed(StoredTask, String)
+        indirect case failed(StoredTask, Fault)
 
         var isOpen: Bool { if case .open = self { true } else { false } }
     }
@@ -66,13 +66,17 @@ struct TaskEnds {
                 }
                 continue
             }
-            if task.state != .complete {
+            if case .notItsFault = TaskJudge.verdict(onEndOf: task) {
+                if isReplaced(task) {
+                    verdict = .open(task, timeoutMilliseconds: PlanLimits.maxRestartDelayMilliseconds)
+                }
+            } else if task.state != .complete {
                 guard isWatched || !wasFailing(task, among: tasks) else { continue }
                 // Without an exit code the task was lost, as in a reboot; with -1, it was killed together with its monitor.
                 let provesNothing =
                     isOlderThanBatch(task) && !hasRun(task) || task.status?.exitCode ?? -1 == -1 && !isWatched
                 guard provesNothing, task.state != .rejected, isReplaced(task) else {
-                    return .failed(task, "it ended: \(task.status?.error ?? "")")
+                    return .failed(task, (task.status?.fault ?? Fault()).prefixed("it ended: "))
                 }
                 verdict = .open(task, timeoutMilliseconds: PlanLimits.maxRestartDelayMilliseconds)
             } else if task.isMeantToEnd {
@@ -158,7 +162,7 @@ struct TaskEnds {
 
 extension StoredTask {
     /// Whether the task's restart condition makes a clean end its last.
-    fileprivate var isMeantToEnd: Bool { jobIteration > 0 || spec.isMeantToEnd }
+    fileprivate var isMeantToEnd: Bool { kind == .job || spec.isMeantToEnd }
 
     /// The entry that created the task; after all others for one that the plan in hand creates.
     var creation: Index { meta?.specRevision ?? Index(.max) }

@@ -31,7 +31,8 @@ struct UpdateSupervisor {
     /// The reason why a position is blocked, and until when an update waits for it.
     private struct Obstacle {
         var end: Timestamp
-        var reason: String
+        /// `nil`: a node has failed, so the update goes on without the position, and without a failure.
+        var reason: Fault?
     }
 
     let service: Service
@@ -52,9 +53,10 @@ struct UpdateSupervisor {
         config = (isRollback ? service.spec?.rollback : service.spec?.update) ?? UpdateConfig()
     }
 
+    private var judge: TaskJudge { TaskJudge(pace: config, view: view) }
     var startsFirst: Bool { config.order == .startFirst }
     private var state: UpdateState { service.updateStatus?.state ?? .unspecified }
-    var isPaused: Bool { state == .paused || state == .rollbackPaused }
+    var isPaused: Bool { service.updateStatus?.isPaused == true }
     private var isRunning: Bool { state == .updating || state == .rollbackStarted }
     private var monitor: UInt64 { config.effectiveMonitorMilliseconds }
 
@@ -96,9 +98,7 @@ struct UpdateSupervisor {
         var decision = Decision(batches: Batches(config, at: view.time))
         // Without an update or an old task, no position can be dirty.
         guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
-        if let first = trialStart(positions) {
-            decision.isOnTrial = decision.batches.isOnTrial(since: first, isNewProgram: true)
-        }
+        decision.isOnTrial = judge.awaitsTrial(of: trials(positions), &decision.batches)
         guard !isPaused else { return decision }
         let positions = withoutRoomless(positions)
         let stages = positions.map { stage($0, &decision) }
@@ -126,18 +126,30 @@ struct UpdateSupervisor {
         let rest =
             decision.isOnTrial && config.effectiveParallelism != 0
             ? [] : dirty.filter { positions[$0].active.contains(where: view.mayServe) }
-        decision.replace = (first + rest).filter { !awaitsVerification(positions[$0]) }.prefix(room)
+        lazy var hasSoundNode = findSoundNode()
+        let unheld = rest.filter { index in
+            // A task that serves on a sick node gives way only if a sound node can take its successor.
+            guard positions[index].active.contains(where: { view.isOnSickNode($0, for: spec) }) else { return true }
+            return positions[index].position.slot > 0 && hasSoundNode
+        }
+        decision.replace = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
             .map { positions[$0].position }
         return decision
     }
 
-    /// Since when the oldest task of the spec is known to run. `nil`: no trial is awaited; tasks
-    /// that are replaced only for a version have their rollout's.
-    private func trialStart(_ positions: [Occupied]) -> Timestamp? {
+    private func findSoundNode() -> Bool {
+        let constraints = spec.constraints
+        return view.store.nodes.contains { _, node in
+            node.takesTasks && node.hasRunner(for: spec) && node.fault(hindering: spec) == nil
+                && constraints.allSatisfy { $0.matches(node) }
+        }
+    }
+
+    /// The verdicts on the tasks that try the spec. Tasks that are replaced only for a version have their rollout's trial.
+    private func trials(_ positions: [Occupied]) -> [TaskVerdict] {
         guard positions.contains(where: { (!isPaused || $0.active.count > 1) && !$0.active.allSatisfy(isOfSpec) })
-        else { return nil }
-        return positions.lazy.flatMap(\.active).filter(triesSpec)
-            .map { view.runs($0) && !view.isSilent($0.nodeID) ? view.status($0).since : view.unprovenStart }.min()
+        else { return [] }
+        return positions.lazy.flatMap(\.active).filter(triesSpec).map { judge.verdict(on: $0) }
     }
 
     /// Leaves out the tasks that could hold an update for ever: retries of tolerated failures, and those that get no node soon.
@@ -188,17 +200,17 @@ struct UpdateSupervisor {
             return startsFirst && !occupied.hasRoomBeside ? .underWay : .dirty
         }
         let status = view.status(first)
-        switch status.state {
-        case .running: return .settled(status.since, runs: true)
-        case let state where state.hasEnded || first.desired > .running: return .settled(status.since, runs: false)
-        default: return .underWay
+        switch judge.verdict(on: first) {
+        case .waiting: return .underWay
+        case .notItsFault where first.isActive: return .underWay
+        case .onTrial, .sound, .failed, .notItsFault: return .settled(status.since, runs: status.state == .running)
         }
     }
 
     /// Whether a task was asked to stop, or was lost, through no fault of its own, and gets a successor.
     private func wasTakenAway(_ task: StoredTask) -> Bool {
-        task.desired > .running && !RestartSupervisor.endedByItself(task) && task.status?.error.isEmpty != false
-            && !task.isLostWithHost
+        guard !task.isActive, case .notItsFault = judge.verdict(on: task) else { return false }
+        return RestartSupervisor.successor(after: task, task.restartPolicy, at: view.time) != .never
     }
 
     private func obstacle(_ occupied: Occupied) -> Obstacle? {
@@ -206,11 +218,16 @@ struct UpdateSupervisor {
         if let waiting = attempts.last, waiting.isAlive, waiting.nodeID == .none {
             let created = waiting.meta?.created ?? view.time
             let begin = view.isAhead(created) ? view.begun : max(waiting.startAfter, created, view.begun)
+            let end = begin.adding(milliseconds: PlanLimits.pendingMilliseconds)
+            if case .notItsFault = judge.verdict(on: waiting) {
+                // The next slot would only lose its task too, whereas a global service has its other nodes.
+                return waiting.boundNode == .none ? nil : Obstacle(end: end)
+            }
             return Obstacle(
-                end: begin.adding(milliseconds: PlanLimits.pendingMilliseconds),
-                reason: "task \(waiting.id), which waits for a node: \(waiting.status?.error ?? "")")
+                end: end, reason: "task \(waiting.id), which waits for a node: \(waiting.status?.error ?? "")")
         }
         guard attempts.isEmpty, let task = occupied.stopping.first else { return nil }
+        guard !view.isOnSickNode(task, for: task.spec) else { return nil }
         let (limit, isHuge) = task.graceMilliseconds.addingReportingOverflow(PlanLimits.stoppingMilliseconds)
         let asked = task.meta?.updated ?? .zero
         return Obstacle(
@@ -226,37 +243,44 @@ struct UpdateSupervisor {
     private func failureProgress(_ positions: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
         var failures = positions.compactMap(failureReason)
         if !batches.isTooMany(failures: failures.count, stages) { failures = [] }
-        let reversed = config.failureAction == .continue ? nil : view.store.reversedRollout(deployedWith: service)
-        guard let last = failures.last ?? reversed.map({ "the rollback of \($0.name)" }) else { return nil }
-        if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)") }
-        guard config.failureAction == .rollback else { return progress(.paused, "update paused due to \(last)") }
-        guard service.canRollBack else {
-            return progress(.paused, "update paused due to \(last); there is no spec to roll back to")
+        let reversed =
+            config.failureAction == .continue ? nil : view.store.rolloutRules.reversedRollout(deployedWith: service)
+        guard let last = failures.last ?? reversed.map({ Fault(text: "the rollback of \($0.name)") }) else {
+            return nil
         }
-        var rollback = progress(.rollbackStarted, "update rolled back due to \(last)")
+        if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)", last) }
+        guard config.failureAction == .rollback else { return progress(.paused, "update paused due to \(last)", last) }
+        guard service.canRollBack else {
+            return progress(.paused, "update paused due to \(last); there is no spec to roll back to", last)
+        }
+        var rollback = progress(.rollbackStarted, "update rolled back due to \(last)", last)
         rollback.rollback = true
         rollback.status?.started = view.time
         return rollback
     }
 
     /// The reason why a position failed. A position counts as one failure, however often it is retried.
-    private func failureReason(_ occupied: Occupied) -> String? {
+    private func failureReason(_ occupied: Occupied) -> Fault? {
         if let task = attempts(occupied).last(where: isFailure) {
-            return "failure or early termination of task \(task.id)"
+            var fault: Fault = "failure or early termination of task \(task.id)"
+            fault.subject = task.id.description
+            return fault
         }
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 
     /// Whether a task of this update ended by itself while it was watched.
     private func isFailure(_ task: StoredTask) -> Bool {
-        guard RestartSupervisor.endedByItself(task), let status = task.status else { return false }
+        guard task.hasEnded, case .failed = judge.verdict(on: task), let status = task.status else { return false }
         return status.started == .zero || status.since <= status.started.adding(milliseconds: monitor)
     }
 
-    private func progress(_ state: UpdateState, _ message: String) -> UpdateProgress {
+    private func progress(_ state: UpdateState, _ message: String, _ cause: Fault? = nil) -> UpdateProgress {
         var status = service.updateStatus ?? UpdateStatus()
         status.state = state
         status.message = message
+        status.recordedFault = cause
+        status.recordedFault?.text = message
         if status.started == .zero { status.started = view.time }
         if state == .completed || state == .rollbackCompleted { status.completed = view.time }
         return UpdateProgress {

@@ -1,0 +1,74 @@
+import Model
+import Store
+import Wire
+
+/// What one task says about a change: a service's new spec, or a new version of its files.
+enum TaskVerdict: Equatable {
+    /// The task has yet to start, or to take the change.
+    case waiting
+    /// It runs with the change, but has not for long enough.
+    case onTrial(until: Timestamp)
+    case sound
+    case failed(Fault)
+    /// It was taken away, or its node fails, and so it says nothing about the change. The fault is the node's.
+    case notItsFault(Fault?)
+}
+
+/// The one judge of tasks, for services' updates and for rollouts.
+struct TaskJudge {
+    let pace: UpdateConfig
+    let view: PlanView
+
+    /// The verdict on a task's program.
+    ///
+    /// - Parameters:
+    ///   - since: when it took the change; `nil`: when it began to run.
+    ///   - isNewProgram: `false` if it ran before, and has only been told of the change.
+    func verdict(on task: StoredTask, since: Timestamp? = nil, isNewProgram: Bool = true) -> TaskVerdict {
+        guard task.isActive else { return Self.verdict(onEndOf: task) }
+        let status = view.status(task)
+        guard status.state == .running else { return status.nodeFault.map(TaskVerdict.notItsFault) ?? .waiting }
+        guard hasTrials else { return .sound }
+        let trial = isNewProgram ? PlanLimits.startTrialMilliseconds : PlanLimits.reloadTrialMilliseconds
+        // The task of a silent node may have ended unseen, and no event tells when the node is heard again.
+        let start =
+            view.isSilent(task.nodeID)
+            ? view.time.adding(milliseconds: PlanLimits.reloadTrialMilliseconds) : since ?? status.since
+        let end = start.adding(milliseconds: min(trial, pace.effectiveMonitorMilliseconds))
+        return view.time < end ? .onTrial(until: end) : .sound
+    }
+
+    /// The verdict on a task that has a node, by the versions of `sources` that are due at its position.
+    func verdict(on task: StoredTask, taking sources: Set<Source>) -> TaskVerdict {
+        switch view.deliveryStatus(of: sources, by: task) {
+        case .behind: .waiting
+        case .confirmed: verdict(on: task)
+        case .failed(let fault): .failed(fault)
+        case .obstructed(let fault): .notItsFault(fault)
+        }
+    }
+
+    /// The verdict on a task that has ended, or was asked to. Only the store is read.
+    static func verdict(onEndOf task: StoredTask) -> TaskVerdict {
+        let status = task.status ?? TaskStatus()
+        if status.nodeFault != nil || status.reason == .endedWithEngine { return .notItsFault(status.nodeFault) }
+        if let fault = status.fault { return .failed(fault) }
+        return RestartSupervisor.endedByItself(task) ? .failed(Fault()) : .notItsFault(nil)
+    }
+
+    /// Whether a service's other tasks must wait, because none of those that have the change is sound yet.
+    ///
+    /// - Parameter batches: wakes the planner when a trial ends.
+    func awaitsTrial(of verdicts: [TaskVerdict], _ batches: inout Batches) -> Bool {
+        guard hasTrials, !verdicts.isEmpty, !verdicts.contains(.sound) else { return false }
+        for case .onTrial(let end) in verdicts { _ = batches.isBefore(end) }
+        return true
+    }
+
+    private var hasTrials: Bool { pace.failureAction != .continue && pace.effectiveMonitorMilliseconds > 0 }
+}
+
+extension TaskStatus {
+    /// The failure of a node for which the task has ended, or gets no node.
+    var nodeFault: Fault? { fault.flatMap { $0.reason.isOfNode ? $0 : nil } }
+}
