@@ -23,7 +23,7 @@ import Text
         container.step(.programExited)
         #expect(container.answer(.state("exited", code: 137)) == [.begin(.findMemoryKill(container: "c1"))])
         let reason = isLogged ? "killed: out of memory" : ""
-        #expect(container.answer(.success(JSON(isLogged))) == [.report(.ended(code: 137, reason: reason))])
+        #expect(container.answer(.success(JSON(isLogged))) == [.report(.ended(code: 137, reason: Fault(text: reason)))])
     }
 
     @Test func `an exit status is awaited for twenty seconds`() {
@@ -32,7 +32,9 @@ import Text
         #expect(container.answer(.state("running")) == [.pause])
         container.now = Moment(milliseconds: 20_000)
         let reason = "the exit status is unknown: the container engine does not answer: silence"
-        #expect(container.answer(.done, .silence) == [.report(.ended(code: -1, reason: reason))])
+        #expect(
+            container.answer(.done, .silence) == [.report(.ended(code: -1, reason: Fault(.engineFailed, text: reason)))]
+        )
     }
 
     @Test func `a container that is being removed has no exit code`() {

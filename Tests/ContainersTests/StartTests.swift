@@ -71,7 +71,9 @@ import Text
         container.answer(.done)
         container.now = .zero + .seconds(20)
         #expect(
-            container.answer(.silence) == [.report(.failed(reason: "the container engine does not answer: silence"))])
+            container.answer(.silence) == [
+                .report(.failed(reason: Fault(.engineFailed, text: "the container engine does not answer: silence")))
+            ])
     }
 
     @Test func `a task without a record fails after the call that adopts it`() {

@@ -35,7 +35,7 @@ struct GatewayLifecycleTests {
     @Test func `a task whose keeper is lost is stopped, and fails even if it exits with 0`() {
         #expect(effects(.adopted(isLost: false), .task(started), .keeperLost) == [.stopTask])
         #expect(effects(.chosen(.cluster), .keeperReady, .keeperLost, .task(started)) == [.report(started), .stopTask])
-        let failed = TaskEvent.ended(code: -1, reason: GatewayLifecycle.lossReason)
+        let failed = TaskEvent.ended(code: -1, reason: Fault(text: GatewayLifecycle.lossReason))
         #expect(effects(.adopted(isLost: true), .task(started), .task(finished)) == [.report(failed)])
     }
 

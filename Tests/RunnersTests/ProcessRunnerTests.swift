@@ -66,7 +66,7 @@ struct ProcessRunnerTests {
                 Issue.record("\(program) ran")
                 continue
             }
-            #expect(text.contains(reason))
+            #expect(text.revealed.contains(reason))
             #expect(node.finish(task) == [])
         }
     }

@@ -84,7 +84,7 @@ import Wire
         task.spec.program?.mounts = mounts
         defer { #expect(node.finish(task) == []) }
         do { try node.start(task) } catch { return "\(error)" }
-        if case .failed(let reason) = node.end(task) { return reason }
+        if case .failed(let reason) = node.end(task) { return reason.revealed }
         return node.log(task)
     }
 

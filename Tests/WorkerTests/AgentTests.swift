@@ -706,7 +706,8 @@ import Wire
         var task = bench.task(number)
         task.status = TaskStatus()
         task.status?.state = .running
-        return AdoptedTask(task: task, found: .program(.failed(reason: String(repeating: "x", count: 5000))), shown: [])
+        return AdoptedTask(
+            task: task, found: .program(.failed(reason: Fault(text: String(repeating: "x", count: 5000)))), shown: [])
     }
     _ = bench.step(.started(adopted: lost, managers: [Bench.manager(1)]))
     var register = Register()

@@ -97,7 +97,7 @@ private struct RunningTask {
     }
 
     @discardableResult
-    mutating func end(_ failure: String? = nil) -> [String] {
+    mutating func end(_ failure: Fault? = nil) -> [String] {
         step(.runner(task.id, .actionEnded(generation: held.generation, CommandResult(failure: failure))))
     }
 
@@ -119,6 +119,36 @@ private struct RunningTask {
 }
 
 @Suite struct FileChangeTests {
+    private let deadEngine = Fault(.engineFailed, text: "the engine is away")
+
+    @Test func `a verification that the node can't run refuses nothing, and is run again`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        #expect(task.want(2, 1) == ["verify a=2 b=1"])
+        #expect(task.end(deadEngine) == ["discard"])
+        #expect(task.ledger == ["2 delivered 1", "1 swapped 1 confirmed"])
+        #expect(task.held.files.lines.map(\.obstacle) == [deadEngine, nil])
+        #expect(task.step(.runner(task.task.id, .retry)) == ["verify a=2 b=1"])
+        #expect(task.end() == ["publish a=2 b=1"] && task.held.files.lines[0].obstacle == nil)
+    }
+
+    @Test func `a notice that the node can't give stays owed, and the version unconfirmed`() {
+        var task = RunningTask([Reaction { $0.command = ["reload"] }, nil])
+        task.want(2, 1)
+        #expect(task.published() == ["notify"] && task.end(deadEngine) == [])
+        #expect(task.ledger[0] == "2 swapped 2" && task.held.files.unnotified == [RunningTask.a])
+        #expect(task.step(.runner(task.task.id, .retry)) == ["notify"])
+        task.end()
+        #expect(task.ledger[0] == "2 notified 2 confirmed" && task.held.files.lines[0].error.isEmpty)
+    }
+
+    @Test func `a rollback reaches a task whose node could not verify`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        task.end(deadEngine)
+        task.want(1, 1) { ($0[0].attempt, $0[0].returning) = (Index(9), true) }
+        #expect(task.ledger[0] == "1 swapped 1 confirmed" && task.held.files.obstacle == nil)
+    }
+
     @Test func `the versions for a restart are verified together, never shown, and dropped when they go back`() {
         var task = RunningTask([Reaction { ($0.verify, $0.restart) = (["check"], true) }, nil])
         func next(attempt: UInt64) -> (inout [SourceVersion]) -> Void {

@@ -7,7 +7,7 @@ extension ContainerLifecycle {
         // From the agent.
         case prepare(ContainerNeeds)
         /// `obstacle`: the reason why the files to mount could not be brought up to date.
-        case start(obstacle: String?)
+        case start(obstacle: Fault?)
         /// Takes over from an earlier daemon, with the record that is on disk, if any.
         case adopt(ContainerRecord?, networks: [String])
         case stop(grace: Duration)

@@ -15,7 +15,7 @@ extension ContainerLifecycle {
     private static let pollTimeout = Duration.seconds(20)
     /// The exit code after SIGKILL.
     private static let killCode: Int32 = 137
-    private static let memoryKill = "killed: out of memory"
+    private static let memoryKill: Fault = "killed: out of memory"
 
     mutating func awaitExitStatus(at now: Moment) -> [Effect] {
         isInGracePeriod = false
@@ -41,25 +41,26 @@ extension ContainerLifecycle {
         case .found(let found) where found.isPassing:
             return pollAgain("the container is being stopped or removed", since: since, at: now)
         case .found(let found) where !found.hasRun:
-            return reportFailure(found.error.isEmpty ? "the container was never started" : found.error)
+            return reportFailure(found.error.isEmpty ? "the container was never started" : .refusedStart(found.error))
         // Podman 4 never reports an out-of-memory kill, and Docker may report it after the exit.
         case .found(let found)
         where found.exitCode == Self.killCode && !found.ranOutOfMemory && found.error.isEmpty && !isKilled:
             return enter(.explainingKill, awaiting: .findMemoryKill(container: found.id))
         case .found(let found):
-            return reportEnd(found.exitCode, found.ranOutOfMemory ? Self.memoryKill : found.error)
+            return reportEnd(
+                found.exitCode, found.ranOutOfMemory ? Self.memoryKill : Fault(engineSays: found.error, as: ""))
         case .gone:
             return hasProgram ? reportEnd(-1, "the container was removed") : reportFailure("the container is gone")
         case .failed(let error):
             // The container may be running; if it were given up, it would run beside its replacement (E4).
             let mayRun = error.isUnreachable && record?.program == nil && record?.boot == boot
-            return pollAgain("\(error)", since: mayRun ? now : since, at: now)
+            return pollAgain(error.fault, since: mayRun ? now : since, at: now)
         }
     }
 
-    mutating func pollAgain(_ reason: String, since: Moment, at now: Moment) -> [Effect] {
+    mutating func pollAgain(_ reason: Fault, since: Moment, at now: Moment) -> [Effect] {
         guard now < since + Self.pollTimeout else {
-            return hasProgram ? reportEnd(-1, "the exit status is unknown: \(reason)") : reportFailure(reason)
+            return hasProgram ? reportEnd(-1, reason.prefixed("the exit status is unknown: ")) : reportFailure(reason)
         }
         return advancePoll(delayedLookup, since: since, at: now)
     }
@@ -69,13 +70,13 @@ extension ContainerLifecycle {
     }
 
     /// A program that ended before it was found is still reported as started first (E2).
-    private mutating func reportEnd(_ code: Int32, _ reason: String) -> [Effect] {
+    private mutating func reportEnd(_ code: Int32, _ reason: Fault) -> [Effect] {
         state = .over
         let end = Effect.report(.ended(code: code, reason: reason))
         return hasProgram ? [end] : [.report(.started(pid: 0)), end]
     }
 
-    mutating func reportFailure(_ reason: String) -> [Effect] {
+    mutating func reportFailure(_ reason: Fault) -> [Effect] {
         state = .over
         return [.report(.failed(reason: reason))]
     }

@@ -12,7 +12,7 @@ import Model
 
 extension ContainerLifecycle {
     enum StartStep {
-        case failing(String)
+        case failing(Fault)
         case requesting
         case adopting
         case resuming(RecordedProcess, hasWatchdog: Bool)
@@ -22,7 +22,7 @@ extension ContainerLifecycle {
         case attaching(ContainerState, since: Moment)
     }
 
-    mutating func startContainer(unless obstacle: String?) -> [Effect] {
+    mutating func startContainer(unless obstacle: Fault?) -> [Effect] {
         guard let containerID else { preconditionFailure("task \(task) is ready without a container") }
         if let obstacle { return enter(.starting(.failing(obstacle)), awaiting: .waitForEndOfTurn) }
         return enter(.starting(.requesting), awaiting: .engine(.startContainer(containerID)))
@@ -69,7 +69,7 @@ extension ContainerLifecycle {
         case .missing:
             // The program has already exited, and the engine has not noticed yet.
             return pollAgain("its process \(found.pid) was not found on this host", since: since, at: now)
-        case .wronglyMounted(let reason): return [.killProgram] + reportFailure(reason)
+        case .wronglyMounted(let reason): return [.killProgram] + reportFailure(Fault(text: reason))
         case .found(let program, let hasWatchdog):
             stopSignal = SignalName.number(found.stopSignal) ?? stopSignal
             record?.stopSignal = stopSignal

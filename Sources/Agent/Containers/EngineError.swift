@@ -1,3 +1,5 @@
+import Model
+
 /// The reason why a request to the engine failed.
 package enum EngineError: Error, Equatable {
     /// The engine does not answer, or has stopped answering: the request may have been carried out.
@@ -20,6 +22,28 @@ package enum EngineError: Error, Equatable {
     func prefixed(_ what: String) -> EngineError {
         guard case .refused(let status, let why) = self else { return self }
         return .refused(status: status, "\(what): \(why)")
+    }
+}
+
+extension EngineError {
+    /// `engineFailed` or `diskFailed` if the node is to blame. An engine tells of a full disk only in the system's words.
+    package var reason: FaultReason {
+        guard case .refused(_, let why) = self else { return .engineFailed }
+        return why.lowercased().contains("no space left on device") ? .diskFailed : .unspecified
+    }
+
+    package var fault: Fault { Fault(reason, text: description) }
+}
+
+extension Fault {
+    /// An engine's words about a container's start or end, which may quote the command line.
+    package init(engineSays words: String, as text: String) {
+        self.init(EngineError.refused(status: 500, words).reason, text: text, output: ProgramOutput(words))
+    }
+
+    /// With Swarm's text.
+    package static func refusedStart(_ words: String) -> Fault {
+        Fault(engineSays: words, as: "starting container failed")
     }
 }
 

@@ -85,7 +85,7 @@ package struct GatewayLifecycle {
         case .ended(let code, _) where state == .lost && taskRuns:
             taskRuns = false
             // A program that stops gracefully must be replaced under `on-failure` too.
-            return [.report(.ended(code: code == 0 ? -1 : code, reason: Self.lossReason))]
+            return [.report(.ended(code: code == 0 ? -1 : code, reason: Fault(text: Self.lossReason)))]
         case .ended, .failed:
             taskRuns = false
             return [.report(event)]

@@ -10,7 +10,7 @@ extension AgentDriver {
     func checkCertificates(_ files: [ComparedFile], done: @escaping (CommandResult) -> Void) {
         let now = Int64(clamping: environment.time.wallClock.rawValue)
         environment.work.job({ CertificateCheck(files.map(CertificateCheck.File.init)).refusal(at: now) }) { refusal in
-            var result = CommandResult(failure: refusal?.reason)
+            var result = CommandResult(failure: refusal.map { Fault(text: $0.reason) })
             result.culprits = refusal?.culprits.map { files[$0].source }
             done(result)
         }

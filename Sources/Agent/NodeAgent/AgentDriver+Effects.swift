@@ -36,7 +36,7 @@ extension AgentDriver {
         case .start(let id): startTask(id)
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
-            if let task = agent.task(id)?.task, task.isOfGrant, let spec = task.spec { launches[id]?.spec = spec }
+            if let task = agent.task(id)?.task, task.kind == .grant, let spec = task.spec { launches[id]?.spec = spec }
             staged[id] = nil
             // The next agent must know that a notice is owed, whenever this one dies. No other record is waited for: a
             // `start` may follow.
@@ -103,10 +103,10 @@ extension AgentDriver {
         }
         guard !environment.quarantine.omits(WorkItem(.running, task)) else {
             return stepAgent(
-                .runner(task.id, .program(.failed(reason: WorkItem(.running, task).notice(of: nodeName)))))
+                .runner(task.id, .program(.failed(reason: Fault(text: WorkItem(.running, task).notice(of: nodeName))))))
         }
         placeIfGranted(task)
-        guard task.spec?.container == nil, !task.isOfGrant else {
+        guard task.spec?.container == nil, task.kind != .grant else {
             // A container has its own users; its files belong to its user 0, as in Swarm. A grant's belong to root.
             let root = runner(for: task.spec).rootOwner
             return recordTask(task, files, credentials, as: UserTable.User(uid: root.uid, gid: root.gid))
@@ -167,7 +167,7 @@ extension AgentDriver {
     }
 
     func rejectTask(_ id: TaskID, _ error: SystemError) {
-        stepAgent(.runner(id, .program(.failed(reason: "\(error)"))))
+        stepAgent(.runner(id, .program(.failed(reason: error.fault))))
     }
 
     private func startTask(_ id: TaskID) {
@@ -219,7 +219,7 @@ extension AgentDriver {
 
     private func reportUnpublished(_ id: TaskID, _ generation: UInt64, _ error: SystemError) {
         notice("task \(id) did not receive an updated file: \(error)")
-        stepAgent(.runner(id, .publishFailed(generation: generation, "\(error)")))
+        stepAgent(.runner(id, .publishFailed(generation: generation, error.fault)))
     }
 
     // MARK: - End
@@ -249,6 +249,7 @@ extension AgentDriver {
         clearUnwritten(id)
         lateNotes.remove(id)
         since[id] = nil
+        retries[id] = nil
         records.removeRecord(id) { [self] error in
             if let error { notice("the folder of task \(id) was not removed: \(error)") }
         }
@@ -320,6 +321,7 @@ extension AgentDriver {
 
     /// A record that the disk refused is written again until that succeeds. The failure is logged once.
     private func retryRecord(of id: TaskID, after error: SystemError) {
+        probeDisk()
         if unwritten.insert(id).inserted {
             notice("the record of task \(id) was not written to the state directory: \(error)")
             try? environment.files.makeDirectory(unwrittenMark(of: id), mode: 0o700)

@@ -11,15 +11,21 @@ extension AgentDriver {
         launch.arguments = check.arguments
         let limit = Duration.milliseconds(check.effectiveTimeoutMilliseconds)
         runProbe(launch, in: id, within: limit) { [weak self] end, output in
-            let words = output.isEmpty ? "" : ": \(output.prefix(bytes: Self.maxHealthBytes))"
+            let start = ProgramOutput(output.revealed.prefix(bytes: Self.maxHealthBytes))
             let result: HealthWatch.Result =
                 switch end {
                 case .exited(0): .passed
-                case .exited(let code): .failed("exit code \(code)\(words)")
-                case .failed(let reason): .failed(reason)
+                case .exited(let code): .failed(Fault(text: "exit code \(code)", output: start))
+                case .failed(let reason): .failed(Fault(text: "", output: ProgramOutput(reason)))
                 case .timedOut: .failed("the health check took over \(limit.components.seconds) s")
-                case .unreachable, .noView: .unknown
+                case .unreachable(let fault): .unknown(fault)
+                case .noView: .unknown(Fault(.hostFailed, text: "the task can't be entered"))
                 }
+            if case .unreachable(let fault) = end, fault.reason == .engineFailed,
+                self?.agent.task(id)?.task.kind == .grant
+            {
+                self?.retryLater(in: id) { $0.runHealthCheck(id, number, check) }
+            }
             self?.stepAgent(.checked(id, number: number, result))
         }
     }

@@ -23,7 +23,7 @@ extension AgentDriver {
         guard let new = networks?.description, new != description.network else { return }
         for problem in new.problems where description.network?.problems.contains(problem) != true { notice(problem) }
         description.network = new
-        stepAgent(.described(description))
+        describeNode()
     }
 
     /// Reports a task as prepared, once its addresses and ports work.

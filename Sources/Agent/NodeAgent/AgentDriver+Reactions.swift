@@ -23,7 +23,7 @@ extension AgentDriver {
                 self?.verifyFiles(files, of: id, generation, by: action, tries: tries + 1)
             }
         } catch {
-            stepAgent(.runner(id, .actionEnded(generation: generation, CommandResult(failure: "\(error)"))))
+            reportAction(CommandResult(failure: error.fault), isSuspect: false, in: id, generation)
         }
     }
 
@@ -50,6 +50,11 @@ extension AgentDriver {
     /// reported: the core drops the change when it learns of the end.
     private func reportAction(_ result: CommandResult, isSuspect: Bool, in id: TaskID, _ generation: UInt64) {
         let event = Agent.Event.runner(id, .actionEnded(generation: generation, result))
+        if result.failure?.reason.isOfNode == true {
+            retryLater(in: id) { $0.stepAgent(.runner(id, .retry)) }
+        } else {
+            retries[id] = nil
+        }
         guard result.failure != nil, isSuspect || !runner(of: id).programRuns(id) else { return stepAgent(event) }
         environment.time.after(Self.endDelay) { [weak self] in
             if let self, runner(of: id).programRuns(id) { stepAgent(event) }
@@ -76,7 +81,9 @@ extension AgentDriver {
             }
             return
         }
-        if case .lost(let reason) = forecast.effect { return report(CommandResult(failure: reason.abridged), false) }
+        if case .lost(let reason) = forecast.effect {
+            return report(CommandResult(failure: Fault(text: reason)), false)
+        }
         let isSent = runner(of: id).signalTask(id, number)
         report(CommandResult(failure: isSent ? nil : "the program does not run"), !isSent)
     }
@@ -106,13 +113,15 @@ extension AgentDriver {
             launch.stagedVariables = folders[.secrets]
         }
         runProbe(launch, in: id, within: limit) { [weak self] end, output in
-            func fail(_ reason: String, isSuspect: Bool) {
-                report(CommandResult(failure: reason.abridged, output: output), isSuspect)
+            func fail(_ fault: Fault, isSuspect: Bool) {
+                report(CommandResult(failure: fault, output: output), isSuspect)
             }
             switch end {
             case .exited(0): report(CommandResult(output: output), false)
             case .exited(let code): fail("exit code \(code)", isSuspect: code >= 128)
-            case .failed(let reason): fail("\(words.first ?? ""): \(reason)", isSuspect: true)
+            case .failed(let reason):
+                // The first word may be a whole command line.
+                fail(Fault(text: "", output: ProgramOutput("\(words.first ?? ""): \(reason)")), isSuspect: true)
             case .unreachable(let reason): fail(reason, isSuspect: true)
             case .timedOut: fail("it took over \(limit.milliseconds) ms", isSuspect: false)
             case .noView: self?.runCommand(words, in: id, within: limit, inView: false, report)

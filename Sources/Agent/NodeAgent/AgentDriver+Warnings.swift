@@ -22,7 +22,7 @@ extension AgentDriver {
         var services: Set<ServiceID> = []
         let users = noted.keys.sorted().compactMap { id -> (task: StoredTask, uid: UInt32)? in
             guard let note = noted[id], !note.isOver, let task = note.task, task.spec?.container == nil,
-                !task.isOfGrant,
+                task.kind != .grant,
                 services.insert(task.serviceID).inserted
             else { return nil }
             return (task, note.uid)
@@ -41,7 +41,7 @@ extension AgentDriver {
             loggedWarnings = Set(all)
             if warnings != description.warnings {
                 description.warnings = warnings
-                stepAgent(.described(description))
+                describeNode()
             }
             if isReviewDue { reviewUsers() }
         }

@@ -90,6 +90,12 @@ package final class AgentDriver {
     /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
     var discarding: [TaskID: () -> Void] = [:]
 
+    // Faults of the node.
+    /// How often in a row the node could not carry out each task's action.
+    var retries: [TaskID: Int] = [:]
+    var diskFault: Fault?
+    var isProbingDisk = false
+
     // Networks.
     /// `nil`: the node has none.
     var networks: (any TaskNetworks)?
@@ -168,7 +174,7 @@ package final class AgentDriver {
                         inform("\(each.name) tasks can be started")
                     }
                 }
-                stepAgent(.described(description))
+                describeNode()
             }
         }
     }
@@ -238,6 +244,9 @@ package final class AgentDriver {
             rearmTimer(effects)
             for effect in effects { working(on: effect.task) { carryOut(effect) } }
             switch event {
+            case .runner(let task, .program(.failed(let fault))) where fault.reason == .diskFailed:
+                probeDisk()
+                recordChange(of: task)
             case .runner(let task, _), .checked(let task, _, _): recordChange(of: task)
             case .started(let adopted, _): for one in adopted { recordChange(of: one.task.id) }
             default: break

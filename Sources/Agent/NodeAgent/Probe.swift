@@ -8,11 +8,14 @@ extension AgentDriver {
     ///
     /// - Parameter done: called once, with the end of the output; the task's values are taken out of it.
     func runProbe(
-        _ launch: ExecLaunch, in id: TaskID, within limit: Duration, done: @escaping (Probe.End, String) -> Void
+        _ launch: ExecLaunch, in id: TaskID, within limit: Duration, done: @escaping (Probe.End, ProgramOutput) -> Void
     ) {
         let values = quotableValues(of: id)
         let probe = Probe(time: environment.time, limit: limit) { [weak self] end, tail in
-            done(end, tail.takeText(hiding: values + (self?.quotableValues(of: id) ?? [])))
+            let output = ProgramOutput(tail.takeText(hiding: values + (self?.quotableValues(of: id) ?? [])))
+            // A command that runs through an engine stands still when that does.
+            if case .timedOut = end, let fault = self?.runner(of: id).fault { return done(.unreachable(fault), output) }
+            done(end, output)
         }
         probe.attachExecution(runner(of: id).exec(id, launch) { event in probe.handleProbeEvent(event) })
     }
@@ -32,7 +35,7 @@ final class Probe {
         case noView
         case timedOut
         /// The task could not be reached, which is not its fault.
-        case unreachable(String)
+        case unreachable(Fault)
     }
 
     private var done: ((End, inout OutputTail) -> Void)?
@@ -70,7 +73,7 @@ final class Probe {
     private func probeTimedOut() {
         // The execution is kept until its end is reported: a program that is still starting must be killed too.
         execution?.kill()
-        reportEnd(hasBegun ? .timedOut : .unreachable("the program did not start in time"))
+        reportEnd(hasBegun ? .timedOut : .unreachable(Fault(.hostFailed, text: "the program did not start in time")))
     }
 
     private func reportEnd(_ end: End) {

@@ -84,7 +84,7 @@ final class HookProcess: ConnectionEvents {
         // The values of a killed program are not known, and so can't be hidden.
         if overrun != nil, !launch.collected.isEmpty { words = "" }
         let cause = overrun.map { "it took over \($0.milliseconds) ms" } ?? "exit code \(status.code ?? -1)"
-        end.failure = words.isEmpty ? cause : "\(cause): \(words)"
+        end.failure = Fault(text: cause, output: ProgramOutput(words))
         // A hook without seeds may be older than this meaning of the code.
         end.isRefusal = status == Self.refusal && (launch.isOfDriver || !launch.files.isEmpty)
         done(end)

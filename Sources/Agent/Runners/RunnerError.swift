@@ -14,6 +14,11 @@ package enum RunnerError: Error, Equatable {
     case system(String, Int32)
 }
 
+extension RunnerError {
+    /// `errno`; 0: no system call has failed.
+    var code: Int32 { if case .system(_, let code) = self { code } else { 0 } }
+}
+
 extension RunnerError: CustomStringConvertible {
     package var description: String {
         switch self {

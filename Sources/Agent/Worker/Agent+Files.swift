@@ -79,11 +79,11 @@ extension Agent {
         verifyNextVersions(of: id, &effects)
     }
 
-    mutating func publishingFailed(of id: TaskID, _ why: String) {
+    mutating func publishingFailed(of id: TaskID, _ why: Fault) {
         guard var held = tasks[id], let change = held.change, change.isPublishing else { return }
         held.files.editOffered(change.new) {
             $0.stage = .failed
-            $0.error = why.abridged
+            $0.fault = why
         }
         // The program starts with the old files, so it must be told when the new ones arrive after all.
         held.files.oweNotice(of: change.new.map(\.source))
@@ -137,6 +137,10 @@ extension Agent {
 
     mutating func actionEnded(in id: TaskID, _ result: CommandResult, at now: Moment, _ effects: inout [Effect]) {
         guard var held = tasks[id], var change = held.change else { return }
+        if let fault = result.failure, fault.reason.isOfNode {
+            return postponeChange(of: held, because: fault, &effects)
+        }
+        held.files.obstacle = nil
         switch change.step {
         case .publishing: return
         case .notifying(let jobs):
@@ -167,6 +171,20 @@ extension Agent {
         }
         storeTask(held)
         advanceTask(id, at: now, &effects)
+    }
+
+    /// Gives up a change that the node can't carry out now. Nothing is refused or confirmed, and `retry` begins it again.
+    private mutating func postponeChange(of held: HeldTask, because fault: Fault, _ effects: inout [Effect]) {
+        var held = held
+        switch held.change?.step {
+        case .publishing, nil: return
+        case .verifying: effects.append(.discard(held.task.id))
+        case .notifying: break
+        }
+        held.files.obstacle = fault
+        held.change = nil
+        held.isStale = true
+        storeTask(held)
     }
 
     /// Records the result of a job on files that the task sees already, and returns the jobs that are left.

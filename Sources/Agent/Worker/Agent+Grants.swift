@@ -43,7 +43,7 @@ extension Agent {
             if demands != grants.demands { grants.owesDemands = true }
             grants.demands = demands
         case .consumers(let id, let consumers): consumersFound(consumers, of: id, at: now, &effects)
-        case .consumerFailed(let id, let why): tasks[id]?.noteConsumerFailure(why)
+        case .consumerFailed(let id, let why): tasks[id]?.noteConsumerFailure(Fault(text: why))
         }
     }
 
@@ -74,7 +74,7 @@ extension Agent {
 
     /// Takes another spec of a folder's grant; a restored cluster may send an older one.
     mutating func changeFolder(to task: StoredTask) {
-        guard task.isOfGrant, task.spec != nil, var held = tasks[task.id], held.mayHoldValues,
+        guard task.kind == .grant, task.spec != nil, var held = tasks[task.id], held.mayHoldValues,
             task.serviceRevision != held.task.serviceRevision
         else { return }
         held.task.spec = task.spec
@@ -154,9 +154,14 @@ extension Agent {
         guard var held = tasks[id], held.confirmingCheck == number else { return }
         switch result {
         case .passed: break
-        case .failed(let why): held.noteConsumerFailure("a consumer is not healthy: \(why)")
+        case .failed(let why): held.noteConsumerFailure(why.prefixed("a consumer is not healthy: ", as: .unhealthy))
+        case .unknown(let fault) where fault.reason == .engineFailed:
+            // The driver repeats the check.
+            held.files.obstacle = fault
+            return storeTask(held)
         case .unknown: held.noteConsumerFailure("the consumers could not be checked")
         }
+        held.files.obstacle = nil
         held.confirmingCheck = nil
         if held.change == nil { held.files.confirmShown() }
         storeTask(held)
@@ -167,11 +172,11 @@ extension HeldTask {
     /// Whether nothing is left to do for the files.
     fileprivate var isAtRest: Bool { change == nil && !isStale && !needsWrite && confirmingCheck == nil }
 
-    fileprivate mutating func noteConsumerFailure(_ why: String) {
+    fileprivate mutating func noteConsumerFailure(_ why: Fault) {
         var attempts: Set<Index> = [.zero]
         let latest = files.shown.filter { attempts.insert($0.attempt).inserted }.sorted { $0.attempt > $1.attempt }
         guard var status = folder?.status else { return }
-        status.failure = why.abridged
+        status.fault = why
         status.failedRevision = folder?.written ?? .zero
         status.failedWith = latest.prefix(GrantLimits.listed).map { line in
             var version = SourceVersion(line.source, line.version)

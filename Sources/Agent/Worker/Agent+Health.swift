@@ -29,6 +29,13 @@ extension Agent {
         }
     }
 
+    /// A version that waits for a check which the node can't carry out is held up by the node.
+    private mutating func noteCheck(_ result: HealthWatch.Result, of id: TaskID) {
+        guard var held = tasks[id], held.confirmingCheck != nil || !held.isReady else { return }
+        if case .unknown(let fault) = result { held.files.obstacle = fault } else { held.files.obstacle = nil }
+        storeTask(held)
+    }
+
     /// Begins the checks that are due.
     mutating func beginHealthChecks(at now: Moment, _ effects: inout [Effect]) {
         for id in watched {
@@ -46,6 +53,7 @@ extension Agent {
         guard let held = tasks[id], held.phase == .running, held.complaint == nil,
             let verdict = tasks[id]?.health?.checkFinished(number, result, at: now)
         else { return }
+        noteCheck(result, of: id)
         if result == .passed, number >= held.confirmingCheck ?? .max, var held = tasks[id] {
             held.confirmingCheck = nil
             if held.change == nil { held.files.confirmShown() }
@@ -60,7 +68,7 @@ extension Agent {
         case .unhealthy(let why):
             watched.removeAll { $0 == id }
             guard !held.isStopping else { return resetDrain(of: id, to: .zero, at: now) }
-            tasks[id]?.complaint = "task: unhealthy: \(why)"
+            tasks[id]?.complaint = why.prefixed("task: unhealthy: ", as: .unhealthy)
             stopProgram(id, at: now, &effects)
         }
     }

@@ -20,8 +20,8 @@ extension Agent {
         guard held.status.state == .running, !held.task.addresses.isEmpty || drain > .zero else {
             return effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
         }
-        guard held.status.message != TaskStatus.leavingMessage else { return }
-        setTaskState(id, .running, TaskStatus.leavingMessage)
+        guard held.status.reason != .leaving else { return }
+        setTaskState(id, .running, "", .leaving)
         let stop = now + max(drain, Self.leavingTime)
         scheduleStop(LeavingTask(task: id, stop: stop, latest: drain > .zero ? stop + Self.maxDrainExtension : stop))
     }

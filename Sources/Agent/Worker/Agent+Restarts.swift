@@ -13,7 +13,7 @@ extension Agent {
             let versions = held.files.nextVersions?.map(\.offered)
         else { return }
         do throws(TaskTemplates.Refusal) { try fillTemplates(of: &held, versions) } catch {
-            held.files.refuse(error.blamed(among: new), because: error.reason)
+            held.files.refuse(error.blamed(among: new), because: Fault(text: error.reason))
             return storeTask(held)
         }
         guard let files = files(of: held, versions) else { return }

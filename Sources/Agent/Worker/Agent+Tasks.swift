@@ -22,7 +22,7 @@ extension Agent {
         case .unknown where adopted.isOfEarlierBoot, .program where adopted.isOfEarlierBoot:
             // No runner can tell a program that finished from one that exited on the shutdown's signal.
             tasks[id] = held
-            setTaskState(id, .shutdown, held.status.state >= .starting ? TaskStatus.hostRestartedMessage : "shutdown")
+            setTaskState(id, .shutdown, "shutdown", held.status.state >= .starting ? .hostRestarted : nil)
             cleanUpTask(id, &effects)
         case .unknown:
             held.phase = .starting
@@ -59,7 +59,7 @@ extension Agent {
             var held = HeldTask(task)
             held.status = TaskStatus()
             held.isStale = true
-            if task.isOfGrant { held.files.setAttended(false) }
+            if task.kind == .grant { held.files.setAttended(false) }
             order.append(task.id)
             tasks[task.id] = held
             setTaskState(task.id, .accepted, "accepted")
@@ -90,7 +90,7 @@ extension Agent {
                 held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
             }
             guard held.registry == nil || credentials != nil, let files = advanceFiles(of: id, at: now, &effects) else {
-                if let why = tasks[id]?.templates.failure { failTask(id, .rejected, why, &effects) }
+                if let why = tasks[id]?.templates.failure { failTask(id, .rejected, Fault(text: why), &effects) }
                 return
             }
             tasks[id]?.phase = .preparing
@@ -166,6 +166,7 @@ extension Agent {
             if generation == held.generation { publishingFailed(of: id, why) }
         case .actionEnded(let generation, let result):
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
+        case .retry: advanceTask(id, at: now, &effects)
         case .cleaned:
             guard held.phase == .cleaning else { return }
             tasks[id]?.phase = .cleaned
@@ -174,29 +175,35 @@ extension Agent {
         }
     }
 
-    private mutating func programExited(_ id: TaskID, code: Int32, message: String, _ effects: inout [Effect]) {
+    /// The exit code of a program that SIGHUP has ended.
+    private static let hangUpCode: Int32 = 129
+
+    private mutating func programExited(_ id: TaskID, code: Int32, message: Fault, _ effects: inout [Effect]) {
         guard let held = tasks[id], held.isLive else { return }
         tasks[id]?.status.exitCode = code
         if held.isStopping {
-            setTaskState(id, .shutdown, held.endsWithHost ? TaskStatus.hostShutDownMessage : "shutdown")
+            setTaskState(id, .shutdown, "shutdown", held.endsWithHost ? .hostShutDown : nil)
         } else if let complaint = held.complaint {
-            tasks[id]?.status.error = complaint
+            tasks[id]?.status.fault = complaint
             setTaskState(id, .failed, "started")
         } else if code == 0 {
-            setTaskState(id, .complete, "finished")
+            setTaskState(id, .complete, "finished", message.reason == .engineFailed ? .endedWithEngine : nil)
         } else {
-            tasks[id]?.status.error = message.isEmpty ? "task: non-zero exit (\(code))" : message
+            var fault = message
+            if fault.revealed.isEmpty { fault.text = "task: non-zero exit (\(code))" }
+            if fault.reason == .unspecified, code == Self.hangUpCode { fault.reason = .hangUp }
+            tasks[id]?.status.fault = fault
             setTaskState(id, .failed, "started")
         }
         cleanUpTask(id, &effects)
     }
 
-    private mutating func failTask(_ id: TaskID, _ state: TaskState, _ why: String, _ effects: inout [Effect]) {
+    private mutating func failTask(_ id: TaskID, _ state: TaskState, _ why: Fault, _ effects: inout [Effect]) {
         if tasks[id]?.isStopping == true {
             // The task was being stopped anyway, so it is not at fault for never running.
             setTaskState(id, .shutdown, "shutdown")
         } else {
-            tasks[id]?.status.error = why.abridged
+            tasks[id]?.status.fault = why
             setTaskState(id, state, state == .rejected ? "preparing" : "starting")
         }
         cleanUpTask(id, &effects)
@@ -219,9 +226,12 @@ extension Agent {
         effects.append(.forget(id))
     }
 
-    mutating func setTaskState(_ id: TaskID, _ state: TaskState, _ message: String) {
+    /// - Parameter reason: brings its own message.
+    mutating func setTaskState(_ id: TaskID, _ state: TaskState, _ message: String = "", _ reason: StatusReason? = nil)
+    {
         tasks[id]?.status.state = state
-        tasks[id]?.status.message = message
+        tasks[id]?.status.reason = reason ?? .unspecified
+        if reason == nil { tasks[id]?.status.message = message }
         if !dirty.contains(id) { dirty.append(id) }
     }
 

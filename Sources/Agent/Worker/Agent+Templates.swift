@@ -20,7 +20,7 @@ extension Agent {
                     held.isStale = false
                     return nil
                 }
-                held.files.refuse(error.blamed(among: new), because: error.reason)
+                held.files.refuse(error.blamed(among: new), because: Fault(text: error.reason))
             }
         }
         return nil

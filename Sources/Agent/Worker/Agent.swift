@@ -61,9 +61,11 @@ package struct Agent {
         case program(TaskEvent)
         /// The files of a generation are in place; the number is `publish`'s.
         case published(generation: UInt64)
-        case publishFailed(generation: UInt64, String)
+        case publishFailed(generation: UInt64, Fault)
         /// The result of `verify` or `notify`.
         case actionEnded(generation: UInt64, CommandResult)
+        /// An action that the node could not carry out may be tried again.
+        case retry
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }

@@ -167,7 +167,7 @@ package struct ExecStream {
             let failure = Failure(.programNotFound, "exec: \"\(program)\": executable file not found in $PATH")
             return endStream(failure, code: 127)
         case .failed(let code, let reason): return endStream(Failure(.unavailable, reason), code: code)
-        case .unreachable(let reason): return endStream(Failure(.unavailable, reason))
+        case .unreachable(let fault): return endStream(Failure(.unavailable, fault.text))
         }
     }
 

@@ -11,15 +11,15 @@ package struct HealthWatch: Sendable {
     package enum Result: Equatable, Sendable {
         case passed
         /// The reason for the failure, in one line.
-        case failed(String)
+        case failed(Fault)
         /// The check could not be carried out, which is not the task's fault.
-        case unknown
+        case unknown(Fault)
     }
 
     enum Verdict: Equatable {
         case unchanged
         case healthy
-        case unhealthy(String)
+        case unhealthy(Fault)
     }
 
     let check: HealthCheck

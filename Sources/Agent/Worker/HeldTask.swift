@@ -45,7 +45,7 @@ package struct HeldTask: Sendable {
     /// `nil`: the task has no health check.
     var health: HealthWatch?
     /// The reason why the task is being stopped although it should run: it is unhealthy.
-    var complaint: String?
+    var complaint: Fault?
     /// Whether an earlier agent found the task healthy; used until its engine confirms that it runs.
     var wasHealthy = false
     /// Whether the task was found healthy; recorded for the next agent.
@@ -59,7 +59,7 @@ package struct HeldTask: Sendable {
         self.task = task
         files = TaskLedger(of: task)
         status = task.status ?? TaskStatus()
-        if task.isOfGrant {
+        if task.kind == .grant {
             folder = HeldFolder(status: status.folder ?? FolderStatus(), written: task.serviceRevision)
         }
     }

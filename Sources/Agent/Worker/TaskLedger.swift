@@ -26,6 +26,8 @@ package struct TaskLedger: Sendable {
     private var changed: Set<Source> = []
     /// Whether a program is there to verify the files; a grant's folder may have none.
     private(set) var isAttended = true
+    /// The failure of the node that holds up the unconfirmed lines.
+    var obstacle: Fault? { didSet { if obstacle != oldValue { changed.formUnion(sources) } } }
 
     init(of task: StoredTask) {
         self.task = task.id
@@ -58,7 +60,7 @@ package struct TaskLedger: Sendable {
     package var shown: [HeldVersion] {
         sources.compactMap { shownLines[$0] }.map { line in
             var line = line
-            line.output = ""
+            line.commandOutput = ProgramOutput()
             return line
         }
     }
@@ -72,11 +74,13 @@ package struct TaskLedger: Sendable {
     private func line(of source: Source) -> HeldVersion? {
         var line = offeredLines[source] ?? shownLines[source]
         line?.shown = showing[source]?.version ?? 0
+        if let obstacle, line?.confirmed == false, line?.stage != .failed { line?.fault = obstacle }
         return line
     }
 
     /// The lines that have changed since the last call.
     mutating func takeChangedLines() -> [HeldVersion] {
+        if obstacle != nil, !lines.contains(where: { $0.obstacle != nil }) { obstacle = nil }
         defer { changed = [] }
         return changed.isEmpty ? [] : sources.filter(changed.contains).compactMap(line)
     }
@@ -150,7 +154,7 @@ package struct TaskLedger: Sendable {
                 line.delivered = time
             } else {
                 line.stage = .failed
-                line.error = "the value could not be opened"
+                line.fault = "the value could not be opened"
             }
             offeredLines[source] = line
             changed.insert(source)
@@ -184,7 +188,7 @@ package struct TaskLedger: Sendable {
         editOffered(versions) {
             $0.stage = .verified
             $0.verified = Self.stamp(time)
-            $0.output = result.output
+            $0.commandOutput = result.output
         }
     }
 
@@ -196,14 +200,15 @@ package struct TaskLedger: Sendable {
     /// - Parameter culprits: the files whose verification failed.
     mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprits: [Source]) {
         let subject = versions.count > 1 ? subject(culprits) : ""
-        refuse(versions, because: "verify\(subject) failed: \(result.failure ?? "")", output: result.output)
+        let fault = (result.failure ?? Fault()).prefixed("verify\(subject) failed: ", as: .verifyFailed)
+        refuse(versions, because: fault, output: result.output)
     }
 
-    mutating func refuse(_ versions: [SourceVersion], because reason: String, output: String = "") {
+    mutating func refuse(_ versions: [SourceVersion], because fault: Fault, output: ProgramOutput = ProgramOutput()) {
         editOffered(versions) {
             $0.stage = .failed
-            $0.output = output
-            $0.error = reason
+            $0.commandOutput = output
+            $0.fault = fault
         }
         refused.formUnion(versions.map(\.source))
     }
@@ -232,7 +237,7 @@ package struct TaskLedger: Sendable {
             showing[source] = version
             guard !refused.contains(source) else { continue }
             var line = old ?? HeldVersion()
-            if line.error.hasPrefix(Self.unwritable) { (line.stage, line.error) = (.swapped, "") }
+            if line.fault?.reason == .filesKept { (line.stage, line.fault) = (.swapped, nil) }
             if line.version != version.version {
                 line = HeldVersion {
                     $0.taskID = task
@@ -243,19 +248,19 @@ package struct TaskLedger: Sendable {
                     line = offeredLines.removeValue(forKey: source) ?? line
                 }
                 line.stage = .swapped
-                line.error = ""
+                line.fault = nil
                 line.swapped = time
                 line.atStart = atStart
             } else if line.stage == .failed, line.attempt < version.attempt {
                 if line.atStart || line.verified == .zero {
                     line.stage = .swapped
-                    line.error = ""
+                    line.fault = nil
                 }
                 if !line.atStart { oweNotice(of: [source]) }
             }
             if owed.contains(source) {
                 line.stage = .swapped
-                line.error = ""
+                line.fault = nil
                 line.confirmed = false
                 line.atStart = false
             }
@@ -270,10 +275,10 @@ package struct TaskLedger: Sendable {
     /// - Parameter isLast: whether no other notice of the same file follows.
     mutating func markNotified(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
-        line.output = result.output
+        line.commandOutput = result.output
         if let failure = result.failure {
             line.stage = .failed
-            line.error = "on-change failed: \(failure)"
+            line.fault = failure.prefixed("on-change failed: ", as: .onChangeFailed)
         } else if isLast {
             line.stage = .notified
             line.notified = time
@@ -286,7 +291,7 @@ package struct TaskLedger: Sendable {
     /// - Parameter isLast: whether no other verification of the same file follows.
     mutating func markVerifiedInPlace(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
-        line.output = result.output
+        line.commandOutput = result.output
         if isLast { line.verified = Self.stamp(time) }
         shownLines[source] = line
         changed.insert(source)
@@ -303,21 +308,21 @@ package struct TaskLedger: Sendable {
             guard var line = shownLines[source], line.stage != .failed else { continue }
             let subject = culprits.contains(source) ? "" : subject(culprits)
             line.stage = .failed
-            line.output = result.output
+            line.commandOutput = result.output
             line.confirmed = false
-            line.error = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): \(result.failure ?? "")"
+            let words = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): "
+            line.fault = (result.failure ?? Fault()).prefixed(words, as: .verifyFailed)
             shownLines[source] = line
             changed.insert(source)
         }
         return failed
     }
 
-    private static let unwritable = "the files stay as they are: "
-
     /// Notes that the files can't be written again, until a later generation is shown.
     mutating func failShown(_ reason: String) {
         for (source, var line) in shownLines {
-            (line.stage, line.error, line.confirmed) = (.failed, Self.unwritable + reason, false)
+            (line.stage, line.confirmed) = (.failed, false)
+            line.fault = Fault(.filesKept, text: "the files stay as they are: \(reason)")
             line.attempt = max(line.attempt, wanted[source]?.attempt ?? .zero)
             shownLines[source] = line
             changed.insert(source)

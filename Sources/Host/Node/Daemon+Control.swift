@@ -49,12 +49,14 @@ extension Daemon {
         guard case .inside = phase else {
             return Failure(
                 .denied, "This node is not a swarm manager.",
-                try: "\"conclave swarm init\" or \"conclave swarm join\" to connect this node to a swarm")
+                try: "\"conclave swarm init\" or \"conclave swarm join\" to connect this node to a swarm"
+            ).because(.noManager)
         }
         return Failure(
             .denied,
             "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please run "
-                + "this command on a manager node.")
+                + "this command on a manager node."
+        ).because(.workerAsked)
     }
 
     /// Answers the requests that concern this process, and passes all others to its manager.
@@ -100,17 +102,16 @@ extension Daemon {
             status.address = node.identity.address
             status.counts = node.counts
             status.certificateEnd = Timestamp(seconds: node.identity.certificateBody.notAfter)
-            status.warnings = node.overdueCertificate.map { [$0] } ?? node.clockWarnings
-            status.warnings += node.promotionFailure.map { ["this node can't be a manager yet: \($0)"] } ?? []
-            status.warnings += node.inspectedAgent?.description.warnings ?? []
+            status.addProblems(node.problems, acceptances: [])
             if let manager = node.manager {
                 status = manager.addingOwnStatus(to: status)
             } else {
-                status.careful = environment.quarantine.notices(of: node.identity.name, nil)
+                status.addProblems(
+                    environment.quarantine.problems(of: .node(status.name, status.nodeID), nil), acceptances: [])
             }
             if isRemoved {
                 status.state = Failure.nodeRemoved.message
-                status.warnings = ["\(status.state); try: \(Failure.nodeRemoved.advice)"]
+                status.recordedProblems = [.nodeRemoved(status)]
                 for place in status.members.indices { status.members[place].need = "" }
                 status.leader = .none
             }
@@ -132,6 +133,7 @@ extension Daemon {
         }
         status.version = version
         status.memoryLocked = SecretArena.shared.isLocked
+        status.addProblems(isRemoved ? [] : status.stateProblems, acceptances: [])
         return status
     }
 }

@@ -26,13 +26,15 @@ extension Daemon {
         if isRemoved {
             return Failure(
                 .conflict, "This node is already part of a swarm.", why: Failure.nodeRemoved.message,
-                try: Failure.nodeRemoved.advice)
+                try: Failure.nodeRemoved.advice
+            ).because(.alreadyInCluster)
         }
         return Failure(
             .conflict, "This node is already part of a swarm.",
             try: currentManager == nil
                 ? "\"conclave swarm leave\" to leave this swarm and join another one"
-                : "\"conclave status\". Leaving would erase this manager's copy of the cluster's state")
+                : "\"conclave status\". Leaving would erase this manager's copy of the cluster's state"
+        ).because(.alreadyInCluster)
     }
 
     private var alreadyLeaving: Failure {
@@ -243,7 +245,7 @@ extension Daemon {
             do throws(IdentityError) {
                 token = try text.lend { (text) throws(IdentityError) in try JoinSecret(parsing: text) }
             } catch {
-                throw Failure(.invalid, "invalid join token", why: "\(error)")
+                throw Failure(.invalid, "invalid join token", why: "\(error)").because(.invalidToken)
             }
             guard !wish.managers.isEmpty else {
                 throw Failure(
@@ -328,7 +330,9 @@ extension Daemon {
             state.joinSeed.destroySeed()
             return done(.success(Reply()))
         }
-        guard node != nil else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
+        guard node != nil else {
+            return done(.failure(Failure(.denied, "This node is not part of a swarm").because(.notInCluster)))
+        }
         let role: Leave.NodeRole = servingManager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
         stepLeave(.asked(role, force: wish.force), done)
     }

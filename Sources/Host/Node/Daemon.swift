@@ -158,7 +158,7 @@ package final class Daemon {
 
     /// Starts the node that the state directory holds.
     func resumeNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
-        for notice in environment.quarantine.notices(of: identity.name, nil) {
+        for notice in environment.quarantine.problems(of: .node(identity.name, identity.nodeID), nil).map(\.sentence) {
             logger.error("starting in safe mode; please report this: \(notice)")
         }
         for peer in settings.peers

@@ -11,7 +11,7 @@ import Transport
 // leader answers its heartbeat.
 extension LocalNode {
     func noteGoodbye(of peer: Peer) {
-        guard peer.role == .manager, peer.access == .full, peer.goodbye?.message == Failure.nodeRemoved.message else {
+        guard peer.role == .manager, peer.access == .full, peer.goodbye?.reason == .nodeRemoved else {
             return
         }
         recordRemoval(true)

@@ -1,4 +1,5 @@
 import Bytes
+import Model
 
 /// One run of a hook's or a driver's program on a manager.
 package struct HookLaunch: Sendable {
@@ -26,13 +27,13 @@ package struct HookLaunch: Sendable {
 /// How a program has ended.
 package struct HookEnd: Sendable {
     /// The reason for a failure, without any value; `nil`: the program succeeded.
-    package var failure: String?
+    package var failure: Fault?
     /// Whether the program says that its login was refused.
     package var isRefusal = false
     /// The collected files that are not empty, each cut at the size that no value reaches.
     package var files: [String: SecretBox] = [:]
 
-    package init(failure: String?) { self.failure = failure }
+    package init(failure: Fault?) { self.failure = failure }
 }
 
 /// Runs the programs that obtain values, and make and remove credentials. On the loop's thread.

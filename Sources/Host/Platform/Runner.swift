@@ -114,6 +114,8 @@ package protocol Runner: AnyObject {
     var name: String { get }
     /// Why tasks can't be run here; `nil`: they can.
     var unavailable: String? { get }
+    /// Why a runner that the node relies on has stopped working; `nil`: it works, or the node never had it.
+    var fault: Fault? { get }
     /// The features that this host has or lacks, for the node's attributes, sorted: ("cgroup", "v1").
     var attributes: [(name: String, value: String)] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
@@ -159,6 +161,8 @@ package protocol Runner: AnyObject {
 }
 
 extension Runner {
+    package var fault: Fault? { nil }
+
     package var showsStaged: Bool { false }
 
     package var rootOwner: (uid: UInt32, gid: UInt32) { (0, 0) }

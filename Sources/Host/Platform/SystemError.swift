@@ -1,3 +1,6 @@
+import Glibc
+import Model
+
 /// A failed system operation: the operation, its subject, and the kernel's error number.
 ///
 /// An operational failure, not a bug: the caller decides what to do. Never holds the content of a file or a message.
@@ -10,8 +13,13 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     package var code: Int32
     /// The reason in words.
     package var detail: String
+    /// The cause, where `code` does not tell it.
+    package var reason: FaultReason?
 
-    package init(_ operation: String, _ subject: String = "", code: Int32 = 0, detail: String) {
+    package init(
+        _ operation: String, _ subject: String = "", code: Int32 = 0, reason: FaultReason? = nil, detail: String
+    ) {
+        self.reason = reason
         self.operation = operation
         self.subject = subject
         self.code = code
@@ -20,5 +28,18 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         subject.isEmpty ? "\(operation): \(detail)" : "\(operation) \(subject): \(detail)"
+    }
+}
+
+extension SystemError {
+    /// The error as the fault of a task or a version: one of the node's if the disk or the host lacks something.
+    package var fault: Fault {
+        let cause: FaultReason =
+            switch code {
+            case ENOSPC, EDQUOT, EROFS, EIO: .diskFailed
+            case ENOMEM, EMFILE, ENFILE, EAGAIN: .hostFailed
+            default: .unspecified
+            }
+        return Fault(reason ?? cause, text: description)
     }
 }

@@ -3,6 +3,8 @@ import Model
 /// A node's part in the cluster's networks: its links, rules, names and published ports. On the loop's thread.
 package protocol TaskNetworks: AnyObject {
     var description: NodeNetwork { get }
+    /// The problems of `description`, with their codes.
+    var faults: [Fault] { get }
 
     /// Takes over what an earlier daemon has made, and calls `changed` whenever `description` changes.
     ///

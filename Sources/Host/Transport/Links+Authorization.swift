@@ -134,7 +134,7 @@ extension Links {
         switch PeerAuthorizer(own: identity).review(certified, admission, events) {
         case .keep(let admission): peer.isProvisional = admission.isProvisional
         case .postpone: peer.closeChannel()
-        case .close(let why): peer.closeChannel(Failure(.denied, why))
+        case .close(let why, let reason): peer.closeChannel(Failure(.denied, why).because(reason))
         case .demote:
             peer.role = .worker
             peer.access = .renewal

@@ -77,7 +77,7 @@ import Wire
             Issue.record("\(node.events[task.task] ?? [])")
             return
         }
-        #expect(reason.contains("the exit status is unknown"))
+        #expect(reason.text.contains("the exit status is unknown") && reason.reason == .engineFailed)
         isAway = false
         if case .failure(let error) = node.cleanUp(task) { Issue.record("\(error)") }
     }

@@ -291,7 +291,7 @@ struct EngineTests {
             Issue.record("\(node.events[task.task] ?? [])")
             return
         }
-        #expect(reason.contains("/nowhere"), "\(reason)")
+        #expect(reason.revealed.contains("/nowhere"), "\(reason)")
         #expect(node.containers(of: task).count == 1)
         #expect(node.finish(task) == [])
     }

@@ -44,7 +44,7 @@ final class ContainerExec: Execution {
         }
         guard let engine else {
             host.time.atEndOfTurn {
-                self.finishExec(.unreachable(reason: "the container engine has not been found yet"))
+                self.finishExec(.unreachable(reason: .engineNotFound))
             }
             return
         }
@@ -194,7 +194,8 @@ final class ContainerExec: Execution {
     private func fail(_ error: EngineError) {
         // The engine refuses with 409 if the container is paused.
         let isAway = error.isUnreachable || error.status == 409
-        finishExec(isAway ? .unreachable(reason: "\(error)") : .failed(code: 125, reason: "\(error)"))
+        let fault = Fault(error.isUnreachable ? .engineFailed : .hostFailed, text: "\(error)")
+        finishExec(isAway ? .unreachable(reason: fault) : .failed(code: 125, reason: "\(error)"))
     }
 
     private func fail(_ reason: String) { finishExec(.failed(code: 125, reason: reason)) }

@@ -59,6 +59,11 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     package var unavailable: String? { finder.reason ?? doubt?.reason }
 
+    package var fault: Fault? {
+        guard finder.isKnown, finder.socket != nil else { return nil }
+        return unavailable.map { Fault(.engineFailed, text: $0) }
+    }
+
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
     }

@@ -16,6 +16,8 @@ final class ContainerTask: KeptTask {
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
     private var systemdForbidsSwap = false
+    /// Whether the engine did not answer when the program ended. An engine stops its containers when it stops or returns.
+    private var hasEndedWithEngine = false
     private var watchdog: Watchdog?
     private var timers: [ContainerLifecycle.Timer: any Platform.Timer] = [:]
     private var prepared: ((Result<PreparedTask, SystemError>) -> Void)?
@@ -49,11 +51,7 @@ final class ContainerTask: KeptTask {
     // MARK: - The runner's calls
 
     func prepare(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
-        if let refusal = runner.unavailable ?? plan.refusal(credentials: credentials) ?? rememberEngine()
-            ?? prepareSources()
-        {
-            return host.time.atEndOfTurn { done(.failure(SystemError("start a task", detail: refusal))) }
-        }
+        if let obstacle = findObstacle(credentials) { return host.time.atEndOfTurn { done(.failure(obstacle)) } }
         self.credentials = credentials
         prepared = done
         stepCore(.prepare(plan.needs))
@@ -62,7 +60,7 @@ final class ContainerTask: KeptTask {
     func startContainer(_ events: @escaping (TaskEvent) -> Void) {
         self.events = events
         // New values may have come while the image was fetched, and many programs read them only once.
-        stepCore(.start(obstacle: prepareSources()))
+        stepCore(.start(obstacle: prepareSources().map { Fault($0.fault.reason, text: $0.detail) }))
     }
 
     func adopt(_ events: @escaping (TaskEvent) -> Void) {
@@ -89,7 +87,13 @@ final class ContainerTask: KeptTask {
     private func carryOut(_ effect: ContainerLifecycle.Effect) {
         switch effect {
         case .perform(let operation, let number):
-            perform(operation) { [weak self] in self?.stepCore(.answered(number, $0)) }
+            perform(operation) { [weak self] answer in
+                guard let self else { return }
+                if case .failure(.unreachable) = answer, program != nil, liveProgram == nil {
+                    hasEndedWithEngine = true
+                }
+                stepCore(.answered(number, answer))
+            }
         case .send(let request): runner.engine?.send(request) { _ in }
         case .startTimer(let timer, let delay):
             timers[timer] = host.time.after(delay) { [weak self] in self?.stepCore(.timerFired(timer)) }
@@ -107,12 +111,18 @@ final class ContainerTask: KeptTask {
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
             forbidSwap()
-            program?.onExit { [weak self] _ in self?.stepCore(.programExited) }
+            program?.onExit { [weak self] _ in
+                self?.hasEndedWithEngine = self?.runner.fault != nil
+                self?.stepCore(.programExited)
+            }
             if let program { mountedFiles.attachToProgram(program) }
         case .closeMountedFiles: mountedFiles.close()
         case .signalProgram(let number): _ = sendSignal(number)
         case .killProgram: stepCore(.killSent(wasAlive: sendSignal(SIGKILL)))
         case .reportPrepared(let result): prepared.take()?(result.mapError(describe))
+        case .report(.ended(let code, var fault)) where hasEndedWithEngine:
+            fault.reason = .engineFailed
+            events(.ended(code: code, reason: fault))
         case .report(let event):
             if case .started = event { runner.doubt?.containerStarted() }
             if case .started(let pid) = event, let command = plan.loopbackResolver(pid: pid) {
@@ -122,7 +132,8 @@ final class ContainerTask: KeptTask {
             events(event)
         case .reportRefusedStart(let reason):
             runner.doubt?.startRefused(reason)
-            events(.failed(reason: layout.explain(startFailure: reason)))
+            let explained = layout.explain(startFailure: reason)
+            events(.failed(reason: explained == reason ? .refusedStart(reason) : Fault(text: explained)))
         case .reportCleanUp(let failure):
             for done in exchange(&cleaned, with: []) {
                 done(failure.map { .failure(SystemError("remove a container", detail: $0)) } ?? .success(()))
@@ -166,8 +177,9 @@ final class ContainerTask: KeptTask {
 
     private func describe(_ failure: ContainerLifecycle.PreparationFailure) -> SystemError {
         switch failure {
-        case .engine(let error): SystemError("start a task", detail: "\(error)")
-        case .recordNotWritten: SystemError("write", recordPath, detail: "without it the container would not be found")
+        case .engine(let error): SystemError("start a task", reason: error.reason, detail: "\(error)")
+        case .recordNotWritten:
+            SystemError("write", recordPath, reason: .diskFailed, detail: "without it the container would not be found")
         case .abandoned: SystemError("start a task", detail: "\(RunnerError.gone)")
         }
     }
@@ -183,19 +195,28 @@ final class ContainerTask: KeptTask {
         HostPrograms(host: host).run(command) { [weak self] in self?.systemdForbidsSwap = $0.failure == nil }
     }
 
-    private func rememberEngine() -> String? {
-        do { try runner.finder.rememberEngine() } catch { return "\(error)" }
-        return nil
+    /// Why the task can't be prepared; `nil`: it can.
+    private func findObstacle(_ credentials: SecretBox?) -> SystemError? {
+        if let why = runner.unavailable { return SystemError("start a task", reason: .engineFailed, detail: why) }
+        if let why = plan.refusal(credentials: credentials) { return SystemError("start a task", detail: why) }
+        do { try runner.finder.rememberEngine() } catch {
+            return SystemError("start a task", code: error.code, detail: "\(error)")
+        }
+        return prepareSources()
     }
 
-    /// Brings the sources of the task's mounts up to date, and returns the reason if that fails.
-    private func prepareSources() -> String? {
-        do { try layout.prepareSources() } catch { return "\(error)" }
-        guard plan.hasOwnResolver,
-            let text = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
-        else { return nil }
-        do { try SmallFile.replace(plan.resolverPath, Array(text.utf8), mode: 0o644) } catch { return "\(error)" }
-        return nil
+    /// Brings the sources of the task's mounts up to date, and returns the error if that fails.
+    private func prepareSources() -> SystemError? {
+        do throws(RunnerError) {
+            try layout.prepareSources()
+            guard plan.hasOwnResolver,
+                let text = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
+            else { return nil }
+            try SmallFile.replace(plan.resolverPath, Array(text.utf8), mode: 0o644)
+            return nil
+        } catch {
+            return SystemError("start a task", code: error.code, detail: "\(error)")
+        }
     }
 
     private func writeRecord(_ record: ContainerRecord) -> Bool {

@@ -11,14 +11,14 @@ extension ExecSession {
     func startVerification(_ launch: ExecLaunch, in task: ContainerTask?, _ engine: Engine?) {
         guard let task, let container = task.runningContainer else { return refuse("the task is not running") }
         guard let engine else {
-            return deliverFinalEvent(.unreachable(reason: "the container engine has not been found yet"))
+            return deliverFinalEvent(.unreachable(reason: .engineNotFound))
         }
         // Only the engine knows the environment: a program may overwrite its own, as nginx does.
         engine.send(.inspectContainer(container)) { [self] result in
             switch result.map(ContainerState.init(dockerJSON:)) {
-            case .failure(let error): deliverFinalEvent(.unreachable(reason: "\(error)"))
+            case .failure(let error): deliverFinalEvent(.unreachable(reason: Fault(.engineFailed, text: "\(error)")))
             case .success(let found) where found.status == "paused":
-                deliverFinalEvent(.unreachable(reason: "the container is paused"))
+                deliverFinalEvent(.unreachable(reason: Fault(.hostFailed, text: "the container is paused")))
             case .success(let found):
                 do throws(RunnerError) {
                     startExec(launch, through: try Self.entry(for: launch, into: task, found))
@@ -38,4 +38,8 @@ extension ExecSession {
         entry.words += task.layout.starter?.options(for: launch) ?? []
         return entry
     }
+}
+
+extension Fault {
+    static let engineNotFound = Fault(.engineFailed, text: "the container engine has not been found yet")
 }

@@ -124,7 +124,7 @@ final class GatewayKeeper {
         // Reaps the keeper, also after it was removed.
         started.onExit { _ in }
         do { try SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(Boot.id)".utf8)) } catch {
-            throw SystemError("write", recordPath, detail: "\(error)")
+            throw SystemError("write", recordPath, code: error.code, detail: "\(error)")
         }
     }
 }

@@ -33,12 +33,17 @@ final class ConsumerRound: Execution {
     private func countEnd() {
         open -= 1
         guard open == 0 else { return }
-        let shown = failures.keys.min() ?? 0
+        // A consumer's own failure counts before an engine's.
+        let shown = failures.filter { !$1.isOfEngine }.keys.min() ?? failures.keys.min() ?? 0
         for (index, visit) in visits.enumerated() {
             for event in visit.takeOutput() { if index == shown { events(event) } else { event.wipe() } }
         }
         ended()
-        events(failures[shown].map { .failed(code: $0.code, reason: $0.reason) } ?? .ended(code: 0))
+        guard let failure = failures[shown] else { return events(.ended(code: 0)) }
+        events(
+            failure.isOfEngine
+                ? .unreachable(reason: Fault(.engineFailed, text: failure.reason))
+                : .failed(code: failure.code, reason: failure.reason))
     }
 
     func kill() { for visit in visits { visit.abandon() } }

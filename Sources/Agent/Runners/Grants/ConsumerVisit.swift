@@ -13,6 +13,8 @@ final class ConsumerVisit {
         /// As in `ExecEvent.failed`.
         var code: Int32 = 125
         var reason: String
+        /// Whether the engine did not answer, which says nothing about the consumer.
+        var isOfEngine = false
     }
 
     private(set) var execution: (any Execution)?
@@ -82,7 +84,9 @@ final class ConsumerVisit {
         }
     }
 
-    private func failure(_ reason: String) -> Failure { Failure(reason: "\(seen.name): \(reason)") }
+    private func failure(_ reason: String, isOfEngine: Bool = false) -> Failure {
+        Failure(reason: "\(seen.name): \(reason)", isOfEngine: isOfEngine)
+    }
 
     private func later(_ delay: Duration, _ body: @escaping () -> Void) {
         time.after(delay) { [self] in if !isOver { body() } }
@@ -111,7 +115,7 @@ final class ConsumerVisit {
             case .output(let bytes), .errorOutput(let bytes): return keepOutput(event, bytes: bytes.count)
             case .ended(let code): end = code == 0 ? nil : failure("exit code \(code)")
             case .failed(let code, let reason): end = Failure(code: code, reason: failure(reason).reason)
-            case .unreachable(let reason): end = failure(reason)
+            case .unreachable(let fault): end = failure(fault.text, isOfEngine: fault.reason == .engineFailed)
             }
             execution = nil
             if !isOver { next(end) }
@@ -126,7 +130,7 @@ final class ConsumerVisit {
 
     private func control(_ verb: String, _ unit: String, then next: @escaping (Failure?) -> Void) {
         HostPrograms(host: runner.host).run(HostCommand(["systemctl", verb, "--", unit])) { [self] in
-            next($0.failure.map(failure))
+            next($0.failure.map { failure($0) })
         }
     }
 
@@ -152,7 +156,7 @@ final class ConsumerVisit {
         let timer = time.after(.milliseconds(check.effectiveTimeoutMilliseconds)) { [self] in execution?.kill() }
         run(launch) { [self] failure in
             timer.cancel()
-            guard let failure else { return next(nil) }
+            guard let failure, !failure.isOfEngine else { return next(failure) }
             guard time.now < end else { return next(Failure(reason: "the health check of \(failure.reason)")) }
             later(Self.checkPause) { [self] in awaitHealth(until: end, then: next) }
         }
@@ -167,12 +171,15 @@ final class ConsumerVisit {
     }
 
     private func restartContainer(_ id: String) {
-        guard let engine = runner.containers.engine else { return finish(failure("its engine does not answer")) }
+        guard let engine = runner.containers.engine else {
+            return finish(failure("its engine does not answer", isOfEngine: true))
+        }
         runner.stepRoll(.stopping(seen.id, time.wallClock))
         engine.requestAction(HTTPRequest(.post, "containers", id, "restart")) { [self] answer in
             switch answer {
             case .success: restartEnded(nil)
             case .failure(let error) where error.status == 404: finish(nil)
+            case .failure(let error) where error.isUnreachable: finish(failure("\(error)", isOfEngine: true))
             case .failure(let error): restartEnded(failure("\(error)"))
             }
         }

@@ -42,7 +42,7 @@ extension GrantRunner {
                 self?.reportConsumers(of: position)
             }
         } catch {
-            host.time.atEndOfTurn { events(.failed(reason: "\(error)")) }
+            host.time.atEndOfTurn { events(.failed(reason: Fault(text: "\(error)"))) }
         }
     }
 

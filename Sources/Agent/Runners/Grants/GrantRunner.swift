@@ -132,7 +132,7 @@ package final class GrantRunner: GrantHolder {
         let path = files.path(of: position)
         guard MountTable.device(of: "\(path)/..data") == nil else { return .success(path) }
         let reason = "\(path) has lost its files"
-        endTask(at: position, .ended(code: 1, reason: reason))
+        endTask(at: position, .ended(code: 1, reason: Fault(text: reason)))
         return .failure(Failure(.unavailable, reason, try: "again in a moment"))
     }
 

@@ -9,6 +9,7 @@ import Wire
 /// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
 package final class LinuxNetworks: TaskNetworks {
     package private(set) var description: NodeNetwork
+    package private(set) var faults: [Fault] = []
 
     let host: any Host
     let containers: ContainerRunner
@@ -188,10 +189,13 @@ package final class LinuxNetworks: TaskNetworks {
     ) {
         isPassing = false
         guard !isShut else { return }
-        describe { $0.problems = pass.problems }
+        faults = pass.faults
+        describe { $0.problems = faults.map(\.text) }
         for (task, done) in waiting {
             let obstacle = tasks.first { $0.id == task }.flatMap(pass.obstacle)
-            done(obstacle.map { .failure(SystemError("connect a task", detail: $0)) } ?? .success(()))
+            done(
+                obstacle.map { .failure(SystemError("connect a task", reason: $0.reason, detail: $0.text)) }
+                    ?? .success(()))
         }
         if isLeaving {
             isShut = true

@@ -22,6 +22,7 @@ final class NetworkPass {
     private var programs: HostPrograms { HostPrograms(host: host) }
 
     private static let helperSubject = "the helpers for names and ports"
+    private static let neededByAll = [HostReconciler.tableSubject, helperSubject]
     /// How often, and how far apart, the holder of the ports is looked at until it has answered.
     private static let polls = (count: 1000, pause: Duration.milliseconds(5))
 
@@ -84,21 +85,31 @@ final class NetworkPass {
     // MARK: - Results
 
     /// For the node's description, whose size is bounded.
-    var problems: [String] {
-        let taken = plan.ports.compactMap { published in
-            refusal(of: published.port).map { "\($0), so service \(published.service) does not answer there" }
+    var faults: [Fault] {
+        let taken = plan.ports.compactMap { published -> Fault? in
+            guard let why = refusal(of: published.port) else { return nil }
+            var fault = Fault(.portRefused, text: "\(why), so service \(published.service) does not answer there")
+            fault.subject = PortConfig(published.port).publishedText
+            return fault
         }
-        let failed = failures.map { "\($0.subject) can't be set up: \($0.reason)" }
-        return Array(failed.prefix(4) + silentPeers.prefix(3) + taken.prefix(9))
+        let failed = failures.map {
+            Fault(
+                Self.neededByAll.contains($0.subject) ? .networkFailed : .linkFailed,
+                text: "\($0.subject) can't be set up: \($0.reason)")
+        }
+        return Array(failed.prefix(4)) + silentPeers.prefix(3).map { Fault(.peerSilent, text: $0) } + taken.prefix(9)
     }
 
     /// Why a task's program can't start; `nil`: it can.
-    func obstacle(to task: NetworkedTask) -> String? {
-        let needed = [HostReconciler.tableSubject, HostReconciler.subject(of: task.id), Self.helperSubject]
+    func obstacle(to task: NetworkedTask) -> Fault? {
+        let needed = Self.neededByAll + [HostReconciler.subject(of: task.id)]
         if let failure = failures.first(where: { needed.contains($0.subject) }) {
-            return "\(failure.subject) can't be set up: \(failure.reason)"
+            let reason: FaultReason = Self.neededByAll.contains(failure.subject) ? .networkFailed : .linkFailed
+            return Fault(reason, text: "\(failure.subject) can't be set up: \(failure.reason)")
         }
-        return task.ports.filter(\.isHostMode).lazy.compactMap { self.refusal(of: HeldPort($0)) }.first
+        return task.ports.filter(\.isHostMode).lazy.compactMap { self.refusal(of: HeldPort($0)) }.first.map {
+            Fault(.portRefused, text: $0)
+        }
     }
 
     /// A port for one address is simply not open on the nodes that lack this address.

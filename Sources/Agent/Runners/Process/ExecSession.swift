@@ -68,7 +68,7 @@ final class ExecSession: Execution {
             standardInput?.abort()
             for output in outputs { output.abort() }
             // The node lacks the resources to run the program.
-            deliverFinalEvent(.unreachable(reason: "\(error)"))
+            deliverFinalEvent(.unreachable(reason: Fault(.hostFailed, text: "\(error)")))
         }
     }
 

@@ -1,4 +1,5 @@
 import Glibc
+import Model
 
 /// The message from the helper, or from bwrap before it, when a program can't be started.
 enum HelperReport {
@@ -14,16 +15,23 @@ enum HelperReport {
     static func reason(
         _ line: Substring, of program: String? = nil, isOnHost: (String) -> Bool = { _ in false }
     ) -> String {
+        fault(line, of: program, isOnHost: isOnHost).revealed
+    }
+
+    /// The same as a fault. A program that was not found may be a whole command line, and so is named only in the output.
+    static func fault(_ line: Substring, of program: String?, isOnHost: (String) -> Bool) -> Fault {
         let text = String(line).replacing("helper: ", with: "")
         if text == "bwrap: Unknown option --size" { return "--shm-size needs bubblewrap 0.7 or later on the node" }
         guard let range = text.ranges(of: ": error ").last, let code = Int32(text[range.upperBound...]) else {
-            return text
+            return Fault(text: text)
         }
         let what = String(text[..<range.lowerBound])
         // The kernel's words would mislead here: the host's file system may well be writable.
-        if what.hasSuffix("create it on the host first") { return what }
-        if what == "the program was not found", let program { return "\(what): \(whyMissing(program, isOnHost))" }
-        let reason = "\(RunnerError.system(what, code))"
+        if what.hasSuffix("create it on the host first") { return Fault(text: what) }
+        if what == "the program was not found", let program {
+            return Fault(text: what, output: ProgramOutput(whyMissing(program, isOnHost)))
+        }
+        let reason: Fault = "\(RunnerError.system(what, code))"
         if what == "cannot enter the working directory" {
             return "\(reason); --workdir must exist on the node, outside /tmp and /run"
         }

@@ -77,7 +77,7 @@ final class SandboxedTask: KeptTask {
         do {
             try spawn()
         } catch {
-            atEndOfTurn { $0.reportFailure("\(error)") }
+            atEndOfTurn { $0.reportFailure(error.fault) }
         }
     }
 
@@ -359,17 +359,17 @@ final class SandboxedTask: KeptTask {
         enterOver()
         let code = status.exitCode ?? -1
         let isMemory = code == 137 && (group?.memoryKills() ?? 0) > 0
-        let reason = isMemory ? "killed: out of memory" : code == -1 ? "the task's monitor was lost" : ""
+        let reason: Fault = isMemory ? "killed: out of memory" : code == -1 ? "the task's monitor was lost" : ""
         events(.ended(code: code, reason: reason))
     }
 
-    private func reason(for report: String) -> String {
+    private func reason(for report: String) -> Fault {
         let (line, program) = (report.split(separator: "\n").last ?? "", launch.arguments.first ?? "")
         // A path below one of the spec's mounts is not a host path.
         let isMounted = (launch.spec.program?.mounts ?? []).contains {
             MountTable.relativePath(of: program, below: $0.target) != nil
         }
-        return HelperReport.reason(line, of: isMounted ? nil : program) { unsafe access($0, F_OK) == 0 }
+        return HelperReport.fault(line, of: isMounted ? nil : program) { unsafe access($0, F_OK) == 0 }
     }
 
     /// Creates the sandbox again if a host mount vanished just after bwrap listed it, because another daemon or an
@@ -381,11 +381,11 @@ final class SandboxedTask: KeptTask {
         reaper = nil
         program = nil
         record = TaskRecord()
-        do { try spawn() } catch { reportFailure("\(error)") }
+        do { try spawn() } catch { reportFailure(error.fault) }
         return true
     }
 
-    private func reportFailure(_ reason: String) {
+    private func reportFailure(_ reason: Fault) {
         guard state != .over else { return }
         enterOver()
         events(.failed(reason: reason))
@@ -442,7 +442,7 @@ final class SandboxedTask: KeptTask {
         do {
             try SmallFile.replace(path, bytes, mode: mode)
         } catch {
-            throw SystemError("write", path, detail: "\(error)")
+            throw SystemError("write", path, code: error.code, detail: "\(error)")
         }
     }
 

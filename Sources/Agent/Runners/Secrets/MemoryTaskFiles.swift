@@ -184,13 +184,10 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     private static func error(_ error: RunnerError, _ task: TaskID) -> SystemError {
-        var code: Int32 = 0
-        switch error {
-        case .full: code = ENOSPC
-        case .system(_, let number): code = number
-        case .unsupported, .refused, .gone: break
-        }
-        return SystemError("write the files of", "task \(task)", code: code, detail: "\(error)")
+        var failure = SystemError("write the files of", "task \(task)", code: error.code, detail: "\(error)")
+        // The task's own room is used up by the size of its values, and not by the node.
+        if case .full = error { (failure.code, failure.reason) = (ENOSPC, .unspecified) }
+        return failure
     }
 }
 

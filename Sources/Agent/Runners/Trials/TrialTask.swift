@@ -76,7 +76,7 @@ package final class TrialTask {
                 switch event {
                 case .started: break
                 case .ended(let code, _): concludeTrial(code == 0 ? nil : "it ended with code \(code)")
-                case .failed(let reason): concludeTrial(reason)
+                case .failed(let fault): concludeTrial(fault.revealed)
                 }
             }
         }

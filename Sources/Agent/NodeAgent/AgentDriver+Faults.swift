@@ -1,0 +1,64 @@
+import Bytes
+import Model
+import Platform
+import Wire
+import Worker
+
+// MARK: - Faults of the node itself
+
+extension AgentDriver {
+    private static let probePause = Duration.seconds(5)
+    private static let longestRetrySeconds = 16
+
+    /// Tells the leader of the node's description, with what fails now.
+    func describeNode() {
+        let (known, now) = (description.recordedFaults, environment.time.wallClock)
+        let faults = runners.compactMap(\.fault) + [diskFault].compactMap(\.self) + (networks?.faults ?? [])
+        description.recordedFaults = faults.map { fault in
+            var fault = fault.bounded
+            fault.since = known.first { $0.reason == fault.reason && $0.subject == fault.subject }?.since ?? now
+            return fault
+        }
+        // The leader refuses a larger description; the faults that keep tasks away come first.
+        while description.encodedSize > StoreLimits.descriptionBytes - 64, !description.recordedFaults.isEmpty {
+            description.recordedFaults.removeLast()
+        }
+        stepAgent(.described(description))
+    }
+
+    /// Tries whether the state directory takes a file, after a write has failed; and again until it does.
+    func probeDisk() {
+        guard !isProbingDisk, !isShut else { return }
+        isProbingDisk = true
+        let (files, path) = (environment.files, "\(plan.options.stateDirectory)/probe")
+        environment.work.diskJob { () -> SystemError? in
+            defer { try? files.removeTree(path) }
+            do throws(SystemError) {
+                try files.replace(path, with: Bytes([UInt8](repeating: 0, count: 16_384)), mode: 0o600)
+                return nil
+            } catch {
+                return error
+            }
+        } done: { [self] error in
+            isProbingDisk = false
+            guard !isShut else { return }
+            let fault = error.map { Fault(.diskFailed, text: "its state directory takes no files: \($0.detail)") }
+            if exchange(&diskFault, with: fault) != fault { describeNode() }
+            if fault != nil { environment.time.after(Self.probePause) { [weak self] in self?.probeDisk() } }
+        }
+    }
+
+    /// Calls `retry` after a pause that grows, and not while an engine that the task needs is known to be down.
+    func retryLater(in id: TaskID, _ retry: @escaping (AgentDriver) -> Void) {
+        let pause = min(1 << min(retries[id, default: 0], 8), Self.longestRetrySeconds)
+        retries[id, default: 0] += 1
+        awaitEngine(of: id, after: .seconds(pause), retry)
+    }
+
+    private func awaitEngine(of id: TaskID, after pause: Duration, _ retry: @escaping (AgentDriver) -> Void) {
+        environment.time.after(pause) { [weak self] in
+            guard let self, !isShut, agent.task(id)?.isLive == true else { return }
+            if runner(of: id).fault == nil { retry(self) } else { awaitEngine(of: id, after: .seconds(1), retry) }
+        }
+    }
+}
