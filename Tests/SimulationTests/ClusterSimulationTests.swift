@@ -112,6 +112,11 @@ func `all keys are rotated under load, whichever step a manager crashes after`(s
 }
 
 /// More by `Tools/simulate --rollouts`.
+@Test(arguments: Effort.seeds(1...2))
+func `dead engines and full disks roll back no good change`(seed: Int) {
+    #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).changeUnderSickNodes() }
+}
+
 @Test(arguments: Effort.seeds(1...3))
 func `rollouts keep to their batches, come back whole and outlive their leaders`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))

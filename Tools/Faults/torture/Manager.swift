@@ -125,7 +125,7 @@ final class Manager {
             program: "/bin/sh", arguments: ["sh", "-c", script, state, stallMark, seconds],
             environment: ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"])
         do throws(SystemError) {
-            loop.closeDescriptor(try loop.openFile(stallMark, append: true))
+            try loop.openFile(stallMark, append: true).close()
             let process = try loop.spawn(request)
             stalling = process
             process.onExit { [weak self] _ in self?.stalling = nil }

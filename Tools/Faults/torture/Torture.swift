@@ -306,8 +306,8 @@ final class Torture {
         let pattern = "\(base)/canary"
         do throws(SystemError) {
             let file = try loop.openFile(pattern, append: true)
-            defer { loop.closeDescriptor(file) }
-            guard unsafe write(file, canary, canary.count) == canary.count else {
+            defer { file.close() }
+            guard unsafe write(file.number, canary, canary.count) == canary.count else {
                 throw SystemError("write", pattern, detail: "it is cut short")
             }
         } catch {

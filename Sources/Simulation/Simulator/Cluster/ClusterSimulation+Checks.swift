@@ -113,7 +113,7 @@ extension ClusterSimulation {
                 recordViolation(
                     "D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
             }
-            if let task, task.isOfGrant,
+            if let task, task.kind == .grant,
                 store.service(task.serviceID)?.spec?.task?.grant?.nodes.contains("\(delivery.node)") != true
             {
                 recordViolation("G1: node \(delivery.node) was sent a value of \(task.serviceName), which lacks it")

@@ -80,7 +80,7 @@ extension ClusterSimulation {
         for node in nodes { toggleFullDisk(node.host) }
     }
 
-    private var leaderDaemon: Daemon? { managers.first { $0.daemon?.leadership != nil }?.daemon }
+    var leaderDaemon: Daemon? { managers.first { $0.daemon?.leadership != nil }?.daemon }
 
     /// Half a segment that does not compress: the log has room for a few segments beyond a full disk.
     private func largeConfig() -> Operation {

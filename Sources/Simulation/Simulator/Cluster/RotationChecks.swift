@@ -316,7 +316,7 @@ final class RotationChecks: ProgramBehaviour {
     }
 
     private func checkRolledBack(_ rollout: Rollout) {
-        let excused = rollout.troubles.filter { $0.reason.hasPrefix(Rollout.failedBack) }.map(\.task)
+        let excused = rollout.troubles.filter { $0.fault?.reason == .rollbackFailed }.map(\.task)
         for step in rollout.steps where store.versioned(step.source)?.standing?.rolloutID == rollout.id {
             for (task, files) in liveFiles where !excused.contains(task.name) {
                 guard let shown = files[step.name], shown != content(of: step.source, step.from) else { continue }

@@ -79,7 +79,10 @@ final class SimulatedNode: SimulatedLife {
             parts: { [unowned self, host, logSizes] in
                 var parts = NodeParts(
                     environment: process,
-                    runners: [SimulatedRunner(process), SimulatedRunner(process, name: GrantSpec.runner)],
+                    runners: [
+                        SimulatedRunner(process), SimulatedRunner(process, name: GrantSpec.runner),
+                        SimulatedRunner(process, name: "container"),
+                    ],
                     taskFiles: SimulatedTaskFiles(host),
                     logger: logger, agentOptions: options, version: "simulated")
                 parts.logSizes = logSizes

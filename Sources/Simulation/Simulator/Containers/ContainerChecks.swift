@@ -86,7 +86,7 @@ final class ContainerChecks {
             task.require(!hasCredentials, "E5: the registry's credentials outlive the preparation")
             if case .failure(let error) = result { requireFault("\(error)") }
         case .report(let event): checkReport(event)
-        case .reportRefusedStart(let reason): checkReport(.failed(reason: reason))
+        case .reportRefusedStart(let reason): checkReport(.failed(reason: .refusedStart(reason)))
         case .reportCleanUp(let failure?):
             simulation.count(.cleanUpFailed)
             requireFault(failure)
@@ -130,12 +130,12 @@ final class ContainerChecks {
             task.require(code == -1 || task.started?.program == .exited(code), "E3: the exit code \(code) is false")
             reported = .over
             simulation.count(code == -1 ? .exitCodeLost : .exitCodeReported)
-            if code == -1, task.isWanted { requireFault(reason) }
+            if code == -1, task.isWanted { requireFault(reason.revealed) }
         case .failed(let reason):
             task.require(reported == .nothing, "E2: a failure is reported out of order")
             task.require(!(task.isAlive && wasUnreachable), "E4: a live program is given up while the engine is away")
             reported = .over
-            requireFault(reason)
+            requireFault(reason.revealed)
         }
     }
 

@@ -138,7 +138,7 @@ package final class ScheduleSimulation {
         let runs = store.secrets.values.compactMap(\.nextRotationRun)
         var times = runs.filter { $0 > now } + programs.map(\.end) + [plan.wakeAt].compactMap { $0 }
         // The pacer has no alarm: a leader ticks it.
-        if !store.dueHooks.isEmpty || !store.dueRotations(at: now).isEmpty {
+        if !store.dueHooks.isEmpty || !store.rotationRules.dueRotations(at: now).isEmpty {
             times.append(now.adding(milliseconds: 120_000))
         }
         return times.min()

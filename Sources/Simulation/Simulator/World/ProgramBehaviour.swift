@@ -33,7 +33,9 @@ final class SimulatedHooks: Hooks {
             guard !isKilled, let behaviour = world.behaviour, let value = launch.value else { return }
             failure = behaviour.runHook(launch.program, value: unsafe value.borrow { unsafe [UInt8]($0) })
         }
-        world.plan(after: 20_000 + world.below(200_000), in: process) { done(HookEnd(failure: failure)) }
+        world.plan(after: 20_000 + world.below(200_000), in: process) {
+            done(HookEnd(failure: failure.map { Fault(text: $0) }))
+        }
         return { isKilled = true }
     }
 }

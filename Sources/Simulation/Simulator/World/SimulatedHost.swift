@@ -30,6 +30,8 @@ package final class SimulatedHost {
     var staged: [TaskID: [String: [UInt8]]] = [:]
     /// The chance in a thousand that an undisturbed program fails by itself.
     package var failuresInThousand: UInt64 = 0
+    /// Whether the container engine does not answer. Its containers run on.
+    var isEngineDead = false
     /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
     /// The listeners, by port or path.

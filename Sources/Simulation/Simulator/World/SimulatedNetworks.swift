@@ -6,6 +6,7 @@ import Wire
 
 /// A daemon's networks without a kernel: the real view and plan, which the checks read.
 final class SimulatedNetworks: TaskNetworks {
+    let faults: [Fault] = []
     let description: NodeNetwork
     private let process: SimulatedProcess
     private(set) var node = NodeID.none

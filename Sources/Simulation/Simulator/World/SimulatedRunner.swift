@@ -27,7 +27,9 @@ package final class SimulatedProgram {
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
 package final class SimulatedRunner: Runner {
     package let name: String
-    package let unavailable: String? = nil
+    package var unavailable: String? { fault?.text }
+    /// As the runner has last found it: an engine is polled.
+    package private(set) var fault: Fault?
     package let attributes: [(name: String, value: String)] = []
     private let process: SimulatedProcess
     private var host: SimulatedHost { process.host }
@@ -38,13 +40,26 @@ package final class SimulatedRunner: Runner {
         self.name = name
     }
 
-    /// Does nothing: the host keeps track of its programs.
-    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
+    private static let deadEngine = Fault(.engineFailed, text: "the engine is dead")
+    private var needsDeadEngine: Bool { name == "container" && host.isEngineDead }
+
+    /// Removes nothing: the host keeps track of its programs.
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
+        guard name == "container", world.hasMortalEngines else { return }
+        world.plan(after: 2_000_000, in: process) { [self] in
+            if exchange(&fault, with: needsDeadEngine ? Self.deadEngine : nil) != fault { changed() }
+            startRunner(keeping: tasks, changed: changed)
+        }
+    }
 
     package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         world.plan(after: 100 + world.below(1000), in: process) { [self] in
+            guard !needsDeadEngine else {
+                return done(
+                    .failure(SystemError("prepare", launch.name, reason: .engineFailed, detail: Self.deadEngine.text)))
+            }
             guard world.below(1000) >= host.failuresInThousand else {
                 return done(.failure(SystemError("prepare", launch.name, detail: "the host is not well")))
             }
@@ -80,7 +95,7 @@ package final class SimulatedRunner: Runner {
         program?.process = process
         world.plan(after: 100 + world.below(1000), in: process) {
             guard let program else { return events(.failed(reason: "there is no trace of it")) }
-            if let ended = program.ended { return events(.ended(code: ended.code, reason: ended.reason)) }
+            if let ended = program.ended { return events(.ended(code: ended.code, reason: Fault(text: ended.reason))) }
             if program.isStarted { events(.started(pid: 100)) }
         }
     }
@@ -107,6 +122,7 @@ package final class SimulatedRunner: Runner {
 
     package func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
         world.plan(after: 500 + (world.behaviour == nil ? 0 : world.below(300_000)), in: process) { [self] in
+            guard !needsDeadEngine else { return events(.unreachable(reason: Self.deadEngine)) }
             guard let behaviour = world.behaviour, host.programs[task]?.isAlive == true else {
                 return events(.failed(code: 126, reason: "nothing runs in a simulation"))
             }
@@ -141,7 +157,7 @@ package final class SimulatedRunner: Runner {
         world.plan(after: microseconds) { [self] in
             guard isHere(program), program.isAlive else { return }
             program.ended = (code, reason)
-            notifyAgent(program, .ended(code: code, reason: reason))
+            notifyAgent(program, .ended(code: code, reason: Fault(text: reason)))
         }
     }
 

@@ -27,7 +27,8 @@ package final class SimulatedTaskFiles: TaskFiles {
             return recordViolation("files of \(task) are published and it has no file system")
         }
         if host.world.below(1000) < host.failuresInThousand {
-            throw SystemError("publish", "\(task)", code: ENOSPC, detail: "no room beside the older ones")
+            throw SystemError(
+                "publish", "\(task)", code: ENOSPC, reason: .unspecified, detail: "no room beside the older ones")
         }
         let contents = SimulatedTemplate.judged(Self.contents(of: files), of: files, task, in: host.world)
         host.shown[task] = contents

@@ -28,6 +28,8 @@ package final class SimulatedWorld {
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
     /// The programs that react to files, and the hooks; `nil`: none runs.
     weak var behaviour: (any ProgramBehaviour)?
+    /// Whether the scenario lets container engines die, so that the daemons poll them.
+    var hasMortalEngines = false
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
     /// How many results of templates were judged.
