@@ -94,6 +94,6 @@ struct EventLoggerTests {
         ("image a:1 is missing: no such image", "image a:1 is missing: no such image"), ("", ""),
     ])
     func `a reason is told without a program's output`(reason: String, told: String) {
-        #expect(reason.withoutProgramOutput == told)
+        #expect(EarlierTexts.fault(reason).text == told && EarlierTexts.fault(reason).revealed == reason)
     }
 }

@@ -104,9 +104,13 @@ import Wire
         var desk = Desk()
         try desk.run(.putSecret("db"))
         let some = ListObjects { $0.references = ["db", "no"] }
-        #expect(throws: Failure(.notFound, "secret no not found")) { try desk.read(.listSecrets(some)) }
+        #expect(throws: Failure(.notFound, "secret no not found").because(.noSuchObject)) {
+            try desk.read(.listSecrets(some))
+        }
         let tasks = ListTasks { $0.services = ["no"] }
-        #expect(throws: Failure(.notFound, "no such service: no")) { try desk.read(.listTasks(tasks)) }
+        #expect(throws: Failure(.notFound, "no such service: no").because(.noSuchService, subject: "no")) {
+            try desk.read(.listTasks(tasks))
+        }
     }
 
     @Test func `a task is shown as it was last reported, and counts as running only then`() throws {

@@ -122,7 +122,7 @@ import Wire
             (.deleteNode(gone), "node no not found"),
         ]
         for (operation, message) in requests {
-            #expect(desk.refusal(operation) == Failure(.notFound, message))
+            #expect(desk.refusal(operation) == Failure(.notFound, message).because(.noSuchObject))
         }
     }
 

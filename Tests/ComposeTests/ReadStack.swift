@@ -16,7 +16,7 @@ struct ReadStack {
         var reader = StackReader(
             StackContext(stack: "shop", variables: variables, folder: "/srv") { _ in .success(Array(envFile.utf8)) })
         let files = zip(["f", "g"], texts).map { StackReader.File(name: $0, text: Array($1.utf8)) }
-        let problems: [Problem]
+        let problems: [Compose.Problem]
         do throws(StackProblems) {
             let merged = try reader.merged(files)
             definition = try reader.defineStack(merged, files)

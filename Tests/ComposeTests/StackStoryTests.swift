@@ -95,7 +95,9 @@ private struct StackStory {
         return try reader.readStack([StackReader.File(name: "standard input", text: Array(text.utf8))])
     }
 
-    private static func line(_ problem: Problem) -> String { "\(problem.kind) \(problem.mark): \(problem.message)" }
+    private static func line(_ problem: Compose.Problem) -> String {
+        "\(problem.kind) \(problem.mark): \(problem.message)"
+    }
 
     private static func plan(_ definition: StackDefinition) -> [String] {
         var lines: [String] = []

@@ -213,6 +213,8 @@ struct SandboxTests {
             try cluster.must("m1", "service", "rm", "web")
             let tasks = cluster.folder("w1").appending(path: "state/tasks").path
             try #require(try eventually { try FileManager.default.contentsOfDirectory(atPath: tasks).isEmpty })
+            // The worker gets no task until it has found room again.
+            try cluster.waitUntil("w1 has room") { try cluster.conclave("m1", "status", "--check").code == 0 }
         }
         #expect(shown.contains("Running"))
         #expect(eventually { cluster.sandboxes().count == cluster.daemons.count })

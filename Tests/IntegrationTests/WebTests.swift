@@ -83,7 +83,7 @@ final class WebTests {
                 && (names + alerts.matches(of: /alert: Conclave(\w+)/).map(\.1)).filter { !page.contains("`\($0)`") }
                     == []
         )
-        #expect(alerts.matches(of: /conclave_(\w+)/).map(\.1).filter { !names.contains($0) } == [])
+        #expect(alerts.matches(of: /conclave_(\w+)/).map(\.1).filter { !names.contains($0) && $0 != "problem" } == [])
 
         let settings = """
             global: {scrape_interval: 1s, evaluation_interval: 1s}
@@ -108,6 +108,7 @@ final class WebTests {
         try cluster.must("m1", "secret", "update", "--expires", "1s", "db")
         cluster.kill("w1")
         try waitTrue(#"ALERTS{alertname="ConclaveSecretExpiring"}"#)
+        try waitTrue(#"conclave_problem{code="value-expired", kind="secret", name="db", accepted="false"} == 1"#)
         try waitTrue(#"ALERTS{alertname="ConclaveNodeDown", node="w1"} and on () conclave_nodes_lost_total == 1"#)
     }
 

@@ -80,7 +80,7 @@ final class KeysBench {
     var manager: TestManager { door.manager }
     var keys: ManagerKeys { door.keys }
     var cluster: Cluster { manager.store.cluster ?? Cluster() }
-    var problems: [NodeID: String] { renewals.problems }
+    var problems: [NodeID: String] { renewals.problems.mapValues(\.text) }
 
     func row(_ node: JoinedNode) -> Node { manager.store.node(node.id) ?? Node() }
 

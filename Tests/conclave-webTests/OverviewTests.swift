@@ -15,7 +15,7 @@ final class OverviewTests {
     private var overview: Overview { Overview(sample: sample, tasks: [task], now: now) }
 
     init() {
-        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus { $0.listsProblems = true })
         var secret = Secret { ($0.id, $0.spec) = (SecretID(high: 1, low: 1), SecretSpec { $0.name = "db" }) }
         var rollout = Rollout { ($0.id, $0.state, $0.message) = (RolloutID(high: 2, low: 2), .rolledBack, failure) }
         rollout.steps = [RolloutStep { ($0.secretID, $0.name, $0.from, $0.to) = (secret.id, "db", 1, 2) }]
@@ -58,7 +58,7 @@ final class OverviewTests {
         task.task?.status = TaskStatus {
             $0.folder = FolderStatus { $0.consumers = [Consumer(name: "unit a.service")] }
         }
-        task.held = [HeldVersion { ($0.stage, $0.error, $0.output) = (.failed, failure, "hunter2") }]
+        task.held = [HeldVersion { ($0.stage, $0.error, $0.commandOutput) = (.failed, failure, "hunter2") }]
         let query = PageQuery { ["kind": "grant", "name": "web"][$0] }
         let text = overview.json(for: query).text
         #expect(text.contains("unit a.service") && text.contains("verify failed") && !text.contains("hunter2"))
@@ -110,38 +110,30 @@ final class OverviewTests {
         #expect(rows("History", ["kind": "secret", "name": "db"]).count == 2)
     }
 
-    @Test func `a rollback is a problem only if it failed`() {
+    @Test func `the page and the metrics show the cluster's list of problems, without a program's output`() {
         #expect(overview.problems == [])
-        sample.rollouts[0].rollout?.spec = RolloutSpec { $0.rollback = true }
-        #expect(overview.problems.map(\.text) == ["the rollback of db failed; v1 stays: verify failed: exit 1"])
-    }
-
-    @Test func `a starting task is a problem only after a failure, or when it takes long`() {
-        #expect(overview.problems == [])
-        task.task?.failures = 1
-        #expect(overview.problems.map(\.text) == ["service web runs 0 of 1 tasks"])
-        task.task?.failures = 0
-        now = Timestamp(seconds: 301)
-        #expect(rows("Problems") == ["service web runs 0 of 1 tasks|conclave service ps --no-trunc web"])
-    }
-
-    @Test func `a task that stops for an update is a problem only when that takes long`() {
-        task.task?.desired = .shutdown
-        #expect(overview.problems == [])
-        now = Timestamp(seconds: 301)
-        #expect(overview.problems.count == 1)
+        let fault = Fault(text: "service web runs 0 of 1 tasks", output: "hunter2")
+        let web = Problem(
+            .serviceBelowReplicas, ProblemObject("service", "web", id: "1"), since: Timestamp(seconds: 5), fault,
+            try: "look")
+        let node = Problem(.nodeDown, ProblemObject("node", "w1", id: "2"), "node w1 is down")
+        sample.cluster?.addProblems(
+            [node, web], acceptances: [Acceptance { ($0.code, $0.object) = (node.code, node.object) }])
+        #expect(
+            rows("Problems") == [
+                "service web runs 0 of 1 tasks|look|service-below-replicas|5 seconds ago|open",
+                "node w1 is down|node-down|accepted",
+            ])
+        #expect(
+            sample.metrics.first { $0.name == "problem" }?.text.split(separator: "\n").suffix(2) == [
+                #"conclave_problem{code="service-below-replicas",severity="critical",kind="service",name="web",accepted="false"} 1"#,
+                #"conclave_problem{code="node-down",severity="critical",kind="node",name="w1",accepted="true"} 1"#,
+            ])
     }
 
     @Test func `events keep their order when their table is cut`() {
         let events = ["ready", "down"].map { state in ClusterEvent { ($0.event, $0.state) = ("update", state) } }
         #expect(rows("Last events", ["rows": "1"], of: Overview(sample: sample, events: events))[0].contains("ready"))
-    }
-
-    @Test func `a worker that is down is no problem once it is drained`() {
-        sample.nodes = [ShownNode { $0.node = Node { $0.status = NodeStatus { $0.state = .down } } }]
-        #expect(overview.problems.count == 1)
-        sample.nodes[0].node?.spec = NodeSpec { $0.availability = .drain }
-        #expect(overview.problems == [])
     }
 
     @Test func `the filter and the pages reach each of 3,000 services`() {

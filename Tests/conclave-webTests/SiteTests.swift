@@ -62,7 +62,7 @@ struct SiteTests {
         #expect(Overview(sample: sample, tasks: tasks).json().text.contains("db v1, refused v2"))
     }
 
-    @Test(arguments: [[], [BackupRecord.outdatedWarning]])
+    @Test(arguments: [[], [Problem.backupOutdated.warning]])
     func `the tile of the secrets says whether their backup is outdated`(warnings: [String]) {
         var sample = ClusterSample()
         let backups = BackupRecord { $0.stored = Timestamp(rawValue: 1) }
@@ -72,9 +72,9 @@ struct SiteTests {
         #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
     }
 
-    @Test func `a finished job is no problem, and a failed one is`() {
+    @Test func `a job shows its completions, and is marked once the cluster lists it as failed`() {
         var sample = ClusterSample()
-        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus { $0.listsProblems = true })
         let spec = ServiceSpec {
             ($0.name, $0.job, $0.replicated) = ("migrate", JobSpec(), ReplicatedMode { $0.replicas = 2 })
         }
@@ -83,7 +83,10 @@ struct SiteTests {
         #expect(row?[1]["text"] == "0 running, 2/2 completed" && row?[2]["text"] == "replicated job")
         #expect(Overview(sample: sample).problems == [])
         (sample.services[0].completed, sample.services[0].desired) = (1, 1)
-        #expect(Overview(sample: sample).problems.map(\.text) == ["job migrate runs 0 of 1 tasks"])
+        let job = ProblemObject(sample.services[0].service ?? Service())
+        sample.cluster?.addProblems([Problem(.jobFailed, job, "job migrate has failed")], acceptances: [])
+        #expect(Overview(sample: sample).problems.map(\.text) == ["job migrate has failed"])
+        #expect(Overview(sample: sample).json()["tables"]?.array?[1]["rows"]?.array?[0].array?[1]["tone"] == "bad")
     }
 
     @Test func `a long table is cut, and keeps the rows that need attention`() {

@@ -126,7 +126,7 @@ public final class ClusterClient {
     /// Whether the failure comes from a manager that has just restarted, and that its peers are about to unlock.
     private func isLockedBriefly(_ failure: Failure) -> Bool {
         guard failure.code == .locked, awaitsRestart else { return false }
-        return failure.why == Failure.askingPeers.why || hosts[place].hasStopped(within: ControlHost.unlockLimit)
+        return failure.reason == .askingPeers || hosts[place].hasStopped(within: ControlHost.unlockLimit)
     }
 
     func makeRequest(_ operation: Operation, stale: Bool) throws(Failure) -> Request {

@@ -2,7 +2,7 @@ import Text
 
 /// The file of `cluster up`: the hosts of a cluster, and the package that they run.
 ///
-///     package: conclave_0.8.0-1_amd64.deb
+///     package: conclave_0.9.0-1_amd64.deb
 ///     managers:
 ///       m1: 10.0.0.11
 ///       m2: { address: 10.0.0.12, ssh: admin@m2.example.org }

@@ -34,6 +34,7 @@ extension ClusterStatus {
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
             "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
             "Level": JSON(level), "Audit": (audit ?? AuditHead()).dockerJSON, "Swarm": swarmInfo,
+            "Problems": .array(problems.map(\.dockerJSON)), "OmittedProblems": JSON(omittedProblems),
         ]
     }
 
@@ -93,7 +94,13 @@ extension AuditHead {
     }
 }
 
-extension MemberStatus {
-    /// Whether the others can count on this member: one that is recovering or has a full disk stores nothing.
-    package var isSound: Bool { (reachable || leader) && !recovering && !full }
+extension Problem {
+    package var dockerJSON: JSON {
+        [
+            "Code": .string(code), "Severity": .string(severity.word), "Kind": .string(object?.kind ?? ""),
+            "Name": .string(object?.name ?? ""), "ID": .string(object?.id ?? ""), "Since": since.dockerJSON,
+            "Message": .string(sentence), "Output": .string(fault?.output.revealed ?? ""), "Advice": .string(advice),
+            "Accepted": .bool(accepted),
+        ]
+    }
 }

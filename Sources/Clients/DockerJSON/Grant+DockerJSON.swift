@@ -31,7 +31,7 @@ extension ShownTask {
         let task = task ?? StoredTask()
         let folder = task.status?.folder ?? FolderStatus()
         return [
-            "ID": .string(task.id.description), "Grant": .string(task.serviceName.grantName ?? ""),
+            "ID": .string(task.id.description), "Grant": .string(task.workload.name),
             "Node": .string(nodeName), "Volume": .string(task.volume), "State": .string(folderState),
             "Holds": .string(holdingsText), "Consumers": folder.consumers.map(\.name).dockerJSON,
             "ConsumerCount": JSON(folder.count), "Error": .string(folderError.printable),
@@ -45,7 +45,7 @@ extension ShownTask {
         return task.state != .running ? "preparing" : folder.revision == task.serviceRevision ? "ready" : "changing"
     }
 
-    package var folderError: String { held.first { $0.stage == .failed }?.failureText ?? task?.status?.error ?? "" }
+    package var folderError: String { held.first { $0.stage == .failed }?.fault?.revealed ?? task?.status?.error ?? "" }
 
     /// `db v2, site.conf v1`.
     package var holdingsText: String {

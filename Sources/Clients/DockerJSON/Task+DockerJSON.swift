@@ -77,7 +77,8 @@ extension HeldVersion {
     /// A line of the ledger, without the names of its task and source.
     package var dockerMembers: JSONObject {
         [
-            "Version": JSON(version), "Stage": .string(stage.word), "Err": .string(error), "Output": .string(output),
+            "Version": JSON(version), "Stage": .string(stage.word), "Err": .string(error),
+            "Output": .string(commandOutput.revealed),
             "Shown": JSON(shown), "Confirmed": .bool(confirmed), "AtStart": .bool(atStart),
             "DeliveredAt": delivered.dockerJSON, "VerifiedAt": verified.dockerJSON, "SwappedAt": swapped.dockerJSON,
             "NotifiedAt": notified.dockerJSON,

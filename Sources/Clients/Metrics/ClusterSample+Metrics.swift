@@ -7,11 +7,26 @@ extension ClusterSample {
 
     package var metrics: [Metric] {
         let states = DaemonState.allCases.map { Sample(["state": $0.rawValue], $0 == state) }
-        var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states)]
+        var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states), problemMetric]
         if let own { metrics += Self.nodeMetrics(own) }
         if let own, own.role == .manager, let counts = own.counts { metrics += Self.managerMetrics(own, counts) }
         if let cluster { metrics += Self.clusterMetrics(cluster) + objectMetrics + grantMetrics }
         return metrics
+    }
+
+    /// One series for each code and object, however many sentences the list has about them.
+    private var problemMetric: Metric {
+        var seen: Set<[String]> = []
+        let samples = problems.compactMap { problem -> Sample? in
+            let object = problem.object ?? .cluster
+            guard seen.insert([problem.code, object.kind, object.name]).inserted else { return nil }
+            return Sample(
+                [
+                    "code": problem.code, "severity": problem.severity.word, "kind": object.kind, "name": object.name,
+                    "accepted": "\(problem.accepted)",
+                ], 1)
+        }
+        return Metric("problem", "1 for each problem in conclave status.", samples)
     }
 
     private static func nodeMetrics(_ own: ClusterStatus) -> [Metric] {

@@ -20,11 +20,20 @@ package struct ClusterSample {
 
     package init() {}
 
+    /// The one list of what is wrong, as `conclave status` shows it on this node.
+    package var problems: [Problem] {
+        guard let own else { return [.daemonDown(why: failure?.why ?? "")] }
+        if let cluster { return cluster.problems }
+        // The manager may not know yet that its leader is gone.
+        return state == .noQuorum && !own.has(.noLeader) && !own.has(.nodeRemoved)
+            ? [.noLeader] + own.problems : own.problems
+    }
+
     package var state: DaemonState {
         guard let own else { return .down }
         if own.locked { return .locked }
         switch own.role {
-        case .worker: return own.counts?.hasSession ?? own.state.hasPrefix("active") ? .worker : .disconnected
+        case .worker: return own.hasSession ? .worker : .disconnected
         case .manager:
             guard let cluster else { return .noQuorum }
             return cluster.members.contains { $0.leader && $0.nodeID == own.nodeID } ? .leader : .standby

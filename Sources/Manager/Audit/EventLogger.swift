@@ -91,7 +91,7 @@ extension EventLogger {
             counts.taskFailures += 1
             let fields = [
                 ("task", id.description), ("host", store.node(change.node)?.name ?? ""),
-                ("why", status.error.withoutProgramOutput),
+                ("why", status.fault?.text ?? ""),
             ]
             return Logger.Line(
                 .warning, "task \(change.name) " + (status.state == .failed ? "failed" : "was rejected"), fields)
@@ -99,7 +99,7 @@ extension EventLogger {
             guard let rollout = store.rollouts[id], rollout.state == .paused || rollout.state == .rollingBack else {
                 return nil
             }
-            let fields = [("rollout", id.description), ("why", rollout.message.withoutProgramOutput)]
+            let fields = [("rollout", id.description), ("why", rollout.fault?.text ?? "")]
             return Logger.Line(.warning, "the rollout of \(change.name) is \(rollout.state.word)", fields)
         default: return nil
         }

@@ -14,8 +14,9 @@ extension ClusterEvent {
         actor = change.actor
         state = change.state
         claims = change.claims
-        guard [.service, .task].contains(change.object.kind), let bare = change.name.grantName else { return }
+        let workload = Workload(storedName: change.name)
+        guard [.service, .task].contains(change.object.kind), workload.kind == .grant else { return }
         type = change.object.kind == .service ? "grant" : "folder"
-        name = bare
+        name = workload.name
     }
 }

@@ -9,7 +9,7 @@ extension RequestPlanner {
         lazy var nodes = store.allNodes
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findGrant) { grant in
-            grant.isGrant
+            grant.kind == .grant
                 && filters.matchObject(
                     id: grant.id.description, name: grant.spec?.name ?? "", labels: grant.spec?.labels)
         } row: { grant in

@@ -84,11 +84,11 @@ extension RequestPlanner {
             var bare = secret
             for place in bare.versions.indices { bare.versions[place].sealed = Bytes() }
             shown.secret = bare
-            shown.seedOf = Self.shortened(store.seededSecrets(of: secret).map(\.name).sorted())
+            shown.seedOf = Self.shortened(store.rotationRules.seededSecrets(of: secret).map(\.name).sorted())
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
             shown.services = Self.shortened(store.users(of: secret.source))
             guard !list.references.isEmpty else { return shown }
-            shown.set = store.wayBack(of: secret)
+            shown.set = store.rolloutRules.wayBack(of: secret)
             let exposures = store.exposures(of: secret.id)
             shown.exposures = exposures.prefix(fitting: Page.bytes * 4)
             shown.exposedNodes = UInt64(exposures.count)
@@ -126,7 +126,7 @@ extension RequestPlanner {
             var shown = ShownConfig { $0.config = bare }
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: config, observed)
             shown.services = Self.shortened(store.users(of: config.source))
-            if !list.references.isEmpty { shown.set = store.wayBack(of: config) }
+            if !list.references.isEmpty { shown.set = store.rolloutRules.wayBack(of: config) }
             return shown
         }
         return answer
@@ -171,7 +171,9 @@ extension RequestPlanner {
             if task.nodeID != .none { shown.tasks += 1 }
             guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else { continue }
             guard task.nodeID != .none else {
-                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, Self.whyUnplaced(task))) }
+                if shown.waiting.count < 4 {
+                    shown.waiting.append(store.taskFailure(of: task, Fault(text: Self.whyUnplaced(task))))
+                }
                 continue
             }
             shown.reached += 1
@@ -181,7 +183,9 @@ extension RequestPlanner {
             case .confirmed: shown.confirmed += 1
             case .failed: shown.failed += 1
             case .behind(let lag):
-                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, lag.text)) }
+                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, Fault(text: lag.text))) }
+            case .obstructed(let fault):
+                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, fault)) }
             }
         }
     }
@@ -200,7 +204,7 @@ extension RequestPlanner {
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findService) {
             service in
-            !service.isGrant
+            service.kind != .grant
                 && filters.matchObject(
                     id: service.id.description, name: service.name, labels: service.spec?.labels
                 ) { $0 == "mode" ? service.spec?.modeName : nil }

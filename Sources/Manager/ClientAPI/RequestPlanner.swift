@@ -235,7 +235,7 @@ extension RequestPlanner {
 
     private func plan(_ replace: ReplaceService) throws(Failure) -> Planned {
         let service =
-            try replace.spec?.isGrant == true
+            try replace.spec?.kind == .grant
             ? store.findGrant(replace.reference) : store.findService(replace.reference)
         var command = UpdateService()
         command.id = service.id

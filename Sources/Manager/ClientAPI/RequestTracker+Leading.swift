@@ -132,7 +132,7 @@ extension RequestTracker {
         guard asked.isProposed else { return }
         switch result {
         case .success(let applied):
-            let warning = view.store.caveats(of: applied.changes)
+            let warning = Caveats(view.store).text(of: applied.changes)
             answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
         case .failure(let failure) where failure.code == .unavailable: failRequest(asked, failure.namingFullDisks(view))

@@ -34,7 +34,7 @@ struct TaskSelection {
             do throws(Failure) {
                 services.insert(try store.findService(reference).id)
             } catch  where error.code == .notFound {
-                throw Failure(.notFound, "no such service: \(reference)")
+                throw Failure(.notFound, "no such service: \(reference)").because(.noSuchService, subject: reference)
             }
         }
         for reference in list.grants { services.insert(try store.findGrant(reference).id) }
@@ -55,7 +55,7 @@ struct TaskSelection {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
             tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false
         else { return false }
-        if task.isOfGrant, services.isEmpty, tasks.isEmpty, source == nil { return false }
+        if task.kind == .grant, services.isEmpty, tasks.isEmpty, source == nil { return false }
         if let source, !task.isAlive || !task.spec.references.contains(where: { $0.source == source }) { return false }
         return filters.matchObject(id: task.id.description, name: task.name, labels: nil) { key in
             switch key {

@@ -105,7 +105,7 @@ struct AssignmentPlan {
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {
-        task.isOfGrant && task.needsValues && sent.revisions[task.id] != task.serviceRevision
+        task.kind == .grant && task.needsValues && sent.revisions[task.id] != task.serviceRevision
     }
 
     /// Adds a folder whose node may have another spec of its grant. The way back is not verified.
@@ -120,7 +120,7 @@ struct AssignmentPlan {
     }
 
     private mutating func add(_ task: StoredTask, withSpec: Bool = true) {
-        if task.isOfGrant {
+        if task.kind == .grant {
             content.revisions[task.id] = withSpec ? task.serviceRevision : sent.revisions[task.id]
         }
         content.tasks[task.id] = task.desired

@@ -168,7 +168,7 @@ extension Dispatcher {
                 guard let outcome = session.sealed[request.key] else { return changes }
                 // The store may have moved on since the plan: only what the task still needs is sent (D1).
                 let task = store.sharedTask(request.task)?.value
-                if let task, task.isOfGrant, !task.spec.secretIDs.contains(request.secret) {
+                if let task, task.kind == .grant, !task.spec.secretIDs.contains(request.secret) {
                     session.sent.values.remove(request.key)
                 } else if let task, task.needsValues {
                     precondition(task.nodeID == node, "D1: node \(node) is sent a value of task \(task.id)")

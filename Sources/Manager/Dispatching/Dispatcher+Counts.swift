@@ -42,7 +42,8 @@ extension Dispatcher {
     }
 
     private mutating func countLine(_ line: HeldVersion, _ change: Int) {
-        let key = Holding(source: line.source, shown: line.shown, hasFailed: line.stage == .failed)
+        let key = Holding(
+            source: line.source, shown: line.shown, hasFailed: line.stage == .failed || !line.error.isEmpty)
         let count = holdings[key, default: 0] + change
         holdings[key] = count == 0 ? nil : count
     }

@@ -17,7 +17,7 @@ extension Dispatcher {
     /// A grant that has changed may change the answer to any demand.
     mutating func noticeGrants(among objects: [Change.Object], _ store: ReplicatedStore) {
         let isConcerned = objects.contains {
-            if case .service(let id) = $0 { store.service(id)?.isGrant != false } else { false }
+            if case .service(let id) = $0 { store.service(id)?.kind ?? .grant == .grant } else { false }
         }
         guard isConcerned else { return }
         for (node, stated) in demands where !stated.positions.isEmpty { markDirty(node) }

@@ -37,6 +37,6 @@ extension Dispatcher {
         guard !task.hasEnded else { return nil }
         guard task.desired <= .running else { return .unready }
         guard let observed else { return isAwaited ? .unspecified : task.isTakenBack ? .lost : .unready }
-        return observed.state == .running && observed.message != TaskStatus.leavingMessage ? .ready : .unready
+        return observed.state == .running && observed.reason != .leaving ? .ready : .unready
     }
 }

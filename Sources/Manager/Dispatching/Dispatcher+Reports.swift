@@ -30,7 +30,7 @@ extension Dispatcher {
             guard let task = store.task(report.taskID), task.nodeID == node, var status = report.status?.bounded,
                 status.state.isReported
             else { continue }
-            if !task.isOfGrant || status.state.hasEnded { status.folder = nil }
+            if task.kind != .grant || status.state.hasEnded { status.folder = nil }
             let known = observed[task.id]
             // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }
@@ -114,7 +114,9 @@ extension Dispatcher {
             else { continue }
             var version = version
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
-            version.output = version.output.prefix(bytes: Limits.sentenceBytes / 2)
+            version.commandOutput = ProgramOutput(
+                version.commandOutput.revealed.prefix(bytes: Limits.sentenceBytes / 2))
+            version.recordedFault = version.recordedFault?.bounded
             replaceHeldLine(version, of: task.id)
             let allowsRestart = version.stage == .verified && task.frozen[version.source] != nil
             if version.isVerdict || allowsRestart { news.insert(task.id) }
@@ -124,7 +126,7 @@ extension Dispatcher {
 
 extension HeldVersion {
     /// Whether the line can bring a rollout to its next step.
-    var isVerdict: Bool { confirmed || stage == .failed }
+    var isVerdict: Bool { confirmed || stage == .failed || obstacle != nil }
 }
 
 extension TaskState {

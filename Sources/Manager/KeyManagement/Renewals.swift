@@ -55,12 +55,12 @@ package struct Renewals {
     private static let outvotedLimit = Duration.seconds(3)
 
     /// Overdue certificates and wrong clocks, as of the last scan.
-    package private(set) var problems: [NodeID: String] = [:]
+    package private(set) var problems: [NodeID: RenewalProblem] = [:]
     private var nextScan = Moment.zero
     /// The row with which the scan goes on at the next tick; `.none`: no scan is under way.
     private var cursor = NodeID.none
     /// The problems that the scan has found so far.
-    private var found: [NodeID: String] = [:]
+    private var found: [NodeID: RenewalProblem] = [:]
     /// When each node was last asked, and whether it has answered.
     private var asked: [NodeID: (at: Moment, isAnswered: Bool)] = [:]
     /// The commands that are being probed for or committed.
@@ -172,7 +172,7 @@ extension Renewals {
         warnedAt = warnedAt.filter { problems[$0.key] != nil && now - $0.value < .seconds(3600) }
         for (node, problem) in problems.filter({ warnedAt[$0.key] == nil }).sorted(by: { $0.key < $1.key }).prefix(16) {
             warnedAt[node] = now
-            effects.append(.warn(node, problem))
+            effects.append(.warn(node, problem.text))
         }
         return effects
     }
@@ -204,25 +204,31 @@ extension Renewals {
         return now >= start + (end - start) * (500 + row.serial.low % 301) / 1000
     }
 
-    private func problem(of row: Node, skew: Int64?, _ view: some ManagerView) -> String? {
+    private func problem(of row: Node, skew: Int64?, _ view: some ManagerView) -> RenewalProblem? {
         let clock = skew.map { ClockSkew.sentence($0, of: row.name, against: view.identity.name) }
         let lateness = Self.lateness(
             start: row.certificateStart.seconds, end: row.certificateEnd.seconds, at: view.wallClock)
         guard let state = lateness ?? failures[row.id].map({ _ in "its certificate is not renewed" }) else {
-            return clock
+            return clock.map { RenewalProblem($0, lateSince: nil) }
         }
+        let since =
+            lateness == nil
+            ? .zero : Timestamp(seconds: Self.overdueFrom(row.certificateStart.seconds, row.certificateEnd.seconds))
         let away = "it has no link to the leader, and is renewed when it returns"
         guard let why = clock ?? failures[row.id] ?? (view.isReachable(row.id) ? nil : away) else {
             // A node that has just returned is being renewed.
-            return asked[row.id] == nil ? nil : "\(state): it has not answered the leader yet"
+            return asked[row.id] == nil
+                ? nil : RenewalProblem("\(state): it has not answered the leader yet", lateSince: since)
         }
-        return "\(state): \(why)"
+        return RenewalProblem("\(state): \(why)", lateSince: since)
     }
+
+    private static func overdueFrom(_ start: UInt64, _ end: UInt64) -> UInt64 { start + (end - start) / 20 * 17 }
 
     /// `its certificate expires in 20 hours`, once renewal is overdue; `nil` before that.
     package static func lateness(start: UInt64, end: UInt64, at time: Timestamp) -> String? {
         let now = time.seconds
-        guard start != 0, start < end, now >= start + (end - start) / 20 * 17 else { return nil }
+        guard start != 0, start < end, now >= overdueFrom(start, end) else { return nil }
         return now < end
             ? "its certificate expires in \(roughSpan(seconds: end - now))"
             : "its certificate expired \(roughSpan(seconds: now - end)) ago"

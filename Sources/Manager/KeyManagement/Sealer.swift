@@ -45,6 +45,10 @@ package struct Sealer: Sendable {
         envelope.digest = olderDigest(of: value, secret, among: repeatable) ?? digest(of: value, secret)
         envelope.certificateEnd = Timestamp(
             rawValue: UInt64(clamping: unsafe value.borrow { unsafe CertificateEnd.find(in: $0) } ?? 0))
+        if envelope.certificateEnd != .zero {
+            envelope.certificateWarning = Timestamp(
+                rawValue: UInt64(clamping: unsafe value.borrow { unsafe CertificateEnd.findWarning(in: $0) } ?? 0))
+        }
         envelope.publicKey = publicKey
         envelope.template = template
         return envelope.encoded()

@@ -66,7 +66,7 @@ extension Leadership {
             $0.secretID = call.secret
             $0.version = call.version
             $0.since = call.since
-            $0.error = end.failure.map { "on \(manager.identity.name): \($0)" } ?? ""
+            $0.fault = end.failure?.prefixed("on \(manager.identity.name): ")
             $0.refused = end.isRefusal
         }
         proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, end.ending)) }

@@ -23,7 +23,9 @@ extension Leadership {
     /// Obtains or generates a secret's values, and commits them or the failure.
     func rotateSecret(_ run: HookRun, _ launch: HookLaunch?) {
         let (rotation, start) = (Rotation(run: run, launch: launch), manager.wallClock)
-        if let obstacle = manager.store.rotationObstacle(of: run.secret) { return failRotation(rotation, obstacle) }
+        if let obstacle = manager.store.rotationRules.rotationObstacle(of: run.secret) {
+            return failRotation(rotation, Fault(text: obstacle))
+        }
         guard run.isOfDriver else { return sealRotation(rotation) }
         runProgram(launch, of: run) { leadership, end in
             var rotation = rotation
@@ -34,7 +36,7 @@ extension Leadership {
                 rotation.output = try DriverOutput(end.files, fields: run.fields, start: start, hiding: seeds)
                 leadership.sealRotation(rotation)
             } catch {
-                leadership.failRotation(rotation, error.message)
+                leadership.failRotation(rotation, Fault(text: error.message))
             }
         }
     }
@@ -80,11 +82,11 @@ extension Leadership {
         commitRotation(rotation, result, sealed: sealed)
     }
 
-    private func failRotation(_ rotation: Rotation, _ why: String) {
+    private func failRotation(_ rotation: Rotation, _ why: Fault) {
         manager.logger.warning(
-            "a rotation failed", ["secret": rotation.run.secret.name, "why": why.withoutProgramOutput])
+            "a rotation failed", ["secret": rotation.run.secret.name, "why": why.text])
         var result = rotation.run.rotationResult()
-        (result.error, result.refused) = ("on \(manager.identity.name): \(why)", rotation.end.isRefusal)
+        (result.fault, result.refused) = (why.prefixed("on \(manager.identity.name): "), rotation.end.isRefusal)
         commitRotation(rotation, result, sealed: Bytes())
     }
 

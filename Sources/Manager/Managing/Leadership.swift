@@ -22,7 +22,7 @@ package final class Leadership {
     var keyRotator: KeyRotator
     /// How far each other manager has purged its disk, by its last report.
     var purged: [NodeID: Index] = [:]
-    private var planner: Planner
+    private(set) var planner: Planner
     /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
     package var reportViolation: ((String) -> Void)?
     private var pacer = PlanPacer()
@@ -107,7 +107,7 @@ package final class Leadership {
         stepDiscovery(.storeChanged)
         if sources.contains(where: manager.store.hasTasks) { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
-        guard concernsPlanner || sources.contains(where: manager.store.mayRelease) else { return }
+        guard concernsPlanner || sources.contains(where: manager.store.rotationRules.mayRelease) else { return }
         guard dispatcher.hasBacklog else { return stepPacer(.changed) }
         // An entry that concerns that many nodes has filled this turn, and its plan is as large.
         environment.time.after(.zero) { [weak self] in self?.stepPacer(.changed) }

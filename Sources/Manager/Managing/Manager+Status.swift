@@ -6,6 +6,7 @@ import Identity
 import KeyManagement
 import ManagerState
 import Model
+import Planning
 import Platform
 import Raft
 import RaftLog
@@ -52,38 +53,24 @@ extension Manager {
         status.tasksRunning = UInt64((leadership?.dispatcher.runningCount ?? 0) - folders)
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
-        status.warnings =
-            clusterWarnings + store.nodeWarnings + store.networkWarnings
-            + store.versionWarnings(
-                at: wallClock, observed: leadership?.dispatcher.observed ?? [:],
-                ledger: leadership?.dispatcher.held ?? [:],
-                mayBeBehind: leadership?.dispatcher.mayHaveTasksBehind(store) == true)
+        status.acceptances = store.acceptances.filter { $0.object.map(store.wasRemoved) == false }
+        status.addProblems(findProblems(beside: status), acceptances: status.acceptances)
         return status
     }
 
-    private static let maxWarnings = 10
-
-    private var clusterWarnings: [String] {
-        let problems = (leadership?.renewals.problems ?? [:]).sorted { $0.key < $1.key }
-        var warnings = problems.prefix(Self.maxWarnings).map { node, problem in
-            "node \(store.node(node).map(store.shownName) ?? node.short): \(problem)"
+    private func findProblems(beside status: ClusterStatus) -> [Problem] {
+        var observed = ProblemFinder.Observations()
+        observed.ofLinks = status.managerProblems
+        if let leadership {
+            observed.tasks = leadership.dispatcher.observed
+            observed.ledger = leadership.dispatcher.held
+            observed.mayHaveTasksBehind = leadership.dispatcher.mayHaveTasksBehind(store)
+            observed.begun = leadership.planner.begun ?? wallClock
+            observed.ofLinks += leadership.renewals.problems.sorted { $0.key < $1.key }.compactMap { id, problem in
+                store.node(id).map { problem.listed(for: $0, named: store.shownName($0)) }
+            }
         }
-        if problems.count > Self.maxWarnings {
-            warnings.append("\(problems.count - Self.maxWarnings) more nodes have problems: conclave node ls")
-        }
-        if let audit = store.auditHead, audit.bytes > StoreLimits.auditBytes / 100 * 99 {
-            warnings.append(
-                "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over: export them with conclave audit"
-            )
-        }
-        if store.isLastBackupOutdated { warnings.append(BackupRecord.outdatedWarning) }
-        if store.cluster?.lock?.unseen == true {
-            warnings.append("the managers are not locked until somebody has seen the key: conclave swarm unlock-key")
-        } else if store.cluster?.lock?.previousKey.isEmpty == false {
-            warnings.append(
-                "there is a new unlock key that nobody has seen, so the old one still works: conclave swarm unlock-key")
-        }
-        return warnings
+        return ProblemFinder(store, observed, at: wallClock).problems
     }
 
     /// The managers as this one knows them while there is no leader, and what each one needs.
@@ -139,13 +126,19 @@ extension Manager {
         status.recoveringThrough = consensus.doubt?.index ?? .zero
         status.full = member.persistence.isFull
         status.memoryLocked = SecretArena.shared.isLocked
-        status.warnings += purge.delay(at: now).map { [$0] } ?? []
+
         status.backups = store.cluster?.backups
-        status.careful += environment.quarantine.notices(of: identity.name, store)
+
         status.level = store.cluster == nil ? 0 : store.level
         status.audit = store.auditHead
         status.settings = store.cluster?.spec
         status.meta = store.cluster?.meta
+        let node = ProblemObject.node(identity.name, identity.nodeID)
+        var own = environment.quarantine.problems(of: node, store)
+        if let delay = purge.delay(at: now) {
+            own.append(Problem(.purgeDelayed, node, Fault(text: delay), try: "make room in its state directory"))
+        }
+        status.addProblems(own, acceptances: store.acceptances)
         return status
     }
 

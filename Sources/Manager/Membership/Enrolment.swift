@@ -96,7 +96,7 @@ package struct Enrolment {
         }
         guard let token = view.store.cluster?.tokens.first(where: { $0.handle == request.token }),
             (try? request.enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
-        else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
+        else { throw Failure(.denied, "A valid join token is necessary to join this cluster").because(.invalidToken) }
         // The token may have ended since it admitted this very joiner.
         if let row = Self.earlierRow(key: request.enrol.key, request.enrol.incarnation, view) {
             return .answer(try identity(of: row, keys, view))

@@ -177,6 +177,7 @@ package struct JoinAttempt {
             why: target.isLoopback
                 ? "\(target) is this host, and no manager here accepts this token"
                 : "the token is wrong: \(target) does not know it, or is not a running manager",
-            try: "on a manager: conclave swarm join-token " + (role == .manager ? "manager" : "worker"))
+            try: "on a manager: conclave swarm join-token " + (role == .manager ? "manager" : "worker")
+        ).because(.invalidToken)
     }
 }

@@ -66,7 +66,8 @@ package struct Leave {
         Failure(
             .conflict,
             "You are attempting to leave the swarm on a node that is participating as a manager. Removing the last "
-                + "manager erases all current state of the swarm. Use `--force` to ignore this message.")
+                + "manager erases all current state of the swarm. Use `--force` to ignore this message."
+        ).because(.lastManager)
     }
 
     private func unsafeRefusal(_ failure: Failure) -> Failure {

@@ -186,7 +186,7 @@ extension Relays {
         _ reference: String, _ view: some ManagerView
     ) throws(Failure) -> (TaskID, ChannelID) {
         let task = try view.store.findTask(reference)
-        guard !task.isOfGrant else {
+        guard task.kind != .grant else {
             throw Failure(.invalid, "\(reference) is a grant's folder, which has no program")
         }
         let session = view.sessionChannel(of: task.nodeID)

@@ -73,7 +73,7 @@ final class DaemonLink {
             let isLost = !connection.isOpen || failure == .managerStops
             let mayBeDone = mayBeDone || request.isChange && isLost && connection.receivedBytes > 0
             let restarts = isLost && ControlHost.socket(host).hasStopped(within: ControlHost.restartLimit)
-            guard restarts || failure.why == Failure.askingPeers.why, !request.actsOnDaemon, loop.now < deadline else {
+            guard restarts || failure.reason == .askingPeers, !request.actsOnDaemon, loop.now < deadline else {
                 let isVerdict = !failure.isPassing && failure.code != .denied
                 return done(mayBeDone && !isVerdict ? .failure(.unknownOutcome(why: failure.message)) : result)
             }

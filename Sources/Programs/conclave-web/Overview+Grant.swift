@@ -24,17 +24,6 @@ extension Overview {
             tables: [table, fileTable(shown.service ?? Service())])
     }
 
-    /// The grants with a folder that can't be made.
-    var grantProblems: [Problem] {
-        sample.grants.compactMap { shown in
-            guard let failed = folders(of: shown).first(where: { $0.task?.hasEnded == true }) else { return nil }
-            let grant = Subject(service: shown.service?.name ?? "")
-            return Problem(
-                tone: .bad, text: "grant \(grant.name) has no folder on \(failed.nodeName): \(Self.error(of: failed))",
-                advice: "conclave grant ps \(grant.name)", link: grant)
-        }
-    }
-
     private func grantRow(_ shown: ShownService) -> [Cell] {
         let ready = Cell("\(shown.running)/\(shown.desired) ready", shown.running < shown.desired ? .warning : .good)
         return [
@@ -48,6 +37,6 @@ extension Overview {
     }
 
     private static func error(of folder: ShownTask) -> String {
-        folder.held.first { $0.stage == .failed }?.error.withoutProgramOutput ?? folder.task?.shownError ?? ""
+        folder.held.first { $0.stage == .failed }?.fault?.text ?? folder.task?.shownError ?? ""
     }
 }

@@ -18,7 +18,7 @@ extension Overview {
     func rotationFacts(_ source: SourceSummary) -> [(label: String, cell: Cell)] {
         guard let secret = source.object as? Secret else { return [] }
         let labels = ["Driver", "Schedule"] + Self.rotationHeadings + ["Last failure"]
-        let failure = Cell(secret.rotation?.error.withoutProgramOutput ?? "", .warning)
+        let failure = Cell(secret.rotation?.fault?.text ?? "", .warning)
         let cells = [Cell(secret.driverName), Cell(secret.rotationSpec.schedule)] + rotationCells(source) + [failure]
         return zip(labels, cells).map { (label: $0, cell: $1) }
     }

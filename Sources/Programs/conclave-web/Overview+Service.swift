@@ -14,13 +14,15 @@ extension Overview {
         ])
         view.facts = zip(Self.serviceHeadings, serviceRow(shown)).dropFirst().map { (label: $0, cell: $1) }
         if service.updateStatus?.state != .completed {
-            view.facts.append(("Why", Cell(service.updateStatus?.message.withoutProgramOutput ?? "")))
+            view.facts.append(("Why", Cell(service.updateStatus?.fault?.text ?? "")))
         }
         view.facts.append(
             ("Next run", Cell(shown.nextRun == .zero ? "" : Moments.timestamp(Int64(clamping: shown.nextRun.rawValue))))
         )
         view.facts.append(("Changed", Cell(ago(service.meta?.updated ?? .zero))))
-        if isLed, let problem = serviceProblem(shown) { view.facts.append(("Try", Cell(problem.advice))) }
+        if let problem = problem(.serviceBelowReplicas, .jobFailed, .updatePaused, of: shown) {
+            view.facts.append(("Try", Cell(problem.advice)))
+        }
         return view
     }
 
@@ -40,7 +42,7 @@ extension Overview {
         func since(_ shown: ShownTask) -> Timestamp { shown.task?.status?.since ?? .zero }
         let rows = tasks.sorted { since($0) > since($1) }.flatMap { shown -> [[Cell]] in
             let task = shown.task ?? StoredTask()
-            return ([task.shownError] + shown.held.map(\.error.withoutProgramOutput)).filter { !$0.isEmpty }.map {
+            return ([task.shownError] + shown.held.compactMap(\.fault?.text)).filter { !$0.isEmpty }.map {
                 [
                     task.nameCell, Cell(task.state.dockerWord.lowercased(), task.hasEnded ? .bad : .warning),
                     Cell(shown.nodeName), Cell(ago(since(shown))), Cell($0),

@@ -17,7 +17,7 @@ extension Overview {
         view.facts += rotationFacts(source)
         guard let latest, let rollout = latest.rollout else { return view }
         view.facts.append(("Rollout", Self.rolloutCell(latest, of: source.object.source)))
-        view.facts.append(("Why", Cell(rollout.message.withoutProgramOutput)))
+        view.facts.append(("Why", Cell(rollout.fault?.text ?? "")))
         view.tables.insert(stepTable(rollout, latest), at: rollout.state.hasEnded ? 1 : 0)
         return view
     }
@@ -28,7 +28,7 @@ extension Overview {
             func text(_ key: String) -> String { members[key]?.string ?? "" }
             let state = [
                 text("State"), version.exposed ? "exposed" : "", text("Credential"),
-                text("HookErr").withoutProgramOutput,
+                version.hook?.fault?.text ?? "",
             ]
             return [
                 "v\(version.number)",
@@ -51,7 +51,7 @@ extension Overview {
                 task.nameCell, Cell(shown.nodeName), Cell(held.holdingText),
                 Cell(held.stageText, held.stage == .failed ? .bad : held.confirmed ? .good : .busy),
                 Cell((shown.reactingReference(to: source) ?? reference).changeText),
-                Cell(held.error.withoutProgramOutput),
+                Cell(held.fault?.text ?? ""),
             ]
         }
         return PageTable(
@@ -77,7 +77,7 @@ extension Overview {
         ] {
             for trouble in troubles {
                 let place = trouble.node.isEmpty ? "" : " on \(trouble.node)"
-                rows.append([Cell(step), "\(trouble.task)\(place): \(trouble.reason.withoutProgramOutput)"])
+                rows.append([Cell(step), "\(trouble.task)\(place): \(trouble.fault?.text ?? "")"])
             }
         }
         let ended: [Cell] = ["Ended", "\(rollout.state.word) \(ago(rollout.meta?.updated ?? .zero))"]

@@ -7,8 +7,15 @@ import Wire
 /// The tables of the whole cluster.
 extension Overview {
     var problemTable: PageTable {
-        let rows = problems.map { [Cell($0.text, $0.tone, link: $0.link), Cell($0.advice)] }
-        return PageTable("Problems", ["Problem", "Try"], empty: "Nothing needs action.", rows)
+        let rows = problems.map { notice in
+            [
+                Cell(notice.text, notice.tone, link: notice.link), Cell(notice.advice), Cell(notice.code),
+                Cell(notice.since),
+                Cell(notice.isAccepted ? "accepted" : "open"),
+            ]
+        }
+        return PageTable(
+            "Problems", ["Problem", "Try", "Code", "Since", "State"], empty: "Nothing needs action.", rows)
     }
 
     var sourceTable: PageTable {
@@ -63,7 +70,10 @@ extension Overview {
     func serviceRow(_ shown: ShownService) -> [Cell] {
         let service = shown.service ?? Service()
         let tone: Tone =
-            shown.running >= shown.desired ? .good : !lacksTasks(shown) ? .busy : shown.running == 0 ? .bad : .warning
+            shown.running >= shown.desired
+            ? .good
+            : problem(.serviceBelowReplicas, .jobFailed, of: shown) == nil
+                ? .busy : shown.running == 0 ? .bad : .warning
         let count =
             service.spec?.job == nil
             ? "\(shown.running)/\(shown.desired) running"
@@ -73,7 +83,7 @@ extension Overview {
             Cell(Subject(service: service.name)), isLed ? Cell(count, tone) : "unknown",
             Cell((service.spec ?? ServiceSpec()).modeWords),
             Cell(service.spec?.task?.container?.image ?? service.spec?.task?.program?.command.first ?? ""),
-            Cell(update, service.isPaused ? .warning : .plain),
+            Cell(update, service.updateStatus?.isPaused == true ? .warning : .plain),
         ]
     }
 
@@ -104,7 +114,7 @@ extension Overview {
     func taskTable(of tasks: [ShownTask]) -> PageTable {
         let names = Dictionary(sample.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
         let rows = tasks.compactMap { shown -> [Cell]? in
-            guard let task = shown.task, !task.hasEnded, !task.isOfGrant else { return nil }
+            guard let task = shown.task, !task.hasEnded, task.kind != .grant else { return nil }
             let error = task.shownError
             let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
             return [
@@ -141,10 +151,6 @@ extension StoredTask {
     var shownError: String {
         guard let status else { return "" }
         // A task that was orphaned with its node had no chance to report an error.
-        return (status.error.isEmpty && status.state == .orphaned ? status.message : status.error).withoutProgramOutput
+        return status.fault?.text ?? (status.state == .orphaned ? status.message : "")
     }
-}
-
-extension Service {
-    var isPaused: Bool { updateStatus?.state == .paused || updateStatus?.state == .rollbackPaused }
 }

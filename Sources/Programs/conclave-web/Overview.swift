@@ -6,17 +6,21 @@ import Wire
 
 /// All that the page shows, in words. The page's script only lays it out.
 struct Overview {
-    /// Something that is wrong, and what to do about it.
-    struct Problem: Equatable {
+    /// A problem in words.
+    struct Notice: Equatable {
         var tone: Tone
         var text: String
         var advice = ""
         var link: Subject?
+        var code = ""
+        var since = ""
+        var isAccepted = false
 
         var json: JSON {
             [
                 "tone": .string(tone.rawValue), "text": .string(text), "advice": .string(advice),
-                "link": link?.json ?? .null,
+                "link": link?.json ?? .null, "code": .string(code), "since": .string(since),
+                "accepted": .bool(isAccepted),
             ]
         }
     }
@@ -33,7 +37,9 @@ struct Overview {
     let now: Timestamp
     let tasksByService: [ServiceID: [ShownTask]]
     /// The worst come first.
-    private(set) var problems: [Problem] = []
+    private(set) var problems: [Notice] = []
+    /// By the ID of their object.
+    let serviceProblems: [String: [Problem]]
     /// Built once for all readers and filters.
     private var clusterView = View()
 
@@ -45,6 +51,7 @@ struct Overview {
         self.events = events
         self.now = now
         tasksByService = Dictionary(grouping: tasks) { $0.task?.serviceID ?? .none }
+        serviceProblems = Dictionary(grouping: sample.problems) { $0.object?.id ?? "" }
         problems = findProblems()
         if sample.own?.role == .manager, sample.state != .locked {
             clusterView = View(tables: [sourceTable, serviceTable, nodeTable, taskTable, eventTable])
@@ -62,6 +69,7 @@ struct Overview {
             "version": .string(sample.own?.version ?? ""), "summary": .array(summary),
             "problems": .array(problems.prefix(Self.maxProblems).map(\.json)),
             "moreProblems": JSON(max(0, problems.count - Self.maxProblems)),
+            "acceptedProblems": JSON(problems.count(where: \.isAccepted)),
             "tables": .array(tables.map { $0.json(for: query) }),
             "sections": .array(clusterView.tables.map { .string($0.title) }),
             "facts": .array(
@@ -95,7 +103,7 @@ struct Overview {
                 : []
         }
         let stored = cluster.backups?.stored ?? .zero
-        let caveat = cluster.warnings.contains(BackupRecord.outdatedWarning) ? ", outdated" : ""
+        let caveat = cluster.has(.backupOutdated) ? ", outdated" : ""
         return [
             tile(
                 "Managers", "\(cluster.members.count(where: \.isSound))/\(cluster.members.count)",

@@ -38,7 +38,8 @@ struct Subject: Equatable {
 
 extension Subject {
     init(service name: String) {
-        self.init(kind: name.grantName == nil ? "service" : "grant", name: name.grantName ?? name)
+        let workload = Workload(storedName: name)
+        self.init(kind: workload.noun, name: workload.name)
     }
     init(_ object: any Versioned) { self.init(kind: object.source.kind, name: object.name) }
 }

@@ -17,7 +17,7 @@ enum Tree {
         commands: [
             SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
             ServiceCommands.group, GrantCommands.group, NetworkCommands.group, StackCommands.group, TaskCommands.group,
-            BackupCommands.group,
+            BackupCommands.group, ProblemCommands.group,
             ExecCommand.command,
         ] + DockerHabits.commands + [
             EventsCommand.command, StatusCommands.status, VersionCommand.command, CompletionCommand.command,

@@ -5,7 +5,7 @@ enum Tour: CaseIterable {
     case importing
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
-    case commands
+    case commands, problems
     case volumes, networks, gateway
 
     /// The pages, from the repository's root.
@@ -14,6 +14,7 @@ enum Tour: CaseIterable {
         case .mainJob: ["README.md"]
         case .importing: Self.users("Start/ImportSwarm")
         case .scripts: Self.users("Scripts")
+        case .problems: Self.users("Monitoring/Problems")
         case .databases: Self.users("Secrets/PostgreSQL", "Secrets/MariaDB", "Secrets/Redis")
         case .vault: Self.users("Secrets/Vault")
         case .applications: Self.users("Secrets/Applications")

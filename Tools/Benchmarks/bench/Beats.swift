@@ -32,7 +32,7 @@ final class Beats: ConnectionEvents {
         // Opened for writing too, so that the pipe does not reach its end while there is no container.
         let opened = unsafe open(pipe, O_RDWR | O_CLOEXEC)
         do throws(SystemError) {
-            connection = try loop.openPipeStream(opened)
+            connection = try loop.openPipeStream(OwnedDescriptor(opened))
         } catch {
             throw Failure(.unspecified, "the pipe can't be read", why: "\(error)")
         }

@@ -104,7 +104,7 @@ extension LightHost: Sockets {
             close(descriptor)
             throw SystemError("connect to", address.description, detail: "error \(code)")
         }
-        return try system.loop.openPipeStream(descriptor)
+        return try system.loop.openPipeStream(OwnedDescriptor(descriptor))
     }
 
     private static func call(

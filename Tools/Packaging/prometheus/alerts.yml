@@ -20,7 +20,7 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "The manager of {{ $labels.instance }} is locked." }
       - alert: ConclaveManagerUnhealthy
-        expr: max by (job, manager) (conclave_manager_healthy) == 0
+        expr: label_replace(max by (job, code, kind, name) (conclave_problem{code=~"manager-unreachable|manager-disk-full|manager-recovering", accepted="false"}), "manager", "$1", "name", "(.*)")
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "Manager {{ $labels.manager }} is unreachable, recovering, or has a full disk." }
@@ -43,35 +43,35 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Requests to {{ $labels.instance }} fail for lack of a leader, of time or of room." }
       - alert: ConclaveNodeDown
-        expr: max by (job, node) (conclave_node_ready) == 0
+        expr: label_replace(max by (job, code, kind, name) (conclave_problem{code=~"node-down", accepted="false"}), "node", "$1", "name", "(.*)")
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "Node {{ $labels.node }} is down." }
       - alert: ConclaveServiceDegraded
-        expr: min by (job, service) (conclave_service_desired_tasks - conclave_service_running_tasks) > 0
+        expr: label_replace(max by (job, code, kind, name) (conclave_problem{code=~"service-below-replicas|job-failed", accepted="false"}), "service", "$1", "name", "(.*)")
         for: 5m
         labels: { severity: critical }
-        annotations: { summary: "Service {{ $labels.service }} lacks {{ $value }} tasks." }
+        annotations: { summary: "Service {{ $labels.service }} lacks tasks." }
       - alert: ConclaveTasksFailing
         expr: max by (job) (increase(conclave_task_failures_total[15m])) > 5
         labels: { severity: warning }
         annotations: { summary: "More than five tasks have failed in 15 minutes." }
       - alert: ConclaveRolloutStuck
-        expr: max by (job, state) (conclave_rollouts{state=~"paused|rolling back"}) > 0
+        expr: max by (job, code, kind, name) (conclave_problem{code=~"rollout-paused|rollback-failed", accepted="false"})
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "A rollout has been {{ $labels.state }} for 15 minutes." }
+        annotations: { summary: "The rollout of {{ $labels.name }} is paused, or its rollback has failed." }
       - alert: ConclaveTasksBehind
-        expr: min by (job, kind, name) (conclave_tasks_behind) > 0
+        expr: max by (job, code, kind, name) (conclave_problem{code=~"tasks-behind", accepted="false"})
         for: 1h
         labels: { severity: warning }
         annotations: { summary: "Tasks lack the current version of {{ $labels.name }}." }
       - alert: ConclaveSecretExpiring
-        expr: max by (job) (conclave_expiring) > 0
+        expr: max by (job, code, kind, name) (conclave_problem{code=~"value-expiring|value-expired", accepted="false"})
         labels: { severity: warning }
-        annotations: { summary: "{{ $value }} secrets or configs have expired, or will soon." }
+        annotations: { summary: "The {{ $labels.kind }} {{ $labels.name }} has expired, or will soon." }
       - alert: ConclaveRotationOverdue
-        expr: max by (job, name) (conclave_rotation_overdue) == 1
+        expr: max by (job, code, kind, name) (conclave_problem{code=~"rotation-overdue", accepted="false"})
         labels: { severity: warning }
         annotations: { summary: "The rotation of {{ $labels.name }} is overdue." }
       - alert: ConclaveCertificateExpiring
@@ -97,3 +97,7 @@ groups:
         for: 1h
         labels: { severity: info }
         annotations: { summary: "conclave status shows {{ $value }} warnings." }
+      - alert: ConclaveProblem
+        expr: max by (job, code, severity, kind, name) (conclave_problem{code!~"daemon-down|no-leader|manager-locked|manager-unreachable|manager-disk-full|manager-recovering|node-down|service-below-replicas|job-failed|rollout-paused|rollback-failed|tasks-behind|value-expiring|value-expired|rotation-overdue", accepted="false"})
+        for: 2m
+        annotations: { summary: "{{ $labels.kind }} {{ $labels.name }} has the problem {{ $labels.code }}; see conclave status." }

@@ -53,7 +53,7 @@ package struct DaemonLauncher: Sendable {
             environment: [systemPath] + environment + variables.map { "\($0)=\($1)" })
         request.diesWithParent = true
         let output = try loop.openFile(log, append: true)
-        defer { loop.closeDescriptor(output) }
+        defer { output.close() }
         request.descriptors = [(1, output), (2, output)]
         return try loop.spawn(request)
     }

@@ -16,7 +16,7 @@ extension Loop {
         var status: ExitStatus?
         do throws(SystemError) {
             var request = SpawnRequest(program: words[0], arguments: words, environment: [systemPath])
-            request.descriptors = [(1, 2), (2, 2)]
+            request.descriptors = [(1, .standardError), (2, .standardError)]
             try spawn(request).onExit { status = $0 }
         } catch {
             throw Failure(.unspecified, "\(words[0]) can't be run", why: "\(error)")

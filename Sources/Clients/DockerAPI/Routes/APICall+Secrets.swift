@@ -118,7 +118,9 @@ extension APICall {
 
     /// For Swarm only services use a file. The daemon also counts the tasks of a service that is gone or has changed.
     private func awaitOldTasks(of users: [String], isUsedBy: (TaskSpec?) -> Bool) throws {
-        guard !users.isEmpty, waited < Self.removalLimit, !users.contains(where: { $0.grantName != nil }) else {
+        guard !users.isEmpty, waited < Self.removalLimit,
+            !users.contains(where: { Workload(storedName: $0).kind == .grant })
+        else {
             return
         }
         let named = try services(ListObjects { $0.filters = [Filter { ($0.key, $0.values) = ("name", users) }] })

@@ -21,9 +21,9 @@ extension APICall {
             list.services = found.map(\.id.description)
         }
         let all: [ShownTask]
-        do { all = try tasks(list) } catch let failure as Failure where failure.message.hasPrefix(Self.noService) {
+        do { all = try tasks(list) } catch let failure as Failure where failure.reason == .noSuchService {
             guard owners == nil else { throw Question.later }
-            throw APIError(404, "service \(failure.message.dropFirst(Self.noService.count)) not found")
+            throw APIError(404, "service \(EarlierTexts.missingService(in: failure)) not found")
         }
         let admitted = all.filter { shown in
             guard let task = shown.task else { return false }
@@ -44,8 +44,6 @@ extension APICall {
                 && filters.admit("desired-state", word: task.desired.dockerWord)
         }
     }
-
-    private static let noService = "no such service: "
 
     func describeTasks(_ tasks: [ShownTask]) throws -> [JSON] {
         let networks = tasks.isEmpty ? [] : try knownNetworks()

@@ -51,9 +51,11 @@ function subject({ kind, name }, facts) {
   return element("div", "", title, element("dl", "card", ...lines));
 }
 
-function problem({ tone, text, advice, link }) {
+function problem({ tone, text, advice, link, code, since, accepted }) {
+  const details = [accepted && "accepted", code, since && `since ${since}`].filter(Boolean).join(", ");
   const sentence = element("div", "", text, link && " ", link && linked("Open", link));
-  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", advice));
+  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", advice),
+    details && element("small", "", details));
 }
 
 function tab(table, view) {
@@ -84,10 +86,11 @@ function announce(text, tone) {
 }
 
 function show(overview, view) {
-  const { problems, moreProblems } = overview;
+  const { problems, moreProblems, acceptedProblems } = overview;
   const count = problems.length + moreProblems;
-  const tone = problems.some((each) => each.tone === "bad") ? "bad" : count ? "warning" : "good";
-  announce(count ? `${count} problem${count === 1 ? "" : "s"}` : "All is well", tone);
+  const open = count - acceptedProblems;
+  const tone = problems.some((each) => each.tone === "bad") ? "bad" : open ? "warning" : "good";
+  announce(open ? `${open} problem${open === 1 ? "" : "s"}` : count ? "No open problem" : "All is well", tone);
   node.textContent = [overview.node, overview.standing.replace("-", " "), overview.version].filter(Boolean).join(" · ");
   const isHome = !view.kind && !view.table && !view.filter;
   const tables = overview.tables.filter((table) => !view.filter || table.rows.length);

@@ -12,15 +12,17 @@ enum StatusCommands {
     static let status: Verb = Verb(
         "status", aliases: ["info"], "Show the state of this node and its cluster",
         discussion: """
-            Show the state of this node and its cluster: the managers, how many managers may still fail, how far each \
+            Show the state of this node and its cluster: the managers, how many managers may still fail, its problems, how far each \
             manager lags behind the leader, and when this node's certificate expires. Without a leader it shows where each \
             manager was last seen, and what that manager needs.
 
-            The exit code is 6 if this manager has no leader, except with --local, and 7 if it is locked.
+            The exit code is 6 if this manager has no leader, except with --local, and 7 if it is locked. With --check \
+            it is otherwise 12 if there is a problem that nobody has accepted.
             """,
         examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Tell whether keys are being rotated")],
         flags: [
             Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
+            .truth("check", nil, "Fail if there is a problem that is not accepted"),
         ]
     ) { session throws(Failure) in
         session.awaitsRestart = false
@@ -36,17 +38,18 @@ enum StatusCommands {
             session.printText(text(answer, session))
         }
         if let note { session.reportFailure(note) }
-        return note?.code.exitCode ?? 0
+        let hasProblem = session.parsed.has("check") && answer.problems.contains { !$0.accepted }
+        return note?.code.exitCode ?? (hasProblem ? ProblemCommands.problemFound : 0)
     }
 
     // MARK: - Asking
 
     /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
-    private static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
+    static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
         let own = try session.client().localStatus()
         if own.locked { return (own, .locked) }
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
-        if own.state == Failure.nodeRemoved.message { return (own, .nodeRemoved) }
+        if own.has(.nodeRemoved) { return (own, .nodeRemoved) }
         // Without a leader the request would only time out.
         if own.leader == .none {
             return (
@@ -81,7 +84,7 @@ enum StatusCommands {
 
     static func text(_ status: ClusterStatus, _ session: Session) -> String {
         var head = [("Node", status.name + (status.nodeID == .none ? "" : " (\(status.nodeID.short))"))]
-        let warnings = status.warnings.map { ("Warning", $0) }
+        let warnings = ProblemCommands.lines(of: status, session)
         guard !status.locked else {
             if !status.state.isEmpty { head.append(("State", status.state)) }
             return Showing.block(head + [("Lock", "locked")] + warnings + [("Version", status.version)])
@@ -93,13 +96,13 @@ enum StatusCommands {
         }
         head += [("Role", status.roleWord), ("Address", status.address)]
         if !status.state.isEmpty { head.append(("State", status.state)) }
-        head += status.careful.map { ("Safe mode", $0) } + warnings
+        head += warnings
         head.append(("Version", status.version))
         if status.certificateEnd != .zero {
             head.append(("Certificate expires", certificateExpiryText(status, session)))
         }
         head.append(("Memory of secrets", status.memoryLocked ? "locked" : "not locked: it may be swapped"))
-        guard status.role == .manager, status.state != Failure.nodeRemoved.message else { return Showing.block(head) }
+        guard status.role == .manager, !status.has(.nodeRemoved) else { return Showing.block(head) }
 
         let leader = status.members.first { $0.member == status.leader }
         head += [
@@ -123,7 +126,7 @@ enum StatusCommands {
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
-        let isOutdated = status.warnings.contains(BackupRecord.outdatedWarning)
+        let isOutdated = status.has(.backupOutdated)
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
             ("Services", "\(status.services), \(status.tasksRunning) tasks running"),

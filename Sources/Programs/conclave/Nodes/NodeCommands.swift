@@ -14,11 +14,19 @@ enum NodeCommands {
         ],
         refusedCommands: DockerHabits.node)
 
+    /// What a node that is in touch says of its engine, its disk and its networks.
+    private static func reportedProblems(of shown: ShownNode) -> [Problem] {
+        guard let node = shown.node, node.status?.state == .ready else { return [] }
+        return node.description?.problems(of: .node(node.name, node.id), try: "").filter { $0.severity == .critical }
+            ?? []
+    }
+
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List nodes",
         discussion: """
             List nodes. A * marks the node that you are talking to. A node that is Pending waits for "conclave node \
-            approve". A problem with a node's certificate or clock is printed as a warning.
+            approve". A problem with a node's certificate or clock is printed as a warning. If a node reports that its engine, \
+            disk or network fails, the column PROBLEMS has the codes, and "conclave status" the details.
 
             MEMORY shows how well a node protects secrets from being swapped to disk: secure (they are never swapped \
             out), weak (they could be, but the node has no swap) or insecure.
@@ -34,11 +42,13 @@ enum NodeCommands {
         else {
             throw .unexpected
         }
-        var listing = Listing([
-            .id, .name("Hostname", "HOSTNAME"), .init("Status", "STATUS"),
-            .init("Availability", "AVAILABILITY"), .init("ManagerStatus", "MANAGER STATUS"),
-            .init("EngineVersion", "ENGINE VERSION"), .init("Protection", "MEMORY"),
-        ])
+        let hasFaults = answer.nodes.contains { !reportedProblems(of: $0).isEmpty }
+        var listing = Listing(
+            [
+                .id, .name("Hostname", "HOSTNAME"), .init("Status", "STATUS"),
+                .init("Availability", "AVAILABILITY"), .init("ManagerStatus", "MANAGER STATUS"),
+                .init("EngineVersion", "ENGINE VERSION"), .init("Protection", "MEMORY"),
+            ] + (hasFaults ? [.init("Problems", "PROBLEMS")] : []))
         for shown in answer.nodes {
             let node = shown.node ?? Node()
             let isAsked = node.id == answer.asked
@@ -56,6 +66,7 @@ enum NodeCommands {
                     "Protection": .string(node.description?.protection.dockerWord ?? ""),
                     "CertificateEnd": node.certificateEnd.dockerJSON, "TLSStatus": .string(shown.certificateWord),
                     "Problem": .string(shown.problem),
+                    "Problems": .string(Set(reportedProblems(of: shown).map(\.code)).sorted().joined(separator: ",")),
                 ], meta: node.meta, cells: ["ID": id + (isAsked ? " *" : "  ")])
         }
         try listing.showListing(session)

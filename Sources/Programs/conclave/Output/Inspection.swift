@@ -84,7 +84,9 @@ enum Showing {
     static func block(_ pairs: [(String, String)]) -> String {
         let widest = (pairs.map(\.0.count).max() ?? 0) + 2
         return pairs.map { head, text in
-            "\(head):" + String(repeating: " ", count: widest - head.count - 1 + 1) + text.printable + "\n"
+            // A line without a head continues the one before it.
+            head + (head.isEmpty ? " " : ":") + String(repeating: " ", count: widest - head.count) + text.printable
+                + "\n"
         }.joined()
     }
 }

@@ -98,7 +98,7 @@ enum CompromisedCommand {
             for pinned in service.spec?.task?.secrets ?? []
             where pinned.version != 0 && secrets.contains(pinned.secretID) {
                 session.printWarning(
-                    "\(service.name.asServiceOrGrant) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
+                    "\(service.workload) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
                 )
                 count += 1
             }

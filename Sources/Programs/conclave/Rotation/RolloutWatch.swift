@@ -27,7 +27,7 @@ struct RolloutWatch {
             let shown = try RolloutCommands.rollout(in: try ask(.listRollouts(session.objectRequest(id.description))))
             last = shown.rollout ?? Rollout()
             // A command that was waiting for the new version has not got what it asked for.
-            if isFirst { isAsked = isAsked || last.message == Rollout.askedBack }
+            if isFirst { isAsked = isAsked || last.fault?.reason == .askedBack }
             isFirst = false
             if !isQuiet, !session.parsed.has("quiet") { watch.showRollout(shown, session) }
             if last.state.hasEnded || last.state == .paused || last.state == .staged { return nil }
@@ -39,7 +39,9 @@ struct RolloutWatch {
             throw Failure(
                 .timedOut, "the rollout of \(last.name) is not over yet, and goes on", why: missing, try: inspect)
         }
-        for failure in last.troubles where !last.message.hasSuffix(failure.reason) {
+        // The rollout's own message names the failure that has ended it, and those like it.
+        let told = last.state == .completed ? nil : last.troubles.first { $0.fault?.reason != .rollbackFailed }
+        for failure in last.troubles where failure.reason != told?.reason || last.fault?.reason == .askedBack {
             session.printWarning(describe(failure))
         }
         for lost in last.unreachable {
@@ -60,7 +62,7 @@ struct RolloutWatch {
         case .rolledBack:
             session.reportFailure(
                 Failure(.unspecified, last.failureText, why: last.message, try: inspect))
-            if last.message.hasSuffix("non-zero exit (\(128 + SIGHUP))") {
+            if last.fault?.reason == .hangUp {
                 session.printNote("that is how a program ends on HUP if it has no handler; on-change=restart suits it")
             }
             return Convergence.rolledBack

@@ -29,7 +29,7 @@ struct RotationWatch {
                 try: "conclave status")
         }
         let status = secret.rotation ?? RotationStatus()
-        guard status.error.isEmpty else { throw Self.failure(failed, saying: status.error) }
+        guard status.error.isEmpty else { throw Self.failure(failed, saying: status.fault) }
         if !status.warning.isEmpty { session.printWarning("\(secret.name): \(status.warning)") }
         return secret
     }
@@ -88,12 +88,10 @@ struct RotationWatch {
     }
 
     /// A program's message as a failure; what follows `try: ` in it is the advice.
-    private static func failure(_ message: String, saying error: String) -> Failure {
-        let words = error.split(separator: " ")
-        let end = words.lastIndex(of: "try:") ?? words.endIndex
-        let why = words[..<end].split(separator: "why:" as Substring).map { $0.joined(separator: " ") }
-        return Failure(
-            .unspecified, message, why: why.joined(separator: ": "),
-            try: words[end...].dropFirst().joined(separator: " "))
+    private static func failure(_ message: String, saying fault: Fault?) -> Failure {
+        var cause = fault ?? Fault()
+        let advice = cause.output.causeAndAdvice.advice
+        cause.output = cause.output.causeAndAdvice.cause
+        return Failure(.unspecified, message, why: cause.revealed, try: advice.revealed)
     }
 }

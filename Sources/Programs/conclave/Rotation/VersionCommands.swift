@@ -128,8 +128,8 @@ struct VersionCommands: Sendable {
         row["OnChange"] = .string(
             reference == nil ? "" : reference?.pin != 0 ? "pinned" : reference?.reaction?.onChangeText ?? "none")
         row["Since"] = .string(session.ago(max(line.delivered, line.verified, line.swapped, line.notified)))
-        row["Report"] = .string([line.error, line.output].filter { !$0.isEmpty }.joined(separator: ": ").printable)
-        if task.isOfGrant {
+        row["Report"] = .string((line.fault?.revealed ?? line.commandOutput.revealed).printable)
+        if task.kind == .grant {
             row["Consumers"] = shown.folderMembers["Consumers"]
             if line.error.isEmpty { row["Report"] = .string("consumers: \(shown.consumersText)") }
         }

@@ -10,11 +10,11 @@ struct PortObstacle: Equatable {
     /// The obstacles on the nodes that are ready. A port in host mode matters only where a task runs.
     static func all(of service: Service, _ tasks: [StoredTask], on nodes: [Node]) -> [PortObstacle] {
         nodes.filter { $0.status?.state == .ready }.flatMap { node -> [PortObstacle] in
-            guard let problems = node.description?.network?.problems, !problems.isEmpty else { return [] }
+            guard let faults = node.description?.faults, !faults.isEmpty else { return [] }
             let own = tasks.filter { $0.nodeID == node.id && $0.isActive }.flatMap(\.ports).filter(\.isHostMode)
             return (service.ports.filter { !$0.isHostMode } + own).map(\.publishedText).compactMap { port in
-                problems.first { $0.contains("port \(port)") }.map {
-                    PortObstacle(node: node.name, port: port, problem: $0)
+                faults.first { $0.reason == .portRefused && $0.subject == port }.map {
+                    PortObstacle(node: node.name, port: port, problem: $0.text)
                 }
             }
         }

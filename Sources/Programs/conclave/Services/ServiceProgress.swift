@@ -18,6 +18,7 @@ struct ServiceProgress {
         var node = ""
         /// Whether a program ran and failed, so that its output may say more.
         var hasFailedProgram = false
+        var cause = FaultReason.unspecified
 
         /// `failed on w1: task: non-zero exit (1); next try in 20s`.
         var text: String {
@@ -74,7 +75,7 @@ struct ServiceProgress {
         let status = service.updateStatus ?? UpdateStatus()
         let isWhole = done == total && current.count == done
         let cause =
-            status.state == .rollbackCompleted ? Self.rollbackCause(service, tasks) : Self.cause(status.message, tasks)
+            status.state == .rollbackCompleted ? Self.rollbackCause(service, tasks) : Self.cause(status, tasks)
         outcome = Self.outcome(service, status, cause, isWhole, wasAsked)
         if status.state == .rollbackStarted { rollback = status.message + (cause.isEmpty ? "" : ": \(cause)") }
         if outcome == .underWay, let lost = current.first(where: { Self.hasFailedForGood($0.task, service) })?.task {
@@ -148,6 +149,7 @@ struct ServiceProgress {
         var line = Line(
             head: head, state: told.state, reason: reason, nextTry: TaskListing.nextTry(of: task, now: now),
             task: task.id)
+        line.cause = told.status?.fault?.reason ?? .unspecified
         if told.state == .failed || told.state == .rejected {
             line.node = tasks.first { $0.task?.id == told.id }?.nodeName ?? ""
             line.hasFailedProgram = told.status?.exitCode != nil
@@ -157,9 +159,13 @@ struct ServiceProgress {
 
     static func hint(for lines: [Line], _ service: Service, isUpdating: Bool) -> String {
         let (name, policy) = (service.spec?.name ?? "", service.spec?.task?.restart ?? RestartPolicy())
-        if lines.contains(where: { $0.state == .pending && $0.reason.contains("no container runner") }) {
+        if lines.contains(where: { $0.state == .pending && $0.cause == .noContainerRunner }) {
             return
                 "an image needs Docker or Podman on a node; to run a program of the host, create the service with --process"
+        }
+        if lines.contains(where: { $0.state == .pending && $0.cause.isOfNode }) {
+            return
+                "a node that suits the task has a problem, which \"conclave status\" explains; the task starts once it is mended"
         }
         if lines.contains(where: { $0.state == .pending && !$0.reason.isEmpty }) {
             return
@@ -178,8 +184,9 @@ struct ServiceProgress {
     }
 
     /// The error of the task that an update's message names; empty: the message names no task.
-    private static func cause(_ message: String, _ tasks: [ShownTask]) -> String {
-        tasks.compactMap(\.task).first { message.contains($0.id.description) }?.status?.error ?? ""
+    private static func cause(_ update: UpdateStatus, _ tasks: [ShownTask]) -> String {
+        let failed = update.fault?.subject
+        return tasks.compactMap(\.task).first { $0.id.description == failed }?.status?.error ?? ""
     }
 
     /// How a task of the abandoned spec ended; empty: none is left. A completed rollback's message names no task.

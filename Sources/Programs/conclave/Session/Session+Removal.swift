@@ -33,7 +33,7 @@ extension Session {
     /// Whether one of the services or grants exists, rather than only its last tasks.
     func hasService(of names: [String]) -> Bool {
         names.contains { name in
-            name.grantName == nil
+            Workload(storedName: name).kind != .grant
                 ? (try? ServiceCommands.findService(name, self)) != nil
                 : (try? GrantCommands.findGrant(name, self)) != nil
         }

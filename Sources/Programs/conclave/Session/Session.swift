@@ -59,7 +59,7 @@ final class Session {
         do throws(Failure) {
             return try client().sendRequest(operation, stale: parsed.has("stale"))
         } catch {
-            guard tries > 1, error.isOfStaleRevision, operation.editsAnyRevision else { throw error }
+            guard tries > 1, error.reason == .staleRevision, operation.editsAnyRevision else { throw error }
             return try sendAgainIfOvertaken(operation, tries: tries - 1)
         }
     }

@@ -1,0 +1,55 @@
+import Foundation
+import Model
+import TestSupport
+import Testing
+
+/// The list of problems on real daemons.
+@Suite(.serialized) struct ProblemsTests {
+    @Test func `the page has every code with its severity, and no other`() throws {
+        let page = try Markdown("Sources/Manual.docc/Users/Monitoring/Problems.md").text
+        let listed = page.matches(of: /\n\| `([a-z-]+)` \| (\w+) \|/).map { "\($0.1) \($0.2)" }
+        #expect(listed.sorted() == ProblemCode.allCases.map { "\($0.rawValue) \($0.severity.word)" }.sorted())
+    }
+
+    @Test(.enabled(if: isRoot, "sandboxes and mounts need root"))
+    func `the page on problems works`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try Tour.problems.followPages(on: hosts)
+    }
+
+    @Test(.enabled(if: isRoot, "sandboxes and mounts need root"))
+    func `an acceptance outlives the leader but not its object, and a command's words reach no log`() throws {
+        let cluster = try TestCluster("problems")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        func check() throws -> Int32 { try cluster.conclave("m1", "status", "--check").code }
+        func create() throws {
+            try cluster.must(
+                "m1", "service", "create", "--detach", "--name", "web", "--restart-condition", "none", "--process",
+                "--",
+                "serve --password=hunter2")
+            try cluster.waitUntil("the service is a problem") { try check() == 12 }
+        }
+        #expect(try check() == 0)
+        try create()
+        #expect(try cluster.conclave("m1", "status").code == 0)
+        let fields = "{{range .Problems}}{{.Code}} {{.Severity}} {{.Kind}} {{.Name}}: {{.Message}}{{end}}"
+        #expect(
+            try cluster.status("m1", fields)
+                == "service-below-replicas critical service web: service web runs 0 of 1 tasks: the program was not found"
+        )
+        #expect(try cluster.must("m1", "status").contains("hunter2") && !cluster.log("m1").contains("hunter2"))
+        #expect(try cluster.conclave("m1", "problem", "accept", "job-failed", "web").code == 3)
+        try cluster.must("m1", "problem", "accept", "service-below-replicas")
+        cluster.kill("m1")
+        try cluster.start("m1")
+        try cluster.waitUntil("the problem is listed as accepted") {
+            try cluster.conclave("m1", "status").output.contains("Accepted:")
+        }
+        try cluster.waitUntil("the check passes") { try check() == 0 }
+        #expect(try cluster.must("m1", "audit").contains("problem.accept"))
+        try cluster.must("m1", "service", "rm", "web")
+        try create()
+    }
+}
