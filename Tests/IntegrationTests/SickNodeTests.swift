@@ -17,12 +17,13 @@ struct SickNodeTests {
         #expect(try rig.run(1, "conclave status --check", input: nil).code == 12)
 
         let good = try rig.run(1, "printf key-2 | conclave secret update --wait --monitor 1s api -", input: nil)
-        #expect(good.code == 0 && good.errors.contains("on w1: the container engine does not answer"), "\(good.all)")
+        #expect(good.code == 0 && good.all.contains("on w1: the container engine does not answer"), "\(good.all)")
         let shown = "conclave secret usage api --format '{{.Node}} {{.Shown}}'"
-        #expect(try rig.must(1, "\(shown) | sort").contains("m1 v2\nw1 v1"))
+        #expect(try rig.must(1, "\(shown) | sort").contains("m1 2\nw1 1"))
         #expect(try rig.run(1, "printf bad | conclave secret update --wait api -", input: nil).code == 11)
+        #expect(try rig.must(1, "\(shown) | sort").contains("m1 2\nw1 1"))
 
         try engine.again()
-        try rig.waitFor(1, "test $(\(shown) | grep -c v2) = 2 && conclave status --check")
+        try rig.waitFor(1, "test $(\(shown) | grep -c ' 2') = 2 && conclave status --check")
     }
 }

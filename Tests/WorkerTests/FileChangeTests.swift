@@ -149,6 +149,16 @@ private struct RunningTask {
         #expect(task.ledger[0] == "1 swapped 1 confirmed" && task.held.files.obstacle == nil)
     }
 
+    @Test func `a task that was passed by verifies the version that a later rollback returns to`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        task.end(deadEngine)
+        task.want(3, 1)
+        task.end(deadEngine)
+        #expect(task.want(2, 1) { $0[0].returning = true } == ["verify a=2 b=1"])
+        #expect(task.end() == ["publish a=2 b=1"])
+    }
+
     @Test func `the versions for a restart are verified together, never shown, and dropped when they go back`() {
         var task = RunningTask([Reaction { ($0.verify, $0.restart) = (["check"], true) }, nil])
         func next(attempt: UInt64) -> (inout [SourceVersion]) -> Void {

@@ -29,7 +29,9 @@ extension Agent {
         let reacts = change.new.contains { held.files.references(to: $0.source).contains { $0.reaction != nil } }
         // Nothing can be run in a task, or sent to it, before it has a process.
         if held.phase == .starting, reacts || !held.files.unnotified.isEmpty { return nil }
-        let checked = change.new.filter { !$0.returning && !change.isBeforeStart }
+        let checked = change.new.filter {
+            !change.isBeforeStart && (!$0.returning || held.files.postponed.contains($0.source))
+        }
         let commands =
             !held.files.isAttended
             ? [] : FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
@@ -178,7 +180,9 @@ extension Agent {
         var held = held
         switch held.change?.step {
         case .publishing, nil: return
-        case .verifying: effects.append(.discard(held.task.id))
+        case .verifying:
+            held.files.postponed.formUnion(held.change?.new.map(\.source) ?? [])
+            effects.append(.discard(held.task.id))
         case .notifying: break
         }
         held.files.obstacle = fault

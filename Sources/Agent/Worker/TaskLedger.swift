@@ -26,6 +26,8 @@ package struct TaskLedger: Sendable {
     private var changed: Set<Source> = []
     /// Whether a program is there to verify the files; a grant's folder may have none.
     private(set) var isAttended = true
+    /// The files whose verification the node could not run. They may lack the version that a rollback returns to.
+    var postponed: Set<Source> = []
     /// The failure of the node that holds up the unconfirmed lines.
     var obstacle: Fault? { didSet { if obstacle != oldValue { changed.formUnion(sources) } } }
 
@@ -126,6 +128,7 @@ package struct TaskLedger: Sendable {
         shownLines = old.shownLines
         offeredLines = old.offeredLines.filter { bySource[$0.key] != nil }
         refused = old.refused.intersection(sources)
+        postponed = old.postponed
         changed = Set(sources)
         // Consumers that were never told of a swap lose their old credential once the grant has an on-change.
         // The versions that follow the spec drop the notices that no reaction asks for.
@@ -228,6 +231,7 @@ package struct TaskLedger: Sendable {
 
     /// Notes that the files show `versions`. A higher attempt repeats what has failed since.
     mutating func markShown(_ versions: [SourceVersion], atStart: Bool, at time: Timestamp) {
+        postponed = []
         for removed in Set(showing.keys).subtracting(versions.map(\.source)) {
             showing[removed] = nil
             shownLines[removed] = nil
