@@ -41,6 +41,8 @@ import Testing
         )
         #expect(try cluster.must("m1", "status").contains("hunter2") && !cluster.log("m1").contains("hunter2"))
         #expect(try cluster.conclave("m1", "problem", "accept", "job-failed", "web").code == 3)
+        let mistyped = try cluster.conclave("m1", "problem", "accept", "service-below-replica")
+        #expect(mistyped.code == 3 && mistyped.errors.contains("the code service-below-replicas"))
         try cluster.must("m1", "problem", "accept", "service-below-replicas")
         cluster.kill("m1")
         try cluster.start("m1")

@@ -230,7 +230,8 @@ final class WebTests {
             input: "new")
         cluster.kill("w1")
         try waitShown(
-            "w1 went down", "ssh 127.0.0.1 journalctl", "bad runs 0 of 1 tasks", "conclave service ps --no-trunc bad",
+            "node w1 is down", "ssh 127.0.0.1 journalctl", "bad runs 0 of 1 tasks",
+            "conclave service ps --no-trunc bad",
             "<img src=x", "v2 running")
         #expect(
             try browser.evaluate("document.images.length + ' ' + document.querySelectorAll('progress').length") == "0 1"

@@ -101,6 +101,7 @@ package final class EngineFinder {
 
     private func refusal(of result: Result<EngineContact, EngineError>) -> String? {
         switch result {
+        case .failure(.unreachable(let why)): why
         case .failure(let error): "\(error)"
         case .success(let found) where awaited != nil && awaited?.product != found.engine.product:
             "\(found.engine.product) answers there"

@@ -29,6 +29,7 @@ enum ProblemCommands {
     ) { session throws(Failure) in
         let (status, note) = try StatusCommands.fetchStatus(session)
         try session.parsed.has("accepted") ? showAcceptances(of: status, session) : showProblems(of: status, session)
+        noteEarlierLeader(of: status, session)
         if let note { session.reportFailure(note) }
         return note?.code.exitCode ?? 0
     }
@@ -87,9 +88,11 @@ enum ProblemCommands {
                 ?? true
         }
         guard let first = matches.first else {
+            let codes = ProblemCode.allCases.map(\.rawValue)
+            let meant = codes.contains(code) ? nil : NearestName.find(code, in: codes)
             throw Failure(
                 .notFound, "there is no \(noun) \(code.printable)" + (name.map { " of \($0.printable)" } ?? ""),
-                try: advice)
+                try: meant.map { "the code \($0), or \(advice)" } ?? advice)
         }
         guard matches.allSatisfy({ first.covers($0.code, $0.object) }) else {
             let names = Set(matches.compactMap(\.object).map { "\($0.kind)/\($0.name)" }).sorted()
@@ -108,12 +111,20 @@ extension ProblemCommands {
     static func lines(of status: ClusterStatus, _ session: Session) -> [(String, String)] {
         let lines = status.problems.flatMap { problem -> [(String, String)] in
             let label = problem.accepted ? "Accepted" : problem.knownCode == .safeMode ? "Safe mode" : "Warning"
-            let age = problem.since == .zero ? "" : ", since \(session.ago(problem.since).lowercased())"
+            let age = problem.since == .zero ? "" : ", began \(session.ago(problem.since).lowercased())"
             return [(label, problem.warning), ("", "\(problem.code), \(problem.severity.word)\(age)")]
         }
         return lines
             + (status.omittedProblems == 0
                 ? [] : [("Warning", "\(status.omittedProblems) more problems of these codes")])
+    }
+
+    /// Keeps a short list from being taken for good news.
+    static func noteEarlierLeader(of status: ClusterStatus, _ session: Session) {
+        guard let leader = status.members.first(where: \.leader), leader.level < FeatureLevel.problems else { return }
+        session.printNote(
+            "note: the leader \(leader.name) is older than 0.9.0, and reports no problems of services, jobs or engines; "
+                + "finish the upgrade")
     }
 
     private static func showProblems(of status: ClusterStatus, _ session: Session) throws(Failure) {

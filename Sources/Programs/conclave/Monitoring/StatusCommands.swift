@@ -38,6 +38,7 @@ enum StatusCommands {
             session.printText(text(answer, session))
         }
         if let note { session.reportFailure(note) }
+        if session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
         let hasProblem = session.parsed.has("check") && answer.problems.contains { !$0.accepted }
         return note?.code.exitCode ?? (hasProblem ? ProblemCommands.problemFound : 0)
     }
