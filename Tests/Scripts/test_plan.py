@@ -58,6 +58,13 @@ class Parts(unittest.TestCase):
         made = plan.Plan(list(words), scope)
         return {step.name for step in made.first_steps() + made.steps_after_build()}
 
+    def test_every_exit_test_has_a_process_of_its_own(self):
+        files = [file for file in ROOT.glob("Tests/*Tests/**/*.swift") if "processExitsWith" in file.read_text()]
+        self.assertTrue(files)
+        for file in files:
+            module = file.relative_to(ROOT).parts[1]
+            self.assertTrue(plan.OWN_PROCESS.match(f"{module}.{file.stem}/"), file)
+
     def test_the_second_part_finishes_what_the_first_began(self):
         first, second = (plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST])
         once, heavy = ("quick", None), (None, "full")

@@ -18,7 +18,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
 # The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
-HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode"]
+HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
 HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
@@ -35,8 +35,9 @@ LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Lifetime", "Releases", "Watchdog", 
 LONGEST += ["Runners", "KeyRotation", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
-# A suite that matches gets a process of its own. Those of memory watch a child, and would wait for others' children too.
-OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*MemoryTests)/")
+# A suite that matches gets a process of its own. An exit test needs that: it waits for any child, and never ends
+# while another test has left one unreaped.
+OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*(?:Memory|Exit)Tests)/")
 # The simulations take minutes of CPU, and are dealt out to so many processes.
 SIMULATION_SHARES = 8
 ANY_SUITE = re.compile(r"(\w+\.\w+)/")

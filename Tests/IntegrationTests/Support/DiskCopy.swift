@@ -21,11 +21,12 @@ struct DiskCopy {
     /// - Parameter node: one that is not locked, and takes no snapshot meanwhile.
     init(of node: String, in cluster: TestCluster) throws {
         folder = cluster.base.appending(path: "copy-\(UUID().uuidString)")
+        // A running daemon may replace its keyring, which cp would refuse.
         // Each segment gets a folder of its own, so that one that does not open hides no other.
         try cluster.shell(
             """
             mkdir -m 700 \(folder.path) \(folder.path)/segments; cd \(node)/state
-            cp identity keyring unlock \(folder.path)
+            umask 077; for name in identity keyring unlock; do cat $name >\(folder.path)/$name; done
             [ ! -d snapshots ] || cp -r snapshots \(folder.path)
             for name in $(ls log | grep ^seg-); do
                 mkdir \(folder.path)/segments/$name; cp log/$name \(folder.path)/segments/$name

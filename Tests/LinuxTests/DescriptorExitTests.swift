@@ -1,0 +1,53 @@
+import Glibc
+import Linux
+import Model
+import Platform
+import TestSupport
+import Testing
+
+/// A closed descriptor fails at once.
+struct DescriptorExitTests {
+    @Test func `passing on a closed descriptor stops the process`() async {
+        await #expect(processExitsWith: .failure) {
+            let loop = Loop()
+            guard let file = try? loop.openFile("/dev/null", append: false) else { return }
+            file.close()
+            _ = try? loop.shell("true") { $0.descriptors = [(child: 3, ours: file)] }
+        }
+    }
+
+    @Test func `using a descriptor that a stream has taken stops the process`() async {
+        await #expect(processExitsWith: .failure) {
+            let loop = Loop()
+            guard let pipe = try? loop.openPipe(), (try? loop.openPipeStream(pipe.read)) != nil else { return }
+            _ = fcntl(pipe.read.number, F_GETFD)
+        }
+    }
+
+    @Test func `a child that never reports its start is given up, killed and reaped`() async {
+        await #expect(processExitsWith: .success) { try Self.spawnSilentChild() }
+    }
+
+    /// In a process of its own, where the numbers of the next descriptors are known.
+    private static func spawnSilentChild() throws {
+        let loop = Loop()
+        // The pipe for the child's report gets these numbers, so the program inherits it and keeps it open.
+        let probe = try loop.openPipe()
+        let report = OwnedDescriptor(probe.write.number)
+        defer { _ = report.handOver() }
+        for end in [probe.read, probe.write] { end.close() }
+        let error = #expect(throws: SystemError.self) {
+            try loop.shell("exec sleep 600") {
+                $0.descriptors = [(child: 3, ours: report)]
+                $0.startTimeout = .milliseconds(200)
+            }
+        }
+        try #require(error?.code == ETIMEDOUT)
+        // Neither a running child nor a zombie is left.
+        let isGone = loop.watch {
+            var child = unsafe siginfo_t()
+            return unsafe waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0 && errno == ECHILD
+        }
+        try #require(isGone)
+    }
+}
