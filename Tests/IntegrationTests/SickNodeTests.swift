@@ -25,5 +25,12 @@ struct SickNodeTests {
 
         try engine.again()
         try rig.waitFor(1, "test $(\(shown) | grep -c ' 2') = 2 && conclave status --check")
+
+        // A full /run is reported before anything has to be written there.
+        try rig.must(on: "w1", "mount -o remount,size=8m /run")
+        try rig.waitFor(2, "cat /dev/zero >>/run/fill; conclave status --local | grep 'no space is left'")
+        try rig.waitFor(1, "conclave node ls | grep 'w1 .*node-network-failed'")
+        try rig.must(on: "w1", "rm /run/fill")
+        try rig.waitFor(1, "conclave status --check")
     }
 }

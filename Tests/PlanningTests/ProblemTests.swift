@@ -18,6 +18,13 @@ struct ProblemTests {
         return seen
     }
 
+    @Test func `a manager that can't be reached is listed once`() {
+        var status = ClusterStatus()
+        status.members = [MemberStatus { $0.leader = true }, MemberStatus { $0.name = "m2" }]
+        status.addProblems(status.managerProblems, acceptances: [])
+        #expect(status.problems.map(\.knownCode) == [.managerUnreachable])
+    }
+
     @Test(arguments: [UpdateOrder.stopFirst, .startFirst])
     func `an ordinary deploy, a drain and one restart are never a problem`(order: UpdateOrder) {
         var world = World(replicas: 3)

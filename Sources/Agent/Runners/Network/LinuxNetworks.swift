@@ -184,12 +184,19 @@ package final class LinuxNetworks: TaskNetworks {
         }
     }
 
+    /// Known before a write fails, so that an update stops no task whose successor could not be connected.
+    private var lackOfSpace: Fault? {
+        guard host.files.space(of: folder)?.free == 0 else { return nil }
+        return Fault(.networkFailed, text: "tasks can't be connected to networks: no space is left for \(folder)")
+    }
+
     private func finishPass(
         _ pass: NetworkPass, _ waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)], isLeaving: Bool
     ) {
         isPassing = false
         guard !isShut else { return }
         faults = pass.faults
+        if !faults.contains(where: { $0.reason == .networkFailed }), let full = lackOfSpace { faults.append(full) }
         describe { $0.problems = faults.map(\.text) }
         for (task, done) in waiting {
             let obstacle = tasks.first { $0.id == task }.flatMap(pass.obstacle)

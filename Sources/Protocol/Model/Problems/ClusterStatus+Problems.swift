@@ -10,7 +10,14 @@ extension ClusterStatus {
 
     /// Adds problems to the list, and fills `warnings` and `careful` from it.
     package mutating func addProblems(_ new: [Problem], acceptances: [Acceptance]) {
-        let marked = ((listsProblems ? recordedProblems : EarlierTexts.problems(in: self)) + new).map { problem in
+        // A leader lists the managers' problems itself, with their times.
+        let known =
+            listsProblems
+            ? recordedProblems
+            : EarlierTexts.problems(in: self).filter { old in
+                old.object == .cluster || !new.contains { $0.code == old.code && $0.object == old.object }
+            }
+        let marked = (known + new).map { problem in
             var problem = problem
             problem.accepted = problem.accepted || acceptances.contains { $0.covers(problem.code, problem.object) }
             return problem
