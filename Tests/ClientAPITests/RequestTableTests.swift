@@ -70,7 +70,7 @@ import Wire
         let monitor = Origin.monitor(uid: 0, gid: 0)
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
-            "watch_events", "list_networks", "list_grants",
+            "watch_events", "list_networks", "list_grants", "list_volumes",
         ]
         #expect(try operations { isAllowed($0, monitor) } == expected)
         #expect(!isAllowed(Request { $0.operation = .configs("c") }, monitor))
@@ -80,7 +80,7 @@ import Wire
         let expected: Set = [
             "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
             "watch_events", "get_join_token", "create_backup", "get_unlock_key", "unlock_node", "preview_change",
-            "read_audit", "list_networks", "list_grants", "claim_folder", "unknown",
+            "read_audit", "list_networks", "list_grants", "list_volumes", "claim_folder", "unknown",
         ]
         #expect(try operations { !$0.isChange } == expected)
     }
@@ -96,7 +96,8 @@ import Wire
         let ofNetworks: Set = ["put_network", "delete_network", "convert_network", "list_networks"]
         #expect(
             try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest }
-                == ofNetworks.union(["list_grants", "delete_grant"]))
+                == ofNetworks.union(["list_grants", "delete_grant", "list_volumes", "change_volume", "roll_back_stack"])
+        )
         let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
         let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }
         let put = PutService { $0.spec = spec }

@@ -26,6 +26,13 @@ import Text
             container.answer(.done, .state("created")) == [.report(.failed(reason: "the container was never started"))])
     }
 
+    @Test(arguments: [404, 409])
+    func `a container that was pruned before its start is no failure of the task`(status: Int) {
+        let fault = Fault.pruned(.refused(status: status, "no"))
+        #expect(TestContainer.starting().answer(.refused(status)) == [.report(.failed(reason: fault))])
+        #expect(fault.reason.isOfNode)
+    }
+
     @Test func `a program that ended before it was found is reported as started and ended`() {
         let container = TestContainer.starting()
         container.answer(.done, .state("running"))

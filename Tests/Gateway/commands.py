@@ -94,6 +94,23 @@ class Commands(Case):
         for kind in ("service", "secret", "config", "network"):
             self.assertEqual(self.docker(f"{kind} ls -qf name=whole"), "")
 
+    def test_stack_rm_keeps_a_secret_that_the_last_deploy_called_external(self):
+        service = {"image": "centos", "command": "sleep 9999", "secrets": ["own"], "deploy": {"replicas": 0}}
+        for own in ({"file": str(self.hosts.write("own", "value"))}, {"external": True, "name": "left_own"}):
+            stack = {"version": "3.8", "services": {"app": service}, "secrets": {"own": own}}
+            self.docker("stack deploy -c - left", json.dumps(stack))
+        self.assertIn("secret left_own is kept, since", self.docker("stack rm left", code=1))
+        self.assertEqual(self.docker("service ls -qf name=left") + self.docker("network ls -qf name=left"), "")
+        self.docker("secret rm left_own")
+
+    def test_a_job_from_labels_is_not_scaled_and_lets_no_command_wait(self):
+        labels = "-l swarm.cronjob.enable=true -l 'swarm.cronjob.schedule=0 0 1 1 *' --restart-condition none"
+        self.docker(f"service create --name yearly --replicas 0 {labels} centos true")
+        self.assertIn("docker service update --force yearly", self.docker("service scale yearly=1", code=1))
+        self.docker("service update --env-add A=1 yearly")
+        self.docker(f"service create --name everywhere --mode global {labels} centos true")
+        self.docker("service rm yearly everywhere")
+
     def test_version_and_info(self):
         self.assertEqual(self.docker("version -f '{{.Server.APIVersion}} {{.Server.MinAPIVersion}}'"), "1.47 1.24")
         self.assertRegex(self.docker("info"), r"(?s)Swarm: active.*Is Manager: true.*Managers: 1\s+Nodes: 2")

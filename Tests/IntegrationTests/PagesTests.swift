@@ -85,3 +85,26 @@ struct GatewayPagesTests {
         try Tour.gateway.followPages(on: hosts)
     }
 }
+
+@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+struct VolumePagesTests {
+    @Test func `the page on volumes works, and what an engine or an image says counts`() throws {
+        let hosts = try ConsumerHosts("data", ["m1": "docker", "w1": "docker"])
+        defer { hosts.rig.tearDown() }
+        for host in [1, 2] { try hosts.must(host, "docker tag centos busybox") }
+        try Tour.data.followPages(on: hosts)
+
+        let settings = #"{"log-driver": "syslog", "log-opts": {"syslog-address": "udp://127.0.0.1:5514"}}"#
+        try hosts.must(1, "cat >~/engine/daemon.json", input: settings)
+        try hosts.controlEngine(1, "kill", "again")
+        try hosts.must(1, "docker commit -c 'HEALTHCHECK --interval=1s CMD true' $(docker create centos true) checked")
+        try hosts.waitFor(1, "conclave status --check")
+        try hosts.must(1, "conclave service create --name app --constraint node.role==manager --init checked sleep 1d")
+        #expect(
+            try hosts.must(1, "docker inspect -f '{{.HostConfig.LogConfig.Type}}' $(docker ps -q)").contains("syslog"))
+        try hosts.must(
+            1,
+            "setsid conclave-gateway --listen unix://$HOME/api.sock -H $CONCLAVE_HOST >~/gateway.log 2>&1 </dev/null &")
+        try hosts.waitFor(1, "docker -H unix://$HOME/api.sock ps | grep -F '(healthy)'")
+    }
+}

@@ -27,6 +27,7 @@ private struct Storm {
         isGlobal = seed % 3 == 0
         isTight = seed % 5 < 2
         for node in 1...5 as ClosedRange<UInt64> { ready(node, units: 3) }
+        if seed % 4 >= 2 { world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own })) }
         world.create(spec(replicas: 4))
     }
 
@@ -64,7 +65,9 @@ private struct Storm {
         case 7: update(.runs)
         case 8: update(.fails)
         case 9: world.elect(world.generator.next(), silence: 5000)
-        case 10 where world.store.service(World.service)?.canRollBack == true: world.rollBack()
+        case 10 where world.store.service(World.service)?.canRollBack == true:
+            // Refused while the previous spec has never worked.
+            world.run(.updateService(UpdateService { ($0.id, $0.rollback) = (World.service, true) }))
         case 11, 12: world.label(node, "zone", pick(2) == 0 ? "a" : nil)
         case 13: scale()
         case 14 where pick(4) == 0: remove()

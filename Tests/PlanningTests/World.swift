@@ -279,7 +279,11 @@ extension World {
             defer { check(since: earlier) }
             let before = store.index
             run(.changeTasks(plan.command))
-            precondition(store.changes(after: before)?.isEmpty == false, "a plan that changes nothing: \(plan.changes)")
+            // Watchers are not told of homes and proofs.
+            let isSilent = plan.changes.contains(where: \.recordsHomes) || plan.updates.contains(where: \.isProven)
+            precondition(
+                isSilent || store.changes(after: before)?.isEmpty == false,
+                "a plan that changes nothing: \(plan.changes)")
         }
         fatalError("the planner does not come to rest")
     }

@@ -44,6 +44,32 @@ import Wire
         }
     }
 
+    @Test func `the last version of a seed that has worked is never pruned`() throws {
+        var hand = hand
+        let id = try #require(hand.store.secret(named: "admin")).id
+        for number in 1...StoreLimits.versionsKept + 5 {
+            hand.run(
+                .updateSecret(UpdateSecret { ($0.id, $0.change) = (id, VersionChange()) }), sealed: [9, UInt8(number)])
+        }
+        #expect(hand.store.secrets[id]?.versions.map(\.number).prefix(2) == [1, 7])
+        let at = ApplyContext(index: hand.store.index.next, time: .zero, sealed: Bytes(), level: FeatureLevel.own)
+        hand.store.rotationRules.noteWorkingSeeds(
+            of: try #require(hand.store.secret(named: "db")), begun: hand.store.index, at)
+        #expect(hand.store.secrets[id]?.workingSeedVersion == 16)
+    }
+
+    @Test func `no hint leads to generating a seed, and a schedule on one is a problem`() throws {
+        var (hand, admin) = (hand, try #require(hand.store.secret(named: "admin")))
+        let rotate = UpdateSecret { ($0.id, $0.change) = (admin.id, VersionChange { $0.rotate = true }) }
+        #expect(
+            hand.run(.updateSecret(rotate)).failure?.advice.hasPrefix("it is the login of db: change it on the server")
+                == true)
+        admin.spec?.rotation = RotationSpec { $0.schedule = "30d" }
+        admin.rotation = RotationStatus { ($0.recipe, $0.next) = ("password", Timestamp(seconds: 1 << 31)) }
+        hand.store.putSilently(admin)
+        #expect(ProblemFinder(hand.store, at: .zero).rotationProblems.map(\.knownCode) == [.seedScheduled])
+    }
+
     @Test func `a restored credential has a warning`() throws {
         var (store, secret) = (hand.store, try #require(hand.store.secret(named: "db")))
         secret.versions = [StoredVersion { ($0.number, $0.obtained) = (1, Obtained { $0.handle = "user" }) }]

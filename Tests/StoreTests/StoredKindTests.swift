@@ -92,7 +92,9 @@ import Wire
         hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
         let network = CreateNetwork { ($0.id, $0.spec) = (NetworkID(high: 5, low: 1), NetworkSpec { $0.name = "n" }) }
         hand.run(.createNetwork(network))
-        let store = hand.store
+        var store = hand.store
+        store.putSilently(VolumeHome { ($0.volume, $0.service) = ("data", "db") })
+        store.putSilently(DeployedChange { ($0.stack, $0.spec) = ("shop", hand.spec("db")) })
         let records = try Self.records(of: store)
         #expect(Set(records.map(\.kind)) == Set(SavedKind.allCases))
         var loader = StoreLoader()

@@ -56,6 +56,12 @@ private let fits: [Table.Fit] = [.cut(12), .keepingEnd(8), .cut(8), .cut(8), .cu
     }
 }
 
+@Test func `a dispensable column is left out before a date is cut`() {
+    var table = Table(["CREATED", "NEXT"])
+    table.append(["2 days ago", "2027-01-30"])
+    #expect(table.text(fitting: 16, [.dispensable, .cut(20)]) == "NEXT\n2027-01-30\n")
+}
+
 @Test func `a name is cut last, and keeps its number`() {
     var table = Table(["NAME", "STATE"])
     table.append(["shop_frontend.12", "Running 5 seconds ago"])

@@ -376,7 +376,7 @@ import Wire
         #expect(bench.step(bench.assignment(1, .complete, [change] + assigning(task))).names.contains("prepare"))
         task.id = TaskID(high: 5, low: 2)
         #expect(bench.step(bench.assignment(2, .incremental, assigning(task))).names.contains("prepare"))
-        task.id = TaskID(high: 5, low: 3)
+        (task.id, task.slot) = (TaskID(high: 5, low: 3), 3)
         #expect(!bench.step(bench.assignment(1, .complete, assigning(task))).names.contains("prepare"))
         #expect(bench.step(bench.assignment(2, .incremental, [change])).names.contains("prepare"))
     }

@@ -40,6 +40,7 @@ package struct ContainerReader {
         }
         seen.crash = state.ranOutOfMemory ? "ran out of memory" : ContainerEvent.crash(state.exitCode, mayBeStop: true)
         seen.isPassing = state.isPassing
+        seen.isJob = answer["Config"]?["Labels"]?["com.docker.compose.oneoff"]?.string?.lowercased() == "true"
         seen.restarts = answer["RestartCount"]?.integer ?? 0
         seen.usesInit = answer["HostConfig"]?["Init"]?.bool == true
         if let check = answer["Config"]?["Healthcheck"].flatMap({ HealthCheck(dockerJSON: $0) }), check.isOn {

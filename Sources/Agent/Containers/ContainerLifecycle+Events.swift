@@ -100,6 +100,8 @@ extension ContainerLifecycle {
 
     package enum PreparationFailure: Error, Equatable {
         case engine(EngineError)
+        /// The container or a network was removed while the container was being connected.
+        case pruned(EngineError)
         case recordNotWritten
         /// The task was cleaned up before it was ready.
         case abandoned

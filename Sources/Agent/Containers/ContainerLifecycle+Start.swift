@@ -53,6 +53,7 @@ extension ContainerLifecycle {
         // An engine that did not answer may have started the container.
         case (.requesting, .success), (.requesting, .failure(.unreachable)), (.awaitingEngine, _):
             return beginPoll(at: now)
+        case (.requesting, .failure(let error)) where error.isRemoved: return reportFailure(.pruned(error))
         case (.requesting, .failure(let error)):
             state = .over
             return [.reportRefusedStart("\(error)")]

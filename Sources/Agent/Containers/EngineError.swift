@@ -12,6 +12,8 @@ package enum EngineError: Error, Equatable {
     /// The HTTP status of a refusal; `nil` for other errors.
     package var status: Int? { if case .refused(let status, _) = self { status } else { nil } }
     package var isMissing: Bool { status == 404 }
+    /// For a request about a new container: whether it, or its network, is gone or marked for removal.
+    var isRemoved: Bool { isMissing || status == 409 }
 
     /// Whether another container has the name. Podman 4 has no status of its own for that.
     var isNameTaken: Bool { status == 409 || status == 500 && description.contains("name is already in use") }
@@ -39,6 +41,12 @@ extension Fault {
     /// An engine's words about a container's start or end, which may quote the command line.
     package init(engineSays words: String, as text: String) {
         self.init(EngineError.refused(status: 500, words).reason, text: text, output: ProgramOutput(words))
+    }
+
+    package static func pruned(_ error: EngineError) -> Fault {
+        Fault(
+            .pruned, text: "the container or its network was removed before it started",
+            output: ProgramOutput("\(error)"))
     }
 
     /// With Swarm's text.

@@ -12,6 +12,7 @@ package enum EngineRequest: Equatable, Sendable {
     /// An existing volume of that name is left unchanged.
     case createVolume(Mount)
 
+    case listVolumes
     /// The containers that have `label`, given as `name=value`, in any state.
     case listContainers(label: String)
     /// The containers in a network, started or not.

@@ -57,6 +57,7 @@ struct LaunchPlan: Sendable {
         launch.limits = limits(task)
         launch.networks = task.networks
         launch.stopSignal = stopSignal
+        launch.usesEngineLogs = task.firstLevel >= FeatureLevel.engineLogs && launch.spec.logging == nil
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs
         launch.stateDirectory = options.folder(of: task.id)

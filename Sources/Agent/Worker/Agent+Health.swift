@@ -21,6 +21,7 @@ extension Agent {
             return setTaskState(id, .running, "started")
         }
         tasks[id]?.health = HealthWatch(check, started: now, isHealthy: isHealthy)
+        tasks[id]?.status.health = check.outline
         watched.append(id)
         if isHealthy {
             setTaskState(id, .running, "started")

@@ -86,6 +86,10 @@ extension Agent {
         switch held.phase {
         case .accepted:
             guard siblings(of: held).allSatisfy({ $0.phase == .cleaned || $0.phase == .accepted }) else { return }
+            guard !awaitsPredecessor(held) else {
+                if held.status.reason != .awaitsPredecessor { setTaskState(id, .accepted, "", .awaitsPredecessor) }
+                return
+            }
             let credentials = held.registry.flatMap {
                 held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
             }
@@ -124,8 +128,10 @@ extension Agent {
         switch held.phase {
         case .starting, .running:
             tasks[id]?.isStopping = true
+            ending.insert(id)
             stopProgram(id, drain: held.complaint == nil ? drain : .zero, at: now, &effects)
         case .preparing:
+            ending.insert(id)
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
         case .accepted, .ready:
             tasks[id]?.isStopping = true
@@ -172,6 +178,7 @@ extension Agent {
             tasks[id]?.phase = .cleaned
             if held.isRemoved { forgetTask(id, &effects) }
             for next in siblings(of: held) { advanceTask(next.task.id, at: now, &effects) }
+            releaseSuccessors(of: id, at: now, &effects)
         }
     }
 
@@ -211,6 +218,7 @@ extension Agent {
 
     private mutating func cleanUpTask(_ id: TaskID, _ effects: inout [Effect]) {
         tasks[id]?.phase = .cleaning
+        ending.insert(id)
         watched.removeAll { $0 == id }
         tasks[id]?.dropAllValues()
         tasks[id]?.change = nil

@@ -164,6 +164,8 @@ package struct Agent {
     var configs: [ConfigKey: Bytes] = [:]
     /// The running tasks that have a health check, in the order in which they started.
     var watched: [TaskID] = []
+    /// The tasks that were told to stop, or have ended, and are not cleaned up yet.
+    var ending: Set<TaskID> = []
 
     /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.
     var leaving: [LeavingTask] = []

@@ -9,11 +9,13 @@ extension Table {
         case keepingEnd(Int)
         /// Cells are never cut: they move below their rows, on as many lines as they need.
         case below
+        /// The column is left out before any cell is cut.
+        case dispensable
 
         fileprivate var least: Int {
             switch self {
             case .cut(let least), .keepingEnd(let least): least
-            case .below: .max
+            case .below, .dispensable: .max
             }
         }
     }
@@ -24,7 +26,8 @@ extension Table {
     /// The table for a terminal of `width` columns, so that no line wraps; the same as `text` if that fits.
     ///
     /// Steps, only as far as needed: shorten headings to their first word, narrow the gaps and drop empty columns; move
-    /// cells below their rows; cut cells, from the last column to the first and names last; cut whole lines.
+    /// cells below their rows; leave dispensable columns out; cut cells, from the last column to the first and names
+    /// last; cut whole lines.
     package func text(fitting width: Int, _ fits: [Fit]) -> String {
         precondition(fits.count == header.count, "\(fits.count) fits for \(header.count) columns")
         let text = text
@@ -35,6 +38,7 @@ extension Table {
         func excess() -> Int { kept.map { widths[$0] + Self.narrowGap }.reduce(-Self.narrowGap, +) - width }
         let moved = excess() > 0 ? kept.filter { fits[$0] == .below } : []
         kept.removeAll(where: moved.contains)
+        while excess() > 0, let last = kept.lastIndex(where: { fits[$0] == .dispensable }) { kept.remove(at: last) }
         let names = kept.filter { if case .keepingEnd = fits[$0] { true } else { false } }
         for column in kept.reversed().filter({ !names.contains($0) }) + names {
             widths[column] -= max(0, min(excess(), widths[column] - fits[column].least))

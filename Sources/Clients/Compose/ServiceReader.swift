@@ -43,6 +43,7 @@ struct ServiceReader {
         readDeploy(&spec, &task)
         task.dockerAPI = readDockerAPI(label: spec.labels[DockerAPILevel.label])
         spec.labels[StackLabel.namespace] = context.stack
+        readVolumePolicy(&spec.labels)
         warnOfGatewayLabels(spec.labels)
         spec.task = task
         noteIgnoredKeys()
@@ -52,7 +53,7 @@ struct ServiceReader {
     }
 
     private func warnOfGatewayLabels(_ labels: StringMap) {
-        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain"]
+        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label]
         for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
             report.warning(
                 section.mark(of: "deploy"),
@@ -245,6 +246,15 @@ struct ServiceReader {
                 "\(section.path): write \(key) as one key of the service")
         }
         return level ?? label.flatMap(DockerAPILevel.init(word:)) ?? .unspecified
+    }
+
+    private mutating func readVolumePolicy(_ labels: inout StringMap) {
+        let key = "x-conclave-volume-policy"
+        guard let policy = section.choice(key, ["wait": VolumePolicy.wait, "move": .move]) else { return }
+        if let label = labels[VolumePolicy.label], label != policy.rawValue {
+            report.error(section.mark(of: key), "\(section.name(key)) contradicts the label \(VolumePolicy.label)")
+        }
+        labels[VolumePolicy.label] = policy.rawValue
     }
 
     /// Reads the task policies for which compose files have no key.

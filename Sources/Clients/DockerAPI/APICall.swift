@@ -54,6 +54,8 @@ package final class APICall {
     let request: APIRequest
     let scope: Scope
     let host: HostInfo
+    /// The deploy of a stack that the request is a part of.
+    package var deploy: StackDeploys.Deploy?
     /// The time that has gone in pauses.
     private(set) var waited = Duration.zero
     /// Found by its name after a pause, since an ID takes a list of all tasks.

@@ -34,7 +34,7 @@ struct TaskContainer {
     var exitCode: Int32 { status.exitCode ?? 0 }
     private var state: String { isRunning ? "running" : task.hasEnded ? "exited" : "created" }
     private var health: String {
-        guard isRunning, let test = program.health?.test.first, test != "NONE" else { return "none" }
+        guard isRunning, let test = (status.health ?? program.health)?.test.first, test != "NONE" else { return "none" }
         return status.state == .running ? "healthy" : "starting"
     }
     private var image: String { spec.container?.image ?? "" }

@@ -7,11 +7,13 @@ package struct EngineInfo: Sendable {
     package var rootOwner: (uid: UInt32, gid: UInt32) = (0, 0)
     /// The folder in which Podman keeps the manifests of its images.
     package var imagesFolder: String
+    package var logDriver: String
 
     package init(dockerJSON answer: JSON) {
         let options = (answer["SecurityOptions"]?.array ?? []).compactMap { $0.string }
         let root = answer["DockerRootDir"]?.string ?? ""
         isRootless = options.contains("name=rootless") || answer["Rootless"]?.bool == true
+        logDriver = answer["LoggingDriver"]?.string ?? ""
         imagesFolder = "\(root)/\(answer["Driver"]?.string ?? "")-images"
         // Docker tells its map only in the name of its folder: /var/lib/docker/165536.165536.
         let numbers = (root.split(separator: "/").last ?? "").split(separator: ".").compactMap { UInt32($0) }

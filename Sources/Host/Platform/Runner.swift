@@ -23,6 +23,8 @@ package struct TaskLaunch: Equatable, Sendable {
     package var networks: [TaskNetwork] = []
     /// The path of the namespace that a host program joins; `nil`: it stays in the host's.
     package var networkNamespace: String?
+    /// Whether the container gets its engine's log driver, since its service is new enough and names none.
+    package var usesEngineLogs = false
     /// The signal that asks the task to stop.
     package var stopSignal: Int32 = 15
     /// The task's own file system in memory on the host; its directory is seen at `/run/secrets`.
@@ -118,12 +120,14 @@ package protocol Runner: AnyObject {
     var fault: Fault? { get }
     /// The features that this host has or lacks, for the node's attributes, sorted: ("cgroup", "v1").
     var attributes: [(name: String, value: String)] { get }
+    /// The named volumes of the runner's engine; `nil`: it has none, or has not listed them yet.
+    var volumes: NodeVolumes? { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
     var showsStaged: Bool { get }
     /// The host's IDs of user 0 and group 0 in a new task.
     var rootOwner: (uid: UInt32, gid: UInt32) { get }
     /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
-    /// calls `changed` whenever `unavailable` changes.
+    /// calls `changed` whenever `unavailable` or `volumes` changes.
     func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void)
     /// Makes the task ready to start: image, control group, checks. Fails with a readable reason.
     ///
@@ -162,6 +166,7 @@ package protocol Runner: AnyObject {
 
 extension Runner {
     package var fault: Fault? { nil }
+    package var volumes: NodeVolumes? { nil }
 
     package var showsStaged: Bool { false }
 

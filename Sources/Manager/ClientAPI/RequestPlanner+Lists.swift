@@ -20,6 +20,7 @@ extension RequestPlanner {
         case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
         case .listGrants(let list): reply.result = .services(try listGrants(list, &page, observed))
         case .listNetworks(let list): reply.result = .networks(try listNetworks(list, &page))
+        case .listVolumes(let list): reply.result = .volumes(try listVolumes(list, &page))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         default: throw Failure(.unimplemented, "this manager does not support that request")
         }

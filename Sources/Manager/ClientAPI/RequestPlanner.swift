@@ -134,6 +134,10 @@ extension RequestPlanner {
                 $0.set = deploy.set
             }
             return Planned(command: .publishStack(command))
+        case .rollBackStack(let rollback):
+            return Planned(
+                command: .undoDeploy(UndoDeploy { ($0.stack, $0.rollout) = (rollback.stack, rollback.rollout) }))
+        case .changeVolume(let change): return try plan(change)
         case .changeNode(let change): return try plan(change)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
         case .changeCluster(let change):
@@ -147,7 +151,7 @@ extension RequestPlanner {
         case .listGrants,
             .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, .claimFolder, .listRollouts, .listNetworks, .readAudit, nil:
+            .unlockNode, .claimFolder, .listRollouts, .listNetworks, .listVolumes, .readAudit, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }

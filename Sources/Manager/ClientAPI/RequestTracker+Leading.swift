@@ -132,7 +132,10 @@ extension RequestTracker {
         guard asked.isProposed else { return }
         switch result {
         case .success(let applied):
-            let warning = Caveats(view.store).text(of: applied.changes)
+            var warning = Caveats(view.store).text(of: applied.changes)
+            if case .rollBackStack(let rollback)? = asked.request.operation {
+                warning += "\n" + Caveats(view.store).text(afterRollbackOf: rollback.stack)
+            }
             answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
         case .failure(let failure) where failure.code == .unavailable: failRequest(asked, failure.namingFullDisks(view))

@@ -8,7 +8,9 @@ enum FaultyNodes {
         var failures: [NodeID: Int] = [:]
         for past in view.store.tasks(of: task.serviceID) where isRecentFailure(past, view) {
             // A node's own failure counts fully, for any spec. Otherwise another spec may do better.
-            if past.status?.nodeFault != nil { failures[past.nodeID, default: 0] += PlanLimits.faults }
+            if let fault = past.status?.nodeFault, fault.reason != .pruned {
+                failures[past.nodeID, default: 0] += PlanLimits.faults
+            }
             if past.serviceRevision == task.serviceRevision { failures[past.nodeID, default: 0] += 1 }
         }
         return Set(failures.filter { $0.value >= PlanLimits.faults }.keys)

@@ -12,6 +12,11 @@ import Wire
 ///
 /// The positions of a replicated service are slots, numbered from 1; those of a global one are the nodes that suit it.
 struct Orchestrator {
+    struct Displacement {
+        /// `nil`: nothing has failed.
+        var reason: Fault?
+    }
+
     let view: PlanView
     let history: Int
     let crowdedOut: Set<TaskID>
@@ -27,6 +32,8 @@ struct Orchestrator {
     var folderRooms: [NodeID: FolderRoom] = [:]
     /// Whether any service can discover the cluster; `nil`: this plan has not needed to know.
     var hasProxy: Bool?
+    /// The tasks that must leave their node but serve on for now.
+    private(set) var displaced: [TaskID: Displacement] = [:]
 
     /// - Parameter crowdedOut: tasks for which their node no longer has room.
     init(_ view: PlanView, crowdedOut: Set<TaskID>, generator: any RandomNumberGenerator & Sendable) {
@@ -66,9 +73,12 @@ struct Orchestrator {
         guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
         for position in wanted {
             guard !plan.isFull else { return false }
+            if !displaced.isEmpty { replaceDisplacedTasks(&positions[position, default: Occupied(position)], service) }
             fillPosition(&positions[position, default: Occupied(position)], service, supervisor)
         }
-        return advanceUpdate(wanted.compactMap { positions[$0] }, service, supervisor)
+        let filled = wanted.compactMap { positions[$0] }
+        recordHomes(filled, service)
+        return advanceUpdate(filled, service, supervisor)
     }
 
     /// Clears a removed service: removes its ended tasks, and orphans those on lost nodes. Apply asked all of them to
@@ -100,7 +110,7 @@ extension Orchestrator {
             guard !plan.isFull else { return nil }
             var task = row.value
             plan.lookedTasks += 1
-            if !task.hasEnded { evictIfNeeded(&task, spec, constraints) }
+            if !task.hasEnded { evictIfNeeded(&task, service, spec, constraints) }
             if task.isActive, mustStop(task) { stopTask(&task) }
             let position = Position(task)
             positions[position, default: Occupied(position)].addTask(task)
@@ -110,16 +120,16 @@ extension Orchestrator {
 
     /// Decides whether a task that has not ended may stay.
     private mutating func evictIfNeeded(
-        _ task: inout StoredTask, _ spec: TaskSpec, _ constraints: [Constraint]
+        _ task: inout StoredTask, _ service: Service, _ spec: TaskSpec, _ constraints: [Constraint]
     ) {
         switch view.loss(task) {
         case .gone: return orphan(&task)
-        case .drained: return stopTask(&task)
+        case .drained: return displace(&task, service)
         case nil: break
         }
         guard task.desired <= .running, let node = view.store.sharedNode(task.nodeID) else { return }
         if ConstraintEnforcer.violates(task, constraints, of: spec, on: node.value) || crowdedOut.contains(task.id) {
-            return stopTask(&task, because: Fault(text: ConstraintEnforcer.reason))
+            return displace(&task, service, because: Fault(text: ConstraintEnforcer.reason))
         }
         switch TimeLimits.checkTimeLimit(task, view) {
         case .overrun(let text):
@@ -127,6 +137,11 @@ extension Orchestrator {
         case .inTime(let end): plan.wake(at: end)
         case nil: break
         }
+    }
+
+    private mutating func displace(_ task: inout StoredTask, _ service: Service, because reason: Fault? = nil) {
+        guard mayAwaitSuccessor(task, service) else { return stopTask(&task, because: reason) }
+        displaced[task.id] = Displacement(reason: reason)
     }
 }
 
@@ -152,7 +167,9 @@ extension Orchestrator {
             return (wanted.filter { positions[$0]?.active.isEmpty != false }, Set(positions.keys).subtracting(wanted))
         }
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
-        guard held.count <= count else { return ([], Set(surplusSlots(held, held.count - count).map(\.position))) }
+        guard held.count <= count else {
+            return ([], Set(surplusSlots(held, held.count - count, service).map(\.position)))
+        }
         let free = (1...).lazy.map { Position(slot: $0) }.filter { [positions] in
             positions[$0].map { $0.isLeaving && $0.isVacant } ?? true
         }
@@ -163,7 +180,7 @@ extension Orchestrator {
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
         var held = positions.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
         if held.count > count {
-            let surplus = surplusSlots(held, held.count - count)
+            let surplus = surplusSlots(held, held.count - count, service)
             for occupied in surplus {
                 guard !plan.isFull else { return nil }
                 vacatePosition(occupied, &positions)
@@ -182,6 +199,9 @@ extension Orchestrator {
                 // The slot counts as new: its earlier tasks are ignored.
                 positions[next] = Occupied(next)
                 wanted.append(next)
+            } else if occupied?.isLeaving == true, hasSlotVolumes(service) {
+                // Another number would mean other volumes, so the slot waits until its last task has ended.
+                wanted.append(next)
             }
             next.slot += 1
         }
@@ -191,7 +211,8 @@ extension Orchestrator {
 
     /// The `count` slots to remove: first those without a running task, then those on the nodes that run the most tasks
     /// of this service.
-    private func surplusSlots(_ held: [Occupied], _ count: Int) -> [Occupied] {
+    private func surplusSlots(_ held: [Occupied], _ count: Int, _ service: Service) -> [Occupied] {
+        if let chosen = surplusSlotsByVolumes(held, count, service) { return chosen }
         var surplus: [Occupied] = []
         var running: [NodeID: [Occupied]] = [:]
         for occupied in held {
@@ -289,7 +310,7 @@ extension Orchestrator {
     private mutating func advanceUpdate(
         _ positions: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor
     ) -> Bool {
-        let doubled = positions.filter { $0.active.count > 1 }
+        let doubled = positions.filter { $0.active.count > 1 && !$0.active.contains { displaced[$0.id] != nil } }
         let positions = positions.filter { occupied in
             occupied.position.slot > 0
                 || view.store.sharedNode(occupied.position.node)?.value.spec?.availability != .pause
@@ -301,9 +322,11 @@ extension Orchestrator {
             stopExtraTasks(occupied, supervisor, isOnTrial: decision.isOnTrial)
         }
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
-        if decision.awaitsTasks { awaitsTasks = true }
-        if let wake = decision.batches.wakeAt { plan.wake(at: wake) }
-        if let progress = decision.progress { plan.updates.append(progress) }
+        if decision.awaitsTasks || service.isUnproven { awaitsTasks = true }
+        var batches = decision.batches
+        let proof = decision.progress == nil ? supervisor.proveSpec(positions, &batches) : nil
+        if let wake = batches.wakeAt { plan.wake(at: wake) }
+        if let progress = decision.progress ?? proof { plan.updates.append(progress) }
         if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil {
             retryNewTasks(positions, service, supervisor)
         }
@@ -367,9 +390,9 @@ extension Orchestrator {
         occupied.active.append(task)
     }
 
-    mutating func stopTask(_ task: StoredTask) {
+    mutating func stopTask(_ task: StoredTask, because reason: Fault? = nil) {
         var task = task
-        stopTask(&task)
+        stopTask(&task, because: reason)
     }
 
     /// - Parameter reason: kept in the task's status; `nil`: nothing has failed.

@@ -34,6 +34,10 @@ package enum PlanLimits {
     package static let startingMilliseconds: UInt64 = 60_000
     /// How long an update waits for a task to end, in addition to its grace period.
     package static let stoppingMilliseconds: UInt64 = 60_000
+    /// How long a node that has returned may take to stop an orphan, in addition to the task's grace period.
+    static let orphanMilliseconds: UInt64 = 3000
+    /// How long a start-first task stays on a drained node while its successor starts.
+    package static let displacedMilliseconds: UInt64 = 300_000
     /// How long a task serves on for a proxy that polls: Traefik's 15 s, its throttle of 2 s, and time for a round.
     static let drainMilliseconds: UInt64 = 20_000
     /// The same for Caddy, which polls every 30 s.

@@ -29,6 +29,9 @@ package struct Planner: Sendable {
     private var crowdedOut: Set<TaskID> = []
     /// Tasks that have no node yet.
     private var waiting = WaitingTasks()
+    private var leaving = LeavingTasks()
+    /// The level at the last plan: a higher one may ask for more of any service.
+    private var level: UInt32 = 0
     /// The service that the last plan had no time for: the next plan starts there, so that each service gets its turn.
     private var resumeAt = ServiceID.none
 
@@ -112,8 +115,8 @@ package struct Planner: Sendable {
 
 extension Planner {
     private mutating func noticeStoreChanges(_ store: ReplicatedStore) {
-        defer { seen = store.index }
-        guard let seen, let changes = store.changes(after: seen) else { return noticeAll(store) }
+        defer { (seen, level) = (store.index, store.level) }
+        guard let seen, level == store.level, let changes = store.changes(after: seen) else { return noticeAll(store) }
         rolloutWaits.dropConcerned(by: changes)
         var isGlobalDue = false
         for change in changes {
@@ -161,6 +164,7 @@ extension Planner {
     private mutating func noticeAll(_ store: ReplicatedStore) {
         loads = NodeLoads()
         waiting = WaitingTasks()
+        leaving = LeavingTasks()
         wakes = [:]
         rolloutWaits = [:]
         watched = []
@@ -181,6 +185,7 @@ extension Planner {
         loads.recordTask(id, task)
         if task.map({ $0.hasEnded || $0.desired > .running }) ?? true { crowdedOut.remove(id) }
         waiting.recordTask(id, task)
+        leaving.recordTask(id, task)
     }
 
     private mutating func noticeObservations(
@@ -207,7 +212,7 @@ extension Planner {
         guard !waiting.isEmpty || !orchestrator.created.isEmpty else { return }
         var stopped: Set<TaskID> = []
         for change in plan.changes where change.desired > .running { stopped.insert(change.id) }
-        var scheduler = Scheduler(view, loads)
+        var scheduler = Scheduler(view, loads, leaving, created: orchestrator.created)
         func workItem(_ task: StoredTask) -> WorkItem { view.store.workItem(.planning, for: task.serviceID) }
         let stored = waiting.candidates { id in
             view.store.task(id).flatMap { task in

@@ -26,13 +26,15 @@ struct Refusals: Error {
         return Fault(sortedFaults.first?.key ?? (lacksEngine ? .noContainerRunner : .unspecified), text: explanation)
     }
 
-    var explanation: String {
+    var explanation: String { reasons.isEmpty ? "no suitable node" : "no suitable node (\(reasons))" }
+
+    var reasons: String {
         let reasons = Reason.allCases.filter { counts[$0] != nil }
             .sorted { (counts[$1] ?? 0, $0.rawValue) < (counts[$0] ?? 0, $1.rawValue) }
         let sentences =
             sortedFaults.map(sentence) + reasons.map { sentence($0, counts[$0] ?? 0) }
             + obstacles.sorted { $0.key < $1.key }.prefix(3).map { "on \($1) node\($1 == 1 ? "" : "s"): \($0)" }
-        return sentences.isEmpty ? "no suitable node" : "no suitable node (\(sentences.joined(separator: "; ")))"
+        return sentences.joined(separator: "; ")
     }
 
     private func sentence(_ fault: FaultReason, _ count: Int) -> String {

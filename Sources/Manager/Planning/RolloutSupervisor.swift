@@ -389,8 +389,3 @@ struct RolloutSupervisor {
         }
     }
 }
-
-extension StoredTask {
-    /// Whether the task is meant to run, and has a node.
-    var isPlaced: Bool { isActive && nodeID != .none }
-}

@@ -4,8 +4,10 @@ import Wire
 
 /// Decides where tasks run: on the lowest-ranking node among those that suit a task.
 ///
-/// The rank: a node on which the service failed often comes last; then the branch of the spread preferences with the
-/// fewest tasks of the service; then the node with the fewest tasks of the service, the fewest in all, the lowest ID.
+/// A task goes where its data is (`DataAffinity`), and waits for the programs that it replaces. Otherwise the rank
+/// decides: a node on which the service failed often comes last; then the branch of the spread preferences with the
+/// fewest tasks of the service; then the node with the fewest tasks of the service, with some of its data, with the
+/// fewest tasks in all, the lowest ID.
 /// A task that was assigned is never moved.
 struct Scheduler {
     private let view: PlanView
@@ -17,8 +19,17 @@ struct Scheduler {
     /// How many tasks were placed so far, by service and node.
     private var placed: [ServiceID: [NodeID: Int]] = [:]
     private var groups: [SchedulingGroup.Key: SchedulingGroup] = [:]
+    private let leaving: LeavingTasks
+    /// The slots for which the plan creates a task.
+    private var renewed: [ServiceID: Set<UInt64>] = [:]
+    private var slots: [ServiceID: ServiceSlots] = [:]
+    /// The homes of volumes whose tasks were placed so far.
+    private var claimed: [String: Node] = [:]
+    private var faultyNodes: [SchedulingGroup.Key: Set<NodeID>] = [:]
 
-    init(_ view: PlanView, _ loads: NodeLoads) {
+    init(_ view: PlanView, _ loads: NodeLoads, _ leaving: LeavingTasks = LeavingTasks(), created: [StoredTask] = []) {
+        self.leaving = leaving
+        for task in created { renewed[task.serviceID, default: []].insert(task.slot) }
         self.view = view
         self.loads = loads
         nodes = view.store.allNodes
@@ -31,24 +42,105 @@ struct Scheduler {
         guard task.startAfter <= view.time || view.isAhead(task.meta?.created ?? .zero) else {
             return plan.wake(at: task.startAfter)
         }
-        let key = SchedulingGroup.Key(task)
-        // Taken out while it changes, so that it is not copied.
-        var group =
-            groups.removeValue(forKey: key)
-            ?? SchedulingGroup(
-                task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task), in: view.store)
-        switch group.chooseCandidate(task, nodes, taken) {
-        case .success(let choice):
-            group.countPlacement(choice)
-            let node = group.node(choice)
+        let service =
+            view.store.level >= FeatureLevel.volumes && task.slot > 0 ? view.store.service(task.serviceID) : nil
+        var affinity = DataAffinity()
+        if let service, task.spec?.program?.mounts.isEmpty == false {
+            affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
+        }
+        var choice: Result<Int, Obstacle>?
+        if let service, service.kind == .service, service.spec?.startsFirst == false {
+            choice = followEarlierPrograms(task, service, affinity.demand, &plan)
+        }
+        switch choice ?? chooseNode(for: task, affinity) {
+        case .success(let node):
             checkPlacement(of: task, on: node)
             taken[node].addTask(task)
             placed[task.serviceID, default: [:]][nodes[node].id, default: 0] += 1
+            let id = nodes[node].id
+            if task.slot > 0 { slots[task.serviceID]?.countPlacement(on: id) }
+            groups[SchedulingGroup.Key(task)]?.countPlacement(on: node)
+            for volume in affinity.ownVolumes { claimed[volume] = nodes[node] }
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
-        case .failure(let refusals):
-            explainPending(refusals.fault, task, &plan)
+        case .failure(let obstacle):
+            explainPending(obstacle.fault, task, &plan)
         }
-        groups[key] = group
+    }
+
+    /// Why a task gets no node now.
+    private struct Obstacle: Error {
+        /// `nil`: it only waits for an earlier program to end.
+        var fault: Fault?
+    }
+
+    /// Keeps a stop-first task from running beside a program that it replaces; `nil`: there is none.
+    private mutating func followEarlierPrograms(
+        _ task: StoredTask, _ service: Service, _ demand: VolumeFinder.Demand, _ plan: inout Plan
+    ) -> Result<Int, Obstacle>? {
+        if case .blocked = demand { return nil }
+        if leaving.holdsBack(task, of: service, beside: counts(of: task).values.reduce(0, +)) {
+            return .failure(Obstacle())
+        }
+        // A node that has returned stops its orphans unseen. Only its own agent knows when they have ended.
+        let slots = slots(of: task)
+        let stopping = (slots.orphans[task.slot] ?? []).compactMap { row in
+            stopEnd(ofOrphan: row.value).map { (row.value, $0) }
+        }
+        guard let end = stopping.map(\.1).max() else { return nil }
+        let orphan = stopping[0].0
+        var mayFollow = stopping.count == 1 && orphan.id == slots.lastPlaced[task.slot]?.value.id
+        if case .node(let home, _) = demand { mayFollow = stopping.allSatisfy { $0.0.nodeID == home.id } }
+        if mayFollow, case .success(let node) = tryNode(orphan.nodeID, for: task) { return .success(node) }
+        plan.wake(at: end)
+        return .failure(Obstacle())
+    }
+
+    /// Until when an orphan may still be stopping; `nil`: its node is away, or has been back for long enough.
+    private func stopEnd(ofOrphan orphan: StoredTask) -> Timestamp? {
+        guard let status = view.store.sharedNode(orphan.nodeID)?.value.status, status.state == .ready,
+            !view.isAhead(status.since)
+        else { return nil }
+        let end = status.since.adding(milliseconds: orphan.graceMilliseconds).adding(
+            milliseconds: PlanLimits.orphanMilliseconds)
+        return view.time < end ? end : nil
+    }
+
+    private mutating func chooseNode(for task: StoredTask, _ affinity: DataAffinity) -> Result<Int, Obstacle> {
+        switch affinity.demand {
+        case .blocked(let fault): return .failure(Obstacle(fault: fault))
+        case .node(let home, let volume):
+            return tryNode(home.id, for: task).mapError { refusals in
+                Obstacle(fault: VolumeFinder.refusal(by: home, of: volume, refusals.fault.reason, refusals.reasons))
+            }
+        case .none: break
+        }
+        for node in affinity.preferred where !faulty(for: task).contains(node) {
+            if case .success(let index) = tryNode(node, for: task) { return .success(index) }
+        }
+        let key = SchedulingGroup.Key(task)
+        // Taken out while it changes, so that it is not copied.
+        var group = groups.removeValue(forKey: key) ?? makeGroup(for: task, candidateRange(of: task.boundNode))
+        defer { groups[key] = group }
+        let familiar = Set(affinity.familiar.compactMap { nodeIndexes[$0] })
+        return group.chooseNode(task, nodes, taken, familiar: familiar).mapError { Obstacle(fault: $0.fault) }
+    }
+
+    private mutating func tryNode(_ node: NodeID, for task: StoredTask) -> Result<Int, Refusals> {
+        var group = makeGroup(for: task, candidateRange(of: node))
+        return group.chooseNode(task, nodes, taken)
+    }
+
+    private mutating func makeGroup(for task: StoredTask, _ range: Range<Int>) -> SchedulingGroup {
+        let staying = task.slot > 0 ? slots(of: task).staying : [:]
+        return SchedulingGroup(task, nodes, range, faulty(for: task), counts(of: task), staying, in: view.store)
+    }
+
+    private mutating func slots(of task: StoredTask) -> ServiceSlots {
+        let known =
+            slots[task.serviceID]
+            ?? ServiceSlots(of: task.serviceID, renewed: renewed[task.serviceID] ?? [], in: view.store)
+        slots[task.serviceID] = known
+        return known
     }
 
     /// Needed before tasks of an earlier spec are placed after those of a later one: a group counts only its own placements.
@@ -66,8 +158,9 @@ struct Scheduler {
 
     /// Whether no node takes a task, for the same reason that its status already gives.
     mutating func isStuck(_ task: StoredTask) -> Bool {
-        var group = SchedulingGroup(task, nodes, candidateRange(of: task), [], counts(of: task), in: view.store)
-        guard task.startAfter <= view.time, case .failure(let refusals) = group.chooseCandidate(task, nodes, taken)
+        var group = SchedulingGroup(
+            task, nodes, candidateRange(of: task.boundNode), [], counts(of: task), [:], in: view.store)
+        guard task.startAfter <= view.time, case .failure(let refusals) = group.chooseNode(task, nodes, taken)
         else {
             return false
         }
@@ -75,14 +168,18 @@ struct Scheduler {
     }
 
     /// The nodes to rank last for a task; empty if it has only one possible node.
-    private func faulty(for task: StoredTask) -> Set<NodeID> {
-        task.boundNode == .none && nodes.count > 1 ? FaultyNodes.findFaultyNodes(for: task, view) : []
+    private mutating func faulty(for task: StoredTask) -> Set<NodeID> {
+        guard task.boundNode == .none, nodes.count > 1 else { return [] }
+        let key = SchedulingGroup.Key(task)
+        let known = faultyNodes[key] ?? FaultyNodes.findFaultyNodes(for: task, view)
+        faultyNodes[key] = known
+        return known
     }
 
-    /// The indices of the candidate nodes: a global service's task has only one.
-    private mutating func candidateRange(of task: StoredTask) -> Range<Int> {
-        guard task.boundNode != .none else { return nodes.indices }
-        return nodeIndexes[task.boundNode].map { $0..<$0 + 1 } ?? 0..<0
+    /// The index of one node, or without one the indices of all.
+    private mutating func candidateRange(of node: NodeID) -> Range<Int> {
+        guard node != .none else { return nodes.indices }
+        return nodeIndexes[node].map { $0..<$0 + 1 } ?? 0..<0
     }
 
     /// The service's tasks per node, including those just placed for an earlier spec, whose tasks are placed first.
@@ -91,12 +188,14 @@ struct Scheduler {
         return loads.counts(of: task.serviceID).merging(placed[task.serviceID] ?? [:], uniquingKeysWith: +)
     }
 
-    private func explainPending(_ fault: Fault, _ task: StoredTask, _ plan: inout Plan) {
-        guard task.status?.error != fault.text.abridged else { return }
+    private func explainPending(_ fault: Fault?, _ task: StoredTask, _ plan: inout Plan) {
+        let message = fault == nil ? StatusReason.awaitsPredecessor.message : "pending task scheduling"
+        guard task.status?.error != fault?.text.abridged ?? "" || task.status?.message != message else { return }
         let status = TaskStatus {
             $0.state = .pending
             $0.since = task.status?.since ?? view.time
-            $0.message = "pending task scheduling"
+            $0.message = message
+            if fault == nil { $0.reason = .awaitsPredecessor }
             $0.fault = fault
         }
         plan.editChange(task.id) { $0.status = status }

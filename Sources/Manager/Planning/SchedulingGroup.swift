@@ -21,7 +21,9 @@ struct SchedulingGroup {
         /// An index into the scheduler's list of nodes.
         var node: Int
         var isFaulty: Bool
+        /// The tasks of the service that have not ended, and those of them that stay.
         var ofService: Int
+        var staying: Int
         /// Indices into `branchCounts`, one per level of the spread preferences.
         var branches: [Int]
     }
@@ -37,9 +39,10 @@ struct SchedulingGroup {
     /// - Parameters:
     ///   - indexes: the indices of the nodes to consider.
     ///   - counts: how many of the service's tasks each node has.
+    ///   - staying: how many of those count for the spread.
     init(
         _ task: StoredTask, _ nodes: [Node], _ indexes: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int],
-        in store: ReplicatedStore
+        _ staying: [NodeID: Int], in store: ReplicatedStore
     ) {
         let networks = task.spec.map(store.networks(of:)) ?? []
         refused.runner = task.spec?.runner ?? ""
@@ -65,7 +68,7 @@ struct SchedulingGroup {
                 refused.countFault(fault)
                 continue
             }
-            let ofService = counts[node.id] ?? 0
+            let (ofService, staying) = (counts[node.id] ?? 0, staying[node.id] ?? 0)
             var path: [String] = []
             let own = labels.map { label in
                 // Nodes without the label are a branch of their own.
@@ -73,11 +76,13 @@ struct SchedulingGroup {
                 let branch = branches[path] ?? branchCounts.count
                 if branch == branchCounts.count { branchCounts.append(0) }
                 branches[path] = branch
-                branchCounts[branch] += ofService
+                branchCounts[branch] += staying
                 return branch
             }
             candidates.append(
-                Candidate(node: index, isFaulty: faulty.contains(node.id), ofService: ofService, branches: own))
+                Candidate(
+                    node: index, isFaulty: faulty.contains(node.id), ofService: ofService, staying: staying,
+                    branches: own))
         }
     }
 
@@ -90,9 +95,11 @@ struct SchedulingGroup {
 
     // MARK: - Choosing
 
-    /// The index of the lowest-ranking candidate that has room for the task.
-    mutating func chooseCandidate(
-        _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load]
+    /// The index of the lowest-ranking node that has room for the task.
+    ///
+    /// - Parameter familiar: the indices of nodes that have some of the task's data.
+    mutating func chooseNode(
+        _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load], familiar: Set<Int> = []
     ) -> Result<Int, Refusals> {
         if let exhausted { return .failure(exhausted) }
         let maxReplicas = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
@@ -117,25 +124,29 @@ struct SchedulingGroup {
                 refused.countRefusal(.hostPort)
                 continue
             }
-            if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = index }
+            if best.map({ isBefore(candidate, candidates[$0], taken, familiar) }) ?? true { best = index }
         }
-        if let best { return .success(best) }
+        if let best { return .success(candidates[best].node) }
         exhausted = refused
         return .failure(refused)
     }
 
-    private func isBefore(_ left: Candidate, _ right: Candidate, _ taken: [NodeLoads.Load]) -> Bool {
+    private func isBefore(_ left: Candidate, _ right: Candidate, _ taken: [NodeLoads.Load], _ familiar: Set<Int>)
+        -> Bool
+    {
         if left.isFaulty != right.isFaulty { return right.isFaulty }
         for (own, other) in zip(left.branches, right.branches) where branchCounts[own] != branchCounts[other] {
             return branchCounts[own] < branchCounts[other]
         }
-        return (left.ofService, taken[left.node].tasks) < (right.ofService, taken[right.node].tasks)
+        if left.staying != right.staying { return left.staying < right.staying }
+        if familiar.contains(left.node) != familiar.contains(right.node) { return familiar.contains(left.node) }
+        return taken[left.node].tasks < taken[right.node].tasks
     }
 
-    func node(_ choice: Int) -> Int { candidates[choice].node }
-
-    mutating func countPlacement(_ choice: Int) {
+    mutating func countPlacement(on node: Int) {
+        guard let choice = candidates.firstIndex(where: { $0.node == node }) else { return }
         candidates[choice].ofService += 1
+        candidates[choice].staying += 1
         for branch in candidates[choice].branches { branchCounts[branch] += 1 }
     }
 }

@@ -12,18 +12,24 @@ enum TimeLimits {
     /// - Returns: `nil` for a state without a time limit.
     static func checkTimeLimit(_ task: StoredTask, _ view: PlanView) -> Verdict? {
         let status = view.status(task)
-        guard task.nodeID != .none, let limit = limit(status.state, task.spec?.program) else { return nil }
+        guard task.nodeID != .none, var limit = limit(status.state, status.health ?? task.spec?.program?.health) else {
+            return nil
+        }
+        // The earlier task is most likely of the same service, and may use all of its time to stop.
+        if status.reason == .awaitsPredecessor {
+            limit = PlanLimits.preparingMilliseconds + min(task.graceMilliseconds, 86_400_000)
+        }
         // The running state is not stored: a new leader must wait for the node to report, or to count as lost.
         let end = max(status.since, view.begun).adding(milliseconds: limit)
         guard end <= view.time else { return .inTime(until: end) }
         return .overrun("task was stopped: \(stateName(status.state)) for more than \(limit / 1000) s")
     }
 
-    private static func limit(_ state: TaskState, _ program: ProgramSpec?) -> UInt64? {
+    private static func limit(_ state: TaskState, _ health: HealthCheck?) -> UInt64? {
         switch state {
         case .assigned, .accepted, .ready: PlanLimits.assignedMilliseconds
         case .preparing: PlanLimits.preparingMilliseconds
-        case .starting: PlanLimits.startingMilliseconds.saturating(health: program?.health)
+        case .starting: PlanLimits.startingMilliseconds.saturating(health: health)
         default: nil
         }
     }

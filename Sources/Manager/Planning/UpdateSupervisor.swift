@@ -113,6 +113,7 @@ struct UpdateSupervisor {
                 decision.progress = progress(
                     isRollback ? .rollbackCompleted : .completed, isRollback ? "rollback completed" : "update completed"
                 )
+                decision.progress?.isProven = service.isUnproven && hasConverged(positions, &decision.batches)
             }
             return decision
         }
@@ -128,13 +129,28 @@ struct UpdateSupervisor {
             ? [] : dirty.filter { positions[$0].active.contains(where: view.mayServe) }
         lazy var hasSoundNode = findSoundNode()
         let unheld = rest.filter { index in
+            // A task gives way only if its successor could reach the same data.
+            switch volumeDemand(at: positions[index].position) {
+            case .none: break
+            case .node(let home, _): return home.fault(hindering: spec) == nil
+            case .blocked(let fault):
+                if state == .updating { decision.progress = progress(.paused, "update paused due to \(fault)", fault) }
+                return false
+            }
             // A task that serves on a sick node gives way only if a sound node can take its successor.
             guard positions[index].active.contains(where: { view.isOnSickNode($0, for: spec) }) else { return true }
             return positions[index].position.slot > 0 && hasSoundNode
         }
+        guard decision.progress?.status?.isPaused != true else { return decision }
         decision.replace = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
             .map { positions[$0].position }
         return decision
+    }
+
+    private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
+        guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return .none }
+        return VolumeFinder(view.store, for: service).demand(
+            of: TaskData(spec, slot: position.slot, of: service).ownVolumes)
     }
 
     private func findSoundNode() -> Bool {
@@ -177,6 +193,27 @@ struct UpdateSupervisor {
             return before.nodeID != .none || oldSpecs.values.contains { $0 != before.spec }
         }
         return counted.isEmpty ? positions : counted
+    }
+
+    // MARK: - Specs that have worked
+
+    /// The report that a spec has converged outside an update, as at its first start; `nil`: there is nothing to report.
+    func proveSpec(_ positions: [Occupied], _ batches: inout Batches) -> UpdateProgress? {
+        guard service.isUnproven, !isRunning, hasConverged(positions, &batches) else { return nil }
+        return UpdateProgress { ($0.serviceID, $0.specRevision, $0.isProven) = (service.id, revision, true) }
+    }
+
+    /// Whether the spec has run for the monitor time, or to a good end, at every position that has room for it.
+    private func hasConverged(_ positions: [Occupied], _ batches: inout Batches) -> Bool {
+        let tried = positions.filter { !$0.isRefused || $0.active[0].failures > 0 }
+        return !tried.isEmpty
+            && tried.allSatisfy { occupied in
+                guard let task = occupied.active.last else {
+                    return occupied.tasks.last.map { $0.state == .complete && isOfSpec($0) } == true
+                }
+                return occupied.active.allSatisfy(isOfSpec) && view.runs(task)
+                    && !batches.isBefore(view.status(task).since.adding(milliseconds: monitor))
+            }
     }
 
     // MARK: - Stages
@@ -250,7 +287,10 @@ struct UpdateSupervisor {
         }
         if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)", last) }
         guard config.failureAction == .rollback else { return progress(.paused, "update paused due to \(last)", last) }
-        guard service.canRollBack else {
+        let losesSoundTasks =
+            service.previousIsUnproven
+            && positions.flatMap(\.active).contains { isOfSpec($0) && view.runs($0) && $0.failures == 0 }
+        guard service.canRollBack, !losesSoundTasks else {
             return progress(.paused, "update paused due to \(last); there is no spec to roll back to", last)
         }
         var rollback = progress(.rollbackStarted, "update rolled back due to \(last)", last)
@@ -269,10 +309,11 @@ struct UpdateSupervisor {
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 
-    /// Whether a task of this update ended by itself while it was watched.
+    /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.
     private func isFailure(_ task: StoredTask) -> Bool {
         guard task.hasEnded, case .failed = judge.verdict(on: task), let status = task.status else { return false }
-        return status.started == .zero || status.since <= status.started.adding(milliseconds: monitor)
+        let watch = view.store.level >= FeatureLevel.provenSpecs ? max(monitor, config.delayMilliseconds) : monitor
+        return status.started == .zero || status.since <= status.started.adding(milliseconds: watch)
     }
 
     private func progress(_ state: UpdateState, _ message: String, _ cause: Fault? = nil) -> UpdateProgress {

@@ -9,8 +9,8 @@ import Wire
 ///                 └───────it has begun, or its node is back──────┘
 struct LogReader {
     let start: LogsStart
-    /// The service whose tasks are read, including later ones; `nil`: a single task.
-    let service: ServiceID?
+    /// The services whose tasks are read, including later ones; empty: a single task.
+    let services: [ServiceID]
     /// The tasks that had begun when the reader asked. Only their output is cut to `tail`; all of a later task's is new.
     var earlierTasks: Set<TaskID>
     /// The tasks that were ever queued.
@@ -26,9 +26,9 @@ struct LogReader {
     var activeChannels: Set<ChannelID> = []
     var pollAt = Moment.zero
 
-    init(_ start: LogsStart, service: ServiceID?, tasks: [StoredTask]) {
+    init(_ start: LogsStart, services: [ServiceID], tasks: [StoredTask]) {
         self.start = start
-        self.service = service
+        self.services = services
         // A reader that resumes has seen the earlier output already.
         earlierTasks = start.known.isEmpty ? Set(tasks.map(\.id)) : []
         for position in start.known { positions[position.taskID] = position }
@@ -48,7 +48,7 @@ struct LogReader {
     /// The opening for a task's node.
     func opening(for task: TaskID) -> StreamOpening {
         var inner = start
-        inner.reference = ""
+        (inner.reference, inner.isOfStack) = ("", false)
         inner.taskID = task
         if !earlierTasks.contains(task) { inner.tail = nil }
         inner.known = positions[task].map { [$0] } ?? []
@@ -71,15 +71,23 @@ struct LogReader {
 }
 
 extension ReplicatedStore {
-    /// The service that a person means by `reference`, with its assigned tasks; or one task.
-    func logSources(_ reference: String) throws(Failure) -> (service: ServiceID?, tasks: [StoredTask]) {
+    /// The services that a person means, with their assigned tasks; or one task.
+    func logSources(_ start: LogsStart) throws(Failure) -> (services: [ServiceID], tasks: [StoredTask]) {
+        let reference = start.reference
+        if start.isOfStack {
+            let ids = services.compactMap { !reference.isEmpty && $1.meta?.stack == reference ? $0 : nil }
+            guard !ids.isEmpty else {
+                throw Failure(.notFound, "nothing found in stack: \(reference)", try: "conclave stack ls")
+            }
+            return (ids, ids.flatMap(tasks(of:)).filter { $0.nodeID != .none })
+        }
         do throws(Failure) {
             let service = try findService(reference)
-            return (service.id, tasks(of: service.id).filter { $0.nodeID != .none })
+            return ([service.id], tasks(of: service.id).filter { $0.nodeID != .none })
         } catch  where error.code == .notFound {
             do throws(Failure) {
                 let task = try findTask(reference)
-                return (nil, task.nodeID == .none ? [] : [task])
+                return ([], task.nodeID == .none ? [] : [task])
             } catch  where error.code == .notFound {
                 throw Failure(.notFound, "no such task or service: \(reference)")
             }

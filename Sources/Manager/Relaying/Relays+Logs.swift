@@ -18,7 +18,7 @@ extension Relays {
     static let silenceLimit = Duration.seconds(15)
 
     mutating func addReader(_ start: LogsStart, on asker: StreamAddress, _ view: some ManagerView) throws(Failure) {
-        let (service, tasks) = try view.store.logSources(start.reference)
+        let (services, tasks) = try view.store.logSources(start)
         let live = tasks.count { !$0.hasEnded }
         guard !start.follow || live <= Self.maxTasksRead else {
             throw Failure(
@@ -26,7 +26,7 @@ extension Relays {
                 try: "one task: conclave service logs --follow TASK")
         }
         dropAsker(asker)
-        readers[asker] = LogReader(start, service: service, tasks: tasks)
+        readers[asker] = LogReader(start, services: services, tasks: tasks)
         schedulePoll(of: asker, view)
         advanceReader(asker, view)
     }
@@ -37,7 +37,7 @@ extension Relays {
             dialTask(task, for: asker, view)
         }
         guard let reader = readers[asker], reader.activeCount == 0, reader.suspended.isEmpty else { return }
-        if reader.start.follow, let service = reader.service, view.store.service(service) != nil { return }
+        if reader.start.follow, reader.services.contains(where: { view.store.service($0) != nil }) { return }
         forgetStream(asker)
         sendToReader(asker, .logsEnd, LogsEnd(), flags: [.response, .end])
         effects.append(.finishStream(asker))
@@ -162,7 +162,9 @@ extension Relays {
                 !$0.hasEnded || store.node($0.nodeID)?.status?.state == .ready || store.mayTakeBack($0)
             } ?? false
         }
-        let tasks = reader.service.map(store.tasks(of:)) ?? reader.knownTasks.sorted().compactMap(store.task)
+        let tasks =
+            reader.services.isEmpty
+            ? reader.knownTasks.sorted().compactMap(store.task) : reader.services.flatMap(store.tasks(of:))
         let readable = tasks.filter { task in
             guard task.nodeID != .none, Self.hasBegun(task, view) else { return false }
             guard reader.suspended.contains(task.id) else { return !reader.knownTasks.contains(task.id) }

@@ -47,3 +47,16 @@ extension OrderedMap where Value == Present {
         return found
     }
 }
+
+extension OrderedMap {
+    /// The rows whose key begins with `first`, ascending.
+    func rows(under first: String) -> [Value] where Key == CompositeKey<String, String> {
+        var found: [Value] = []
+        scan(from: CompositeKey(first, "")) { key, row in
+            guard key.first == first else { return false }
+            found.append(row)
+            return true
+        }
+        return found
+    }
+}

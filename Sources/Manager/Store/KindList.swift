@@ -24,11 +24,13 @@ enum SavedKind: UInt32, CaseIterable {
     case exposure = 14
     case audit = 15
     case network = 16
+    case volumeHome = 17
+    case deployedChange = 18
 
     /// The kinds of rows, in the order of the stream.
     static let rowKinds: [any StoredKind.Type] = [
         Node.self, Secret.self, Config.self, Service.self, StoredTask.self, Rollout.self, Exposure.self,
-        Network.self,
+        Network.self, VolumeHome.self, DeployedChange.self,
     ]
 
     /// The order of the stream; a record of any other kind belongs to the record before it.

@@ -2,7 +2,7 @@ import Model
 import Wire
 
 /// The rules for names and labels, with Swarm's error messages.
-enum Names {
+package enum Names {
     static func isAlphanumeric(_ unit: UInt8) -> Bool {
         (0x30...0x39).contains(unit) || (0x41...0x5a).contains(unit) || (0x61...0x7a).contains(unit)
     }
@@ -41,7 +41,7 @@ enum Names {
     static func isNetwork(_ name: String) -> Bool { isHost(name) }
 
     /// Docker's pattern, also for networks: a letter or digit, then also `_`, `.` and `-`.
-    static func isVolume(_ name: String) -> Bool {
+    package static func isVolume(_ name: String) -> Bool {
         guard let first = name.utf8.first, isAlphanumeric(first), name.utf8.count <= StoreLimits.componentBytes else {
             return false
         }

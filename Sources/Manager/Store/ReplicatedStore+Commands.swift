@@ -29,6 +29,8 @@ extension ReplicatedStore {
         case .createNetwork(let command): return try createNetwork(command, at)
         case .moveNetwork(let command): return try moveNetwork(command, at)
         case .removeNetwork(let command): return try removeNetwork(command, at)
+        case .moveVolume(let command): return try moveVolume(command, at)
+        case .undoDeploy(let command): return try undoDeploy(command, at)
         case .addNode(let command): return try addNode(command, at)
         case .updateNode(let command): return try updateNode(command, at)
         case .removeNode(let command): return try removeNode(command, at)
@@ -93,6 +95,10 @@ extension ReplicatedStore {
         case .removeNetwork(let remove): return auditRecord("remove", .network(remove.id), at)
         case .publishStack(let publish):
             return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
+        case .undoDeploy(let undo): return AuditRecord("stack.rollback", at, name: undo.stack)
+        case .moveVolume(let move):
+            let detail = nodes[move.nodeID].map { "to \($0.name)" } ?? "empty, on any node"
+            return AuditRecord("volume.move", at, name: move.volume, detail: detail)
         case .steerRollout(let steer):
             let verb = steer.action == .pause ? "pause" : steer.action == .abort ? "abort" : "resume"
             return auditRecord(verb, .rollout(steer.id), at)

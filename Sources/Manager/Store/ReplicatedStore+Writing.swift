@@ -34,6 +34,10 @@ extension ReplicatedStore {
         Row.replace(old?.value, with: row, at: row.rowKey, in: &self)
     }
 
+    mutating func removeSilently<Row: StoredKind>(_ row: Row) {
+        Row.replace(Row.rows(in: self)[row.rowKey], with: nil, at: row.rowKey, in: &self)
+    }
+
     /// Stores a secret or a config; silently if there is no context.
     mutating func putVersioned(_ object: any Versioned, _ at: ApplyContext?) {
         if let secret = object as? Secret {

@@ -22,6 +22,8 @@ package struct ReplicatedStore: Sendable {
         var rollouts = OrderedMap<RolloutID, Rollout>()
         var networks = OrderedMap<NetworkID, Network>()
         var exposures = OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>()
+        var volumeHomes = OrderedMap<CompositeKey<String, String>, VolumeHome>()
+        var deployedChanges = OrderedMap<CompositeKey<String, String>, DeployedChange>()
         var deployments = OrderedMap<DeploymentID, Deployment>()
         var requests: RequestMemory
         var audit = AuditTrail()
@@ -80,6 +82,16 @@ package struct ReplicatedStore: Sendable {
     var exposures: OrderedMap<CompositeKey<SecretID, NodeID>, Exposure> {
         get { contents.shared.value.exposures }
         _modify { yield &contents.owned.value.exposures }
+    }
+    /// By the names of the volume and of the service.
+    var volumeHomes: OrderedMap<CompositeKey<String, String>, VolumeHome> {
+        get { contents.shared.value.volumeHomes }
+        _modify { yield &contents.owned.value.volumeHomes }
+    }
+    /// By the stack's name and the object's ID.
+    var deployedChanges: OrderedMap<CompositeKey<String, String>, DeployedChange> {
+        get { contents.shared.value.deployedChanges }
+        _modify { yield &contents.owned.value.deployedChanges }
     }
     /// Stacks whose pieces wait to be published.
     var deployments: OrderedMap<DeploymentID, Deployment> {

@@ -21,6 +21,7 @@ final class Gateway {
     private let view: ViewKeeper?
     private let execs: ExecTable
     private var server: HTTPServer?
+    private var deploys = StackDeploys()
     private var front: (any Listener)?
 
     static let host = HostInfo.ofThisHost()
@@ -65,7 +66,9 @@ final class Gateway {
         var request = APIRequest(exchange.method, exchange.path)
         (request.arguments, request.body, request.time) = (exchange.arguments, exchange.body, loop.wallClock)
         request.registryAuth = exchange.header("x-registry-auth") ?? ""
-        advance(APICall(request, scope: scope, host: Self.host), exchange)
+        let call = APICall(request, scope: scope, host: Self.host)
+        if scope == .host, let client = exchange.credentials?.pid { call.deploy = deploys.follow(request, of: client) }
+        advance(call, exchange)
     }
 
     /// - Parameter begun: the answer, if its head was sent early.

@@ -50,7 +50,7 @@ enum CompletionCommand {
 
 /// The kinds of named objects in a cluster.
 enum ObjectKind: String {
-    case service, task, secret, config, node, network, stack, grant
+    case service, task, secret, config, node, network, stack, grant, volume
 
     /// The names of all objects of this kind, as commands take them.
     fileprivate func names(_ session: Session) throws(Failure) -> [String] {
@@ -73,6 +73,7 @@ enum ObjectKind: String {
             return list.nodes.compactMap(\.node?.name)
         case .network: return try NetworkCommands.listNetworks(all, session).compactMap(\.network?.name)
         case .grant: return try GrantCommands.listGrants(all, session).compactMap(\.service?.spec?.name)
+        case .volume: return try VolumeCommands.listVolumes(all, session).map(\.name)
         case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
         }
     }
@@ -86,6 +87,7 @@ extension Offer {
     static let nodes = Offer.names(ObjectKind.node.rawValue)
     static let networks = Offer.names(ObjectKind.network.rawValue)
     static let grants = Offer.names(ObjectKind.grant.rawValue)
+    static let volumes = Offer.names(ObjectKind.volume.rawValue)
     static let stacks = Offer.names(ObjectKind.stack.rawValue)
 
     static let availabilities = Offer.words(["active", "pause", "drain"])

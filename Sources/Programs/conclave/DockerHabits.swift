@@ -61,14 +61,13 @@ enum DockerHabits {
         case .node: try NodeCommands.findNode(reference, session).dockerJSON
         case .network: try NetworkCommands.findNetwork(reference, session).dockerJSON
         case .grant: try GrantCommands.grantJSON(reference, session)
-        case .stack: preconditionFailure("a stack is a label, not an object that is inspected")
+        case .stack, .volume: preconditionFailure("a \(kind) is not an object that is inspected")
         }
     }
 
     // MARK: - Advice for unsupported commands
 
     static let program = table([
-        (["volume"], "each node creates the volumes that its tasks name: conclave service create --mount"),
         (["login"], "use docker login, then conclave service create --with-registry-auth"),
         (["logout"], "use docker logout; logins that were sent to the cluster are listed by conclave secret ls"),
         (["create", "start"], "programs run as services: conclave service create"),
@@ -88,6 +87,13 @@ enum DockerHabits {
     ])
 
     static let swarm = table([(["status", "info"], "use conclave status")])
+
+    static let volume = table([
+        (["create"], "each node creates the volumes that its tasks name: conclave service create --mount"),
+        (["rm"], "Conclave removes no data: run docker volume rm or podman volume rm on the node"),
+        (["prune"], "Conclave removes no data: run docker volume prune or podman volume prune on the node"),
+        (["inspect"], "conclave volume ls --filter name=NAME --format json"),
+    ])
 
     static let node = table([(["drain"], "use conclave node update --availability drain NODE")])
 

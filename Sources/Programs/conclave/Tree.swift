@@ -16,7 +16,8 @@ enum Tree {
         refused: ["version": "use conclave version", "v": "use conclave version"],
         commands: [
             SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
-            ServiceCommands.group, GrantCommands.group, NetworkCommands.group, StackCommands.group, TaskCommands.group,
+            ServiceCommands.group, GrantCommands.group, NetworkCommands.group, VolumeCommands.group,
+            StackCommands.group, TaskCommands.group,
             BackupCommands.group, ProblemCommands.group,
             ExecCommand.command,
         ] + DockerHabits.commands + [

@@ -10,6 +10,7 @@ extension TaskStatus {
         status.error = error.abridged
         status.recordedFault = recordedFault?.bounded
         status.folder = folder?.bounded
+        status.health = health?.outline
         status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
         status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
         // The warning shares the room of unknown fields, among which an earlier version keeps it.
@@ -18,6 +19,16 @@ extension TaskStatus {
             status.unknown = UnknownFields()
         }
         return status
+    }
+}
+
+extension HealthCheck {
+    /// The check without its command, which may be long or hold a password.
+    package var outline: HealthCheck {
+        var outline = self
+        outline.test = test.prefix(1).map { $0.prefix(bytes: 16) }
+        outline.unknown = UnknownFields()
+        return outline
     }
 }
 

@@ -1,7 +1,10 @@
 import Bytes
 import Consumers
+import DockerJSON
 import Model
+import Runners
 import Text
+import Wire
 
 extension FuzzTarget {
     /// What engines and systemd say about containers and units that others have named and configured.
@@ -25,6 +28,11 @@ extension FuzzTarget {
             let reader = ContainerReader(runDirectory: "/r", known: [])
             let json = (try? JSON.read(bytes)) ?? .null
             _ = reader.candidates(in: [json])
+            let volumes = NodeVolumes(dockerJSON: ["Volumes": [json]])
+            try Broken.unless(volumes.encodedSize <= StoreLimits.volumeListBytes, "the list of volumes is too long")
+            let text = String(decoding: bytes, as: UTF8.self)
+            _ = EngineLogDefaults(podman: text)
+            _ = EngineLogDefaults(docker: "", arguments: text.split(separator: " ").map(String.init)) { _ in text }
             let units = UnitListing(parsing: String(decoding: bytes, as: UTF8.self))
             let dependents = units.dependents(of: [GrantPosition(grant: "db", volume: "")])
             for seen in units.sightings(of: dependents) + [reader.sighting(of: "c", inspected: json)] {

@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
-    case volumes, networks, gateway
+    case volumes, networks, gateway, data
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -25,6 +25,7 @@ enum Tour: CaseIterable {
         case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .networks: Self.users("Services/PublishPort", "Services/Networks")
+        case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
         case .containers:
             Self.users(

@@ -20,7 +20,7 @@ extension ContainerPlan {
     }
 
     func addRuntimeOptions(to host: inout JSONObject) {
-        host["LogConfig"] = logConfig
+        if !(launch.usesEngineLogs && hasChosenLogs) { host["LogConfig"] = logConfig }
         if !program.sysctls.pairs.isEmpty { host["Sysctls"] = program.sysctls.dockerJSON }
         if !program.devices.isEmpty { host["Devices"] = .array(program.devices.map(\.dockerJSON)) }
         if program.shmBytes > 0 { host["ShmSize"] = JSON(program.shmBytes) }

@@ -16,6 +16,8 @@ struct ContainerPlan {
     var version = APIVersion(1, 41)
     /// The host's processors, in billionths.
     var nanoCPUs = UInt64.max
+    /// Whether the engine's owner has chosen a log driver, or a bound for its files.
+    var hasChosenLogs = false
 
     var program: ProgramSpec { launch.spec.program ?? ProgramSpec() }
     var container: ContainerSpec { launch.spec.container ?? ContainerSpec() }

@@ -40,6 +40,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let networks: ContainerNetworks
     let finder: EngineFinder
     let doubt: RuntimeDoubt?
+    private let volumeWatch: VolumeWatch
     var tasks: [TaskID: ContainerTask] = [:]
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
@@ -53,6 +54,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         self.options = options
         let finder = finder ?? EngineFinder(host: host, options: options)
         self.finder = finder
+        volumeWatch = VolumeWatch(finder: finder, time: host.time)
         doubt = options.trialFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
@@ -64,6 +66,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         return unavailable.map { Fault(.engineFailed, text: $0) }
     }
 
+    package var volumes: NodeVolumes? { volumeWatch.volumes }
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
     }
@@ -98,11 +101,14 @@ package final class ContainerRunner: Runner, TaskKeeper {
             guard let self else { return }
             changed()
             sweepOrphans()
+            volumeWatch.listVolumes()
         }
+        volumeWatch.changed = changed
         finder.changed = report
         // An earlier search may have ended since the node described itself.
         if finder.isPolling { host.time.atEndOfTurn(report) }
         finder.startPolling()
+        volumeWatch.startPolling()
         sweepLater()
     }
 

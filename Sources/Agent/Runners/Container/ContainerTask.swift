@@ -40,7 +40,7 @@ final class ContainerTask: KeptTask {
         ContainerPlan(
             launch: launch, limits: runner.limits, node: runner.options.stateDirectory,
             isForPodman: runner.engine?.isPodman ?? false, version: runner.engine?.version ?? APIVersion(1, 41),
-            nanoCPUs: Self.nanoCPUs)
+            nanoCPUs: Self.nanoCPUs, hasChosenLogs: runner.finder.contact?.logDefaults.areChosen == true)
     }
 
     /// The engine's ID of the container, while the task runs.
@@ -178,6 +178,7 @@ final class ContainerTask: KeptTask {
     private func describe(_ failure: ContainerLifecycle.PreparationFailure) -> SystemError {
         switch failure {
         case .engine(let error): SystemError("start a task", reason: error.reason, detail: "\(error)")
+        case .pruned(let error): SystemError("start a task", reason: .pruned, detail: "\(error)")
         case .recordNotWritten:
             SystemError("write", recordPath, reason: .diskFailed, detail: "without it the container would not be found")
         case .abandoned: SystemError("start a task", detail: "\(RunnerError.gone)")

@@ -176,7 +176,7 @@ extension Engine {
             creations.append((request.http, done))
             if creations.count == 1 { sendNextCreation() }
         case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
-            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork:
+            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes:
             requestJSON(request.http, done: done)
         case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork:
             requestAction(request.http, done: done)

@@ -8,6 +8,7 @@ struct EngineContact {
     let engine: Engine
     let pid: Int32
     let limits: EngineLimits
+    let logDefaults: EngineLogDefaults
     /// The host's IDs of a container's user 0 and group 0.
     let rootOwner: (uid: UInt32, gid: UInt32)
     /// The reason why this engine can't run tasks.
@@ -23,6 +24,11 @@ struct EngineContact {
         self.engine = engine
         self.pid = pid
         limits = EngineLimits.of(pid)
+        let arguments = (SmallFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0").map(String.init)
+        logDefaults =
+            engine.isPodman
+            ? EngineLogDefaults(podman: SmallFile.text("/etc/containers/containers.conf") ?? "")
+            : EngineLogDefaults(docker: info?.logDriver ?? "", arguments: arguments, read: SmallFile.text)
         rootOwner = info?.rootOwner ?? (0, 0)
         refusal = info?.isRootless == true ? Self.rootless : Self.isInOtherMountNamespace(pid) ? Self.apart : nil
     }

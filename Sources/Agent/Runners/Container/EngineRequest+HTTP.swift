@@ -16,6 +16,7 @@ extension EngineRequest {
                 .post, "images", "create",
                 query: [("fromImage", name.repository), ("tag", name.digest ?? name.tag ?? "latest")])
         case .createVolume(let mount): HTTPRequest(.post, "volumes", "create", body: encode(mount.engineVolumeJSON))
+        case .listVolumes: HTTPRequest(.get, "volumes")
         case .listContainers(let label):
             HTTPRequest(.get, "containers", "json", query: [("all", "1"), filter("label", label)])
         case .listAttached(let network):

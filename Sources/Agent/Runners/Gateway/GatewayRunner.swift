@@ -88,6 +88,7 @@ extension GatewayRunner {
     package var name: String { base.name }
     package var unavailable: String? { base.unavailable }
     package var fault: Fault? { base.fault }
+    package var volumes: NodeVolumes? { base.volumes }
     package var attributes: [(name: String, value: String)] { base.attributes }
     package var showsStaged: Bool { base.showsStaged }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }

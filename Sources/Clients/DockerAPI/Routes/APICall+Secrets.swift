@@ -50,6 +50,15 @@ extension APICall {
         return labels == held.labels && wish.value == nil ? .empty(200) : try change(.replaceSecret(wish), 200)
     }
 
+    /// Marks the stack's own secrets that its deploy treats as external, so that they outlive the stack.
+    func keepExternalSecrets(of spec: ServiceSpec) throws {
+        guard let deploy, spec.labels[StackLabel.namespace] == deploy.stack else { return }
+        for name in Set((spec.task?.program?.secrets ?? []).map(\.secretName)).subtracting(deploy.secrets).sorted() {
+            let secret = try tolerating(.notFound) { try find(name, in: secrets).secret }
+            if let wish = secret?.keepAsExternal(of: deploy.stack) { try askDaemon(.replaceSecret(wish)) }
+        }
+    }
+
     private static func secretValue(_ data: Bytes) throws(APIError) -> SecretBox? {
         guard data.count < StoreLimits.secretBytes else {
             throw .invalid("secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
@@ -105,6 +114,13 @@ extension APICall {
     func removeSecret(_ reference: String) throws -> Answer {
         let shown = try find(reference, in: secrets)
         let id = shown.secret?.id ?? .none
+        // `docker stack rm` names a secret by its ID, and a person by its name.
+        if let secret = shown.secret, let reason = secret.reasonToKeep,
+            deploy?.stack == secret.spec?.labels[StackLabel.namespace], reference != secret.name
+        {
+            throw APIError(
+                409, "secret \(secret.name) is kept, since \(reason); to remove it: docker secret rm \(secret.name)")
+        }
         try awaitOldTasks(of: shown.services) { $0.secretIDs.contains(id) }
         return try change(.deleteSecret(DeleteObject { $0.reference = id.description }), 204)
     }

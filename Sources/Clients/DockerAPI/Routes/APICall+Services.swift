@@ -32,6 +32,7 @@ extension APICall {
         // Docker makes a name up, too.
         if spec.name.isEmpty { spec.name = "service-" + String(request.time.rawValue, radix: 36) }
         try attachLogin(to: &spec)
+        try keepExternalSecrets(of: spec)
         let reply = try askDaemon(.putService(PutService { $0.spec = spec }))
         var answer: JSONObject = ["ID": .string(reply.id.shownID)]
         let warnings = Self.warnings(reply) + Self.socketAdvice(spec)
@@ -54,11 +55,25 @@ extension APICall {
             let minor = request.version.map { Int($0.minor) } ?? .max
             var spec = try ServiceSpec(apiJSON: body(), held: held, networks: knownNetworks(), apiMinor: minor)
             try attachLogin(to: &spec)
+            try checkNoJobIsScaled(held, to: spec)
+            try keepExternalSecrets(of: spec)
             wish.spec = spec
         default: throw APIError(400, "unrecognized rollback option \(request.text("rollback").printable)")
         }
         let warnings = Self.warnings(try askDaemon(.replaceService(wish)))
         return .json(200, ["Warnings": warnings.isEmpty ? .null : warnings.dockerJSON])
+    }
+
+    /// Scaling would run nothing: the labels of swarm-cronjob make a job of the service again.
+    private func checkNoJobIsScaled(_ held: Service, to spec: ServiceSpec) throws {
+        guard deploy == nil, let old = held.spec, old.job?.isFromLabels == true, spec.job == nil, spec.task == old.task,
+            spec.replicated?.replicas ?? 0 > 0,
+            spec.labels["swarm.cronjob.enable"] == old.labels["swarm.cronjob.enable"]
+        else { return }
+        throw APIError(
+            400,
+            "service \(old.name) is a job that its labels swarm.cronjob.* run on a schedule, so scaling runs nothing; "
+                + "to run it now: docker service update --force \(old.name)")
     }
 
     private static func warnings(_ reply: Reply) -> [String] { reply.warning.split(separator: "\n").map(String.init) }

@@ -108,6 +108,8 @@ struct LabelSettings {
             guard (try? Moments.read(duration: label.text)) != nil else {
                 throw label.invalid(try: "a duration such as 30s, or 0")
             }
+        case .service(.volumePolicy):
+            guard VolumePolicy(rawValue: label.text) != nil else { throw label.invalid(try: "wait or move") }
         case .service(.device): program.devices = Self.items(of: text ?? "").map(Device.init(text:))
         case .service where spec.job?.isFromLabels != false:
             throw Failure(.invalid, "\(label.context) is for jobs", try: "the mode replicated-job or global-job")

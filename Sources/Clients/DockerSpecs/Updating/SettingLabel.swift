@@ -15,8 +15,9 @@ struct SettingLabel {
         case device, schedule
         case timeZone = "time-zone"
         case skipRunning = "skip-running"
-        /// It has no field: the managers read the label itself.
+        /// These have no field: the managers read the label itself.
         case drain
+        case volumePolicy = "volume-policy"
     }
 
     /// Named as the fields of `--secret`.

@@ -38,6 +38,14 @@ extension ShownService {
                 if status.completed != .zero { $0.append("CompletedAt", status.completed.apiJSON) }
                 $0.add("Message", status.message)
             }
+        } else if spec.job?.schedule.isEmpty == false {
+            // The docker command would wait for tasks that come only with the schedule.
+            object.add("UpdateStatus") {
+                $0.add("State", UpdateState.completed.dockerWord)
+                $0.append("StartedAt", (service.meta?.created ?? .zero).apiJSON)
+                $0.append("CompletedAt", (service.meta?.created ?? .zero).apiJSON)
+                $0.add("Message", "the job runs on its schedule")
+            }
         }
         if hasStatus {
             object.add("ServiceStatus") {

@@ -24,7 +24,7 @@ extension Reply {
         case .events(let list):
             let events = list.events.filter { ClusterEvent.discoveredTypes.contains($0.type) }.map(\.discovered)
             cut.result = .events(EventList { ($0.events, $0.missed) = (events, list.missed) })
-        case .token, .joined, .folder, .rollouts, .preview, .audit, nil: break
+        case .token, .joined, .folder, .rollouts, .preview, .audit, .volumes, nil: break
         }
         return cut
     }
@@ -242,6 +242,7 @@ extension TaskStatus {
         cut.state = state
         cut.since = since
         cut.containerID = containerID
+        cut.health = health
         return cut
     }
 }

@@ -17,7 +17,8 @@ package struct Caveats {
             case .service(let id): store.services[id].map(workloadCaveats) ?? []
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
-            case .cluster, .node, .secret, .config, .task: []
+            case .node(let id): homeCaveats(ofNode: id)
+            case .cluster, .secret, .config, .task: []
             }
         }
         var said: Set<String> = []
@@ -28,7 +29,7 @@ package struct Caveats {
         switch service.kind {
         case .grant: grantCaveats(service)
         case .service, .job:
-            portCaveats(service) + loginCaveats(service)
+            portCaveats(service) + loginCaveats(service) + volumeCaveats(service) + updateCaveats(service)
                 + [blindVerificationCaveat(service), crowdingCaveat(service), fatalSignalCaveat(service)].compactMap(
                     \.self)
         }

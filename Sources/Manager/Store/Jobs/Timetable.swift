@@ -53,5 +53,5 @@ package struct Timetable {
 
 extension String {
     /// A user's text for a message: one short line in quotes.
-    var quoted: String { "\"\(prefix(bytes: 80).printable)\"" }
+    package var quoted: String { "\"\(prefix(bytes: 80).printable)\"" }
 }

@@ -39,8 +39,19 @@ struct NodeIndexes: Sendable {
     var userWidths: [UInt32: Int] = [:]
     var byMember: [MemberID: NodeID] = [:]
     var conditions: [NodeID: (isDown: Bool, isDrained: Bool)] = [:]
+    /// By the names of the local volumes that they report.
+    var byVolume = OrderedMap<CompositeKey<String, NodeID>, Present>()
+    /// The number of nodes on which a volume leads elsewhere.
+    var remoteVolumes: [String: Int] = [:]
     /// The nodes that are down or wait for approval, or whose descriptions have warnings or faults.
     var troubled = OrderedMap<NodeID, Present>()
+}
+
+extension NodeIndexes {
+    fileprivate mutating func countVolumes(of node: Node, _ sign: Int) {
+        for name in node.volumes?.local ?? [] { byVolume[CompositeKey(name, node.id)] = sign > 0 ? Present() : nil }
+        for name in node.volumes?.remote ?? [] { remoteVolumes.addCount(sign, of: name) }
+    }
 }
 
 extension Indexes {
@@ -48,6 +59,10 @@ extension Indexes {
         if let old { nodes.byName[CompositeKey(old.name.folded, old.id)] = nil }
         if let new { nodes.byName[CompositeKey(new.name.folded, new.id)] = Present() }
         footprint.replace(spec: old?.spec, new?.spec)
+        if old?.volumes != new?.volumes {
+            if let old { nodes.countVolumes(of: old, -1) }
+            if let new { nodes.countVolumes(of: new, 1) }
+        }
         if let old { nodes.numbers.remove(old.networkNumber) }
         if let new { nodes.numbers.insert(new.networkNumber) }
         if let old, old.member != .none { nodes.byMember[old.member] = nil }

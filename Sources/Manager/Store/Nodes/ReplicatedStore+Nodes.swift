@@ -157,6 +157,7 @@ extension ReplicatedStore {
             if let status = observation.status { node.status = status }
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
+            if at.level >= FeatureLevel.volumes { noticeVolumes(of: &node, after: before) }
             if node != before { put(node, at) }
             if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }
             if at.level >= FeatureLevel.returns { takeBackTasks(observation.keptTasks, from: node, at) }

@@ -140,6 +140,15 @@ extension ProblemFinder {
         let late = store.indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.map(\.key.second)
         let troubled = Set(late + store.indexes.secrets.withRotationTrouble.map(\.key)).sorted()
         return troubled.compactMap { store.secrets[$0] }.compactMap(rotationProblem)
+            + store.rotationRules.scheduledPlainSeeds.map(scheduledSeed)
+    }
+
+    private func scheduledSeed(_ seed: Secret) -> Problem {
+        let users = Caveats.list(store.rotationRules.seededSecrets(of: seed).map(\.name).sorted())
+        return Problem(
+            .seedScheduled, ProblemObject(seed),
+            "the schedule of secret \(seed.name) will generate a value that no server learns, and \(users) logs in with it",
+            try: "conclave secret update --rotate-every never \(seed.name), or give it a hook or a driver")
     }
 
     private func rotationProblem(of secret: Secret) -> Problem? {

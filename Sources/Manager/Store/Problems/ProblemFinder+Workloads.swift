@@ -5,7 +5,9 @@ extension ProblemFinder {
     var workloadProblems: [Problem] {
         store.services.flatMap { _, service -> [Problem] in
             switch service.kind {
-            case .service: [missingReplicas(of: service), pausedUpdate(of: service)].compactMap(\.self)
+            case .service:
+                [missingReplicas(of: service), pausedUpdate(of: service)].compactMap(\.self)
+                    + volumeProblems(of: service)
             case .job: problems(ofJob: service)
             case .grant: problems(ofGrant: service)
             }
@@ -72,7 +74,7 @@ extension ProblemFinder {
             Problem(
                 .jobFailed, ProblemObject(job), since: since,
                 failed.lazy.compactMap(\.fault).first?.prefixed("\(text): ") ?? Fault(text: text),
-                try: "conclave logs \(job.name); conclave service update --force \(job.name) runs it again")
+                try: "conclave logs \(job.name); to run it again: conclave service update --force \(job.name)")
         ]
     }
 

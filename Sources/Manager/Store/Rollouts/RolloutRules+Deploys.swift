@@ -9,14 +9,19 @@ extension RolloutRules {
     /// Joins a rollout that this entry has set running to the services that the same entry has created or given a new
     /// task spec: their positions are its first batch, and their old tasks keep their versions until they are replaced.
     ///
-    /// - Parameter before: the store before the entry. A superseded rollout may have given tasks other versions than
-    ///   the completed ones.
-    mutating func joinRollout(_ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext)
-    {
+    /// - Parameters:
+    ///   - before: the store before the entry. A superseded rollout may have given tasks other versions than the
+    ///     completed ones.
+    ///   - areReturning: the services go back with the files, and so join even if their spec has gone back before.
+    mutating func joinRollout(
+        _ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, areReturning: Bool = false,
+        _ at: ApplyContext
+    ) {
         guard var rollout = store.rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
         let joined = named.filter { id in
-            guard let service = store.services[id], service.replacesTasks(of: before.services[id]) else { return false }
+            guard let service = store.services[id], areReturning || service.replacesTasks(of: before.services[id])
+            else { return false }
             return !(service.spec?.task).references(following: sources).isEmpty
         }
         guard !joined.isEmpty else { return }

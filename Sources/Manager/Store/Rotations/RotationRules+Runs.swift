@@ -60,6 +60,7 @@ extension RotationRules {
             store.put(secret, at)
             return outcome
         }
+        noteWorkingSeeds(of: secret, begun: max(result.turn, result.asked), at)
         secret.rotation?.next = result.next
         secret.rotation?.storeRemark(
             result.warning.isEmpty ? nil : Fault(text: "", output: ProgramOutput(result.warning)), level: at.level)

@@ -82,6 +82,26 @@ extension RotationRules {
         }
     }
 
+    /// Notes that the programs of `user` have succeeded with their seeds, whose versions may be the only copies.
+    mutating func noteWorkingSeeds(of user: Secret, begun: Index, _ at: ApplyContext) {
+        guard at.level >= FeatureLevel.provenSpecs else { return }
+        for name in user.rotationSpec.seedNames {
+            // A seed that has changed since the run began was not tried by it.
+            guard var seed = store.secret(named: name), seed.id != user.id, seed.workingSeedVersion != seed.completed,
+                seed.meta?.specRevision ?? .zero <= begun
+            else { continue }
+            seed.workingSeedVersion = seed.completed
+            store.putSilently(seed)
+        }
+    }
+
+    /// The seeds whose schedules generate values that no server learns.
+    var scheduledPlainSeeds: [Secret] {
+        Set(store.indexes.secrets.bySeed.map(\.key.first)).sorted().compactMap { store.secret(named: $0) }.filter {
+            $0.tellsNoServer && $0.rotationSpec.isScheduled && !seededSecrets(of: $0).isEmpty
+        }
+    }
+
     /// Whether the lease in use was taken with a seed that has been replaced since.
     func hasOutdatedLease(_ user: Secret) -> Bool {
         guard user.rotationSpec.schedule != RotationSpec.never, let version = user[version: user.completed],

@@ -22,7 +22,7 @@ extension RotationRules {
         let hasOtherSchedule = spec.schedule != old?.rotationSpec.schedule
         if secret.spec?.driver == nil {
             status.recipe = secret.versions.last { !$0.recipe.isEmpty }?.recipe ?? status.recipe
-            if spec.isScheduled || isAsked { try Self.checkGenerated(secret, status, isNew: hasOtherSchedule) }
+            if spec.isScheduled || isAsked { try checkGenerated(secret, status, isNew: hasOtherSchedule) }
         }
         if hasOtherSchedule { status.next = spec.hasTimetable ? change?.nextRotation ?? .zero : .zero }
         if hasOtherSchedule && !spec.isScheduled && !secret.versions.isEmpty { status.settleDebt() }
@@ -67,12 +67,17 @@ extension RotationRules {
             try: "a new secret; or to leave them valid, first: conclave secret update --driver \"\" \(main)")
     }
 
-    private static func checkGenerated(_ secret: Secret, _ status: RotationStatus, isNew: Bool) throws(Failure) {
+    private func checkGenerated(_ secret: Secret, _ status: RotationStatus, isNew: Bool) throws(Failure) {
         guard !status.recipe.isEmpty else {
+            let users = seededSecrets(of: secret).map(\.name).sorted()
+            let advice =
+                users.isEmpty || !secret.hook.isEmpty
+                ? "a --driver, which changes it on its server; or --generate password, if no server must learn the value"
+                : "it is the login of \(Caveats.list(users)): change it on the server, then conclave secret update \(secret.name)"
             throw Failure(
                 .invalid, "secret \(secret.name) can't be rotated",
                 why: "its value is neither generated nor given by a driver",
-                try: "give it --generate password, or a --driver")
+                try: advice)
         }
         guard isNew, secret.rotationSpec.schedule == RotationSpec.atExpiry, secret.newest?.expires == .zero else {
             return

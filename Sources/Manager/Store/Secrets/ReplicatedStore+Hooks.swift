@@ -137,6 +137,7 @@ extension ReplicatedStore {
         secret[version: result.version]?.hook = status
         pruneVersions(&secret)
         put(secret, at)
+        if result.error.isEmpty { rotationRules.noteWorkingSeeds(of: secret, begun: result.since, at) }
         guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
             rotationRules.noticeFailedPrepare(result, in: rollout, at)

@@ -63,6 +63,12 @@ extension ReplicatedStore {
         } else if command.spec == nil, command.change == nil {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
+        // No run may have been recorded yet, as after an upgrade.
+        if at.level >= FeatureLevel.provenSpecs, secret.workingSeedVersion == 0, !indexes.secrets.bySeed.isEmpty,
+            !at.sealed.isEmpty, !rotationRules.seededSecrets(of: secret).isEmpty
+        {
+            secret.workingSeedVersion = secret.completed
+        }
         var update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
         let number = update.target.version
         if isAlone, number > before.value.versions.lastNumber ?? .max, case .none = command.spec, !secret.mayRotate,
@@ -92,6 +98,7 @@ extension ReplicatedStore {
     mutating func remove(_ command: RemoveSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         for each in try unusedSet(of: secret, at) { removeSecret(each, at) }
+        forgetDeployedChange(of: secret.source.idText, in: secret.meta)
         leaveSet(secret, at)
         return Self.successOutcome(secret.id, at)
     }
@@ -165,6 +172,7 @@ extension ReplicatedStore {
         try checkUnused(config, at)
         rolloutRules.leaveRollout(config, at)
         removeObject(config, at)
+        forgetDeployedChange(of: config.source.idText, in: config.meta)
         markPreviousUnusable(naming: config.source, at)
         return Self.successOutcome(config.id, at)
     }

@@ -291,6 +291,7 @@ extension ReplicatedStore {
         guard object.versions.count > keep else { return }
         var needed = pinnedVersions(of: object.source)
         needed.formUnion(pins)
+        if let secret = object as? Secret { needed.insert(secret.workingSeedVersion) }
         if let step = activeRollout(object.standing)?.steps[object.source] {
             needed.formUnion([step.to] + step.deployed.map(\.version))
         }

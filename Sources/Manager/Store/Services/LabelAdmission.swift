@@ -2,7 +2,8 @@ import Model
 import Text
 import Wire
 
-/// Checks the service labels `conclave.docker-api` and `conclave.drain`, and sets the spec's level from the first.
+/// Checks the service labels `conclave.docker-api`, `conclave.drain` and `conclave.volume-policy`, and sets the spec's
+/// level from the first.
 ///
 /// The leader does this before it proposes a spec, so the labels mean the same from every client.
 package struct LabelAdmission {
@@ -20,21 +21,24 @@ package struct LabelAdmission {
     private func admitSpec(_ spec: ServiceSpec?, replacing held: ServiceSpec?) throws(Failure) -> ServiceSpec? {
         guard var spec, spec.kind != .grant else { return spec }
         let level = spec.labels[DockerAPILevel.label].flatMap(DockerAPILevel.init(word:))
+        let policy = spec.labels[VolumePolicy.label].flatMap(VolumePolicy.init)
+        let hasDrain = spec.statedDrainMilliseconds != nil
         let labels = [
-            (DockerAPILevel.label, level != nil, "discover, engine or default"),
-            (ServiceSpec.drainLabel, spec.statedDrainMilliseconds != nil, "a duration from 0s to 1h, such as 20s"),
+            (DockerAPILevel.label, level != nil, "discover, engine or default", FeatureLevel.gateway),
+            (ServiceSpec.drainLabel, hasDrain, "a duration from 0s to 1h, such as 20s", FeatureLevel.gateway),
+            (VolumePolicy.label, policy != nil, "wait or move", FeatureLevel.volumes),
         ]
         let heldLabels = held?.labels ?? StringMap()
-        for (key, isValid, advice) in labels {
+        for (key, isValid, advice, needed) in labels {
             guard let text = spec.labels[key], text != heldLabels[key] else { continue }
             guard isValid else {
                 throw Failure(.invalid, "service \(spec.name): the label \(key) can't be \(text.quoted)", try: advice)
             }
-            try checkLevel(of: "service \(spec.name): the label \(key)")
+            try checkLevel(needed, of: "service \(spec.name): the label \(key)")
         }
         if let level, store.level >= FeatureLevel.gateway { spec.task?.dockerAPI = level }
         if let task = spec.task, task.dockerAPI != .unspecified {
-            try checkLevel(of: "service \(spec.name): docker-api")
+            try checkLevel(FeatureLevel.gateway, of: "service \(spec.name): docker-api")
             guard task.dockerAPI == .discover || task.dockerAPI == .engine else {
                 throw Failure(
                     .invalid, "service \(spec.name): unknown level of Docker's API", try: "discover, engine or default")
@@ -43,10 +47,10 @@ package struct LabelAdmission {
         return spec
     }
 
-    private func checkLevel(of setting: String) throws(Failure) {
-        guard store.level < FeatureLevel.gateway else { return }
+    private func checkLevel(_ needed: UInt32, of setting: String) throws(Failure) {
+        guard store.level < needed else { return }
         throw Failure(
-            .unimplemented, "\(setting) needs level \(FeatureLevel.gateway)", why: "not every manager offers it yet",
+            .unimplemented, "\(setting) needs level \(needed)", why: "not every manager offers it yet",
             try: "conclave status shows each manager's version and level")
     }
 }

@@ -122,7 +122,7 @@ package struct Placeholders {
 
     private mutating func fill(_ text: inout String, _ what: String) throws(Failure) { text = try fill(text, what) }
 
-    private mutating func fill(_ text: String, _ what: String) throws(Failure) -> String {
+    mutating func fill(_ text: String, _ what: String) throws(Failure) -> String {
         guard Self.isTemplate(text) else { return text }
         guard text.utf8.count <= StoreLimits.templateBytes else {
             throw Self.failure(what, "a text with placeholders has at most \(StoreLimits.templateBytes) bytes")

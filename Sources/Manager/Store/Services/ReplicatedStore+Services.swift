@@ -22,6 +22,10 @@ extension ReplicatedStore {
         service.spec = spec
         if spec.kind == .grant { service.updateStatus = UpdateStatus(beginningAt: at) }
         service.userOrdinal = try freeOrdinal(at)
+        if at.level >= FeatureLevel.volumes, spec.kind != .grant {
+            service.firstLevel = at.level
+            service.isUnproven = spec.kind == .service
+        }
         updateJobStatus(of: &service, at)
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
@@ -54,7 +58,12 @@ extension ReplicatedStore {
             let isHalfway = at.level >= FeatureLevel.pausedUpdates && isPausedHalfway(service)
             // Scaling down removes the failed tasks first, so a resumed update would stop a sound one.
             let staysPaused = isHalfway && service.isOnlyScaledDown(by: spec)
-            service.replaceSpec(by: spec, keepsPrevious: isHalfway && service.canRollBack, at)
+            if at.level >= FeatureLevel.provenSpecs, service.kind == .service, spec.kind == .service {
+                service.replaceSpec(by: spec, hasSoundTask: hasUnfailingTask(of: service), isHalfway: isHalfway, at)
+            } else {
+                service.replaceSpec(by: spec, keepsPrevious: isHalfway && service.canRollBack, at)
+                (service.isUnproven, service.previousIsUnproven) = (false, false)
+            }
             if !staysPaused { service.updateStatus = nil }
             updateJobStatus(of: &service, at)
         // Sending the same spec again retries a paused update.
@@ -77,6 +86,22 @@ extension ReplicatedStore {
             && tasks(of: service.id).contains { $0.isActive && $0.spec == service.previousSpec?.task }
     }
 
+    /// Whether a task of the current spec has a node, and follows no failure.
+    private func hasUnfailingTask(of service: Service) -> Bool {
+        tasks(of: service.id).contains { $0.isPlaced && $0.failures == 0 && $0.spec == service.spec?.task }
+    }
+
+    /// Refuses to stop tasks for a spec that has never worked, unless the last update has completed.
+    private func checkWorthReturning(_ service: Service) throws(Failure) {
+        guard service.previousIsUnproven, service.updateStatus?.completed == .zero,
+            hasUnfailingTask(of: service)
+        else { return }
+        throw Failure(
+            .conflict, "service \(service.name) can't be rolled back now",
+            why: "its previous spec has never worked, and tasks of the current one run",
+            try: "wait for the update to end, or change the service with conclave service update")
+    }
+
     /// Swaps the spec with the previous one, so that a second rollback undoes the first.
     private mutating func rollBack(_ service: Service, _ at: ApplyContext) throws(Failure) -> Outcome {
         var service = service
@@ -84,7 +109,15 @@ extension ReplicatedStore {
             throw Failure(.conflict, "service \(service.name) does not have a previous spec")
         }
         try checkPresent(previous.task, previousOf: service.name)
+        try checkWorthReturning(service)
         service.swapSpecs()
+        try putReturned(service, at)
+        return Self.successOutcome(service.id, at)
+    }
+
+    /// Stores a service that a user has sent back to an earlier spec.
+    mutating func putReturned(_ returned: Service, _ at: ApplyContext) throws(Failure) {
+        var service = returned
         service.previousUnusable = false
         service.updateStatus = UpdateStatus {
             $0.state = .rollbackStarted
@@ -94,13 +127,13 @@ extension ReplicatedStore {
         updateJobStatus(of: &service, isRollback: true, at)
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
-        return Self.successOutcome(service.id, at)
     }
 
     /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
     mutating func removeService(_ command: RemoveService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
         removeObject(service, at)
+        forgetDeployedChange(of: service.id.description, in: service.meta)
         for var task in tasks(of: service.id) {
             if task.hasEnded || task.nodeID == .none {
                 removeObject(task, at)

@@ -113,6 +113,9 @@ extension ReplicatedStore {
         for target in targets {
             try checkFollowers(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
         }
+        if at.level >= FeatureLevel.provenSpecs, !command.set {
+            recordDeploy(of: command.stack, named.sorted(), targets, after: before)
+        }
         return (rollout, isUnchanged && command.set)
     }
 

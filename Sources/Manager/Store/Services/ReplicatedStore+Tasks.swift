@@ -16,6 +16,10 @@ extension ReplicatedStore {
             if task.desired < change.desired { task.desired = change.desired }
             if task.kind == .grant { task.renewed = max(task.renewed, change.renewed) }
             if let status = change.status { applyTaskStatus(status, &task, at) }
+            if task.nodeID != before.nodeID || change.recordsHomes && task.isPlaced {
+                recordHomes(of: task, isConfirmed: change.recordsHomes, at)
+            }
+            if task.hasEnded, !before.hasEnded { settleHomes(of: task, at) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
@@ -51,6 +55,7 @@ extension ReplicatedStore {
         task.meta = nil
         task.serviceName = service.name
         task.userBase = service.userBase
+        task.firstLevel = service.firstLevel
         task.userOrdinal = service.userOrdinal
         task.nodeID = .none
         task.frozen = []
@@ -105,9 +110,14 @@ extension ReplicatedStore {
 
     /// Stores the planner's report on an update; ignored once the spec has changed.
     private mutating func applyUpdateProgress(_ progress: UpdateProgress, _ at: ApplyContext) {
-        guard var service = services[progress.serviceID], var status = progress.status,
-            service.meta?.specRevision == progress.specRevision
-        else { return }
+        guard var service = services[progress.serviceID], service.meta?.specRevision == progress.specRevision else {
+            return
+        }
+        if progress.isProven, service.isUnproven {
+            service.isUnproven = false
+            putSilently(service)
+        }
+        guard var status = progress.status else { return }
         status.message = status.message.prefix(bytes: Limits.sentenceBytes)
         service.updateStatus = status
         if progress.rollback {
@@ -119,6 +129,7 @@ extension ReplicatedStore {
             if !at.isOfFirstLevel {
                 service.previousSpec = nil
                 service.previousImageDigest = ""
+                service.previousIsUnproven = false
             }
         }
         if progress.rollback { putRolledBack(service, at) } else { put(service, at) }

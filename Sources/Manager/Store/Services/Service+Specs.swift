@@ -38,6 +38,25 @@ extension Service {
         spec = new
     }
 
+    /// Replaces the spec, and keeps the last one that has worked as the previous spec.
+    ///
+    /// - Parameter hasSoundTask: a first spec that is replaced before it has converged counts as working if it has one.
+    mutating func replaceSpec(by new: ServiceSpec, hasSoundTask: Bool, isHalfway: Bool, _ at: ApplyContext) {
+        let hasNotWorked = isUnproven || [.updating, .paused].contains(updateStatus?.state)
+        let keepsPrevious = canRollBack && (isHalfway || hasNotWorked && !previousIsUnproven)
+        guard new.task != spec?.task else {
+            if keepsPrevious && previousSpec?.task != new.task || isBeingUpdated {
+                previousSpec?.replicated = new.replicated
+                return spec = new
+            }
+            previousIsUnproven = hasNotWorked && !hasSoundTask
+            return replaceSpec(by: new, at)
+        }
+        if !keepsPrevious { previousIsUnproven = hasNotWorked && !hasSoundTask }
+        replaceSpec(by: new, keepsPrevious: keepsPrevious, at)
+        isUnproven = true
+    }
+
     /// Whether `new` has fewer replicas, but some, and differs in nothing else.
     func isOnlyScaledDown(by new: ServiceSpec) -> Bool {
         guard var scaled = spec, let from = scaled.replicated?.replicas, let to = new.replicated?.replicas else {
@@ -50,6 +69,7 @@ extension Service {
     mutating func swapSpecs() {
         swap(&spec, &previousSpec)
         swap(&imageDigest, &previousImageDigest)
+        swap(&isUnproven, &previousIsUnproven)
     }
 
     var namedSecrets: [SecretID] { specsInUse.flatMap { ($0?.task).secretIDs } }

@@ -45,6 +45,12 @@ enum CompromisedCommand {
                 let step = isMade ? "get a new one from its driver" : "make sure that its source has a new one, then"
                 return table.append([secret.name, "\(step): conclave secret rotate \(secret.name)"])
             }
+            guard !shown.isPlainSeed else {
+                left += 1
+                return table.append([
+                    secret.name, "change it on its server, then: conclave secret update \(secret.name) FILE",
+                ])
+            }
             var change = change
             change.recipe =
                 [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]

@@ -23,7 +23,9 @@ enum RotateCommand {
         try checkDetach(session)
         var (code, rotated): (Int32, Set<SecretID>) = (0, [])
         let failed = session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
+            let shown = try SecretCommands.findSecret(reference, session)
+            var secret = shown.secret ?? Secret()
+            if secret[version: shown.current]?.recipe.isEmpty == false { try shown.confirmGeneration(session) }
             if !secret.head.isEmpty { secret = try SecretCommands.findSecret(secret.head, session).secret ?? Secret() }
             if rotated.insert(secret.id).inserted { code = max(code, try rotateSecret(secret, session)) }
         }

@@ -25,6 +25,9 @@ enum SetUpdate {
             throw Failure(.invalid, "\(error)", try: "conclave secret update --help")
         }
         for member in set.secrets + set.configs where !member.path.isEmpty { try ValueInput.checkReadable(member.path) }
+        for member in set.secrets where !member.recipe.isEmpty {
+            try (try? SecretCommands.findSecret(member.name, session))?.confirmGeneration(session)
+        }
         var upload = try PieceUpload(stack: "", session)
         var outputs = CommandValues()
         let commanded = [("secret", set.secrets), ("config", set.configs)].flatMap { kind, members in

@@ -59,7 +59,7 @@ struct VersionCommands: Sendable {
             var listing = Listing(
                 [
                     .init("Version", "VERSION"), .init("State", "STATE", .whole), .init("Created", "CREATED"),
-                    .init("Author", "BY"), .init("Expires", "EXPIRES"),
+                    .init("Author", "BY"), .init("Expires", "EXPIRES", .date),
                 ]
                     + (!found.object.hasCredential(found.object.completed) ? [] : [.init("Credential", "CREDENTIAL")])
                     + [.init("Note", "NOTE")]

@@ -78,7 +78,7 @@ enum ConfigCommands {
         }
         var listing = Listing([
             .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole),
-            .init("Expires", "EXPIRES"), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+            .init("Expires", "EXPIRES", .date), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.configs {
             let config = shown.config ?? Config()

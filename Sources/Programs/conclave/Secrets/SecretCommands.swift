@@ -205,6 +205,9 @@ enum SecretCommands {
         if hasValue {
             // The name is checked first, so that the user does not type a value twice in vain.
             if parsed.arguments.count == 1, Output.isTerminal(STDIN_FILENO) { _ = try findSecret(name, session) }
+            if parsed.isGiven("generate"), parsed.text("hook") ?? "" == "" {
+                try findSecret(name, session).confirmGeneration(session)
+            }
             replace.value = try newValue(session)
         } else if ValueInput.isPiped {
             session.printNote("only settings are changed; add \"-\" to read a new value from standard input")
@@ -233,12 +236,13 @@ enum SecretCommands {
         let rotated = answer.secrets.compactMap(\.secret).filter { $0.rotation != nil }
         let heads = Dictionary(rotated.map { ($0.name, $0) }) { first, _ in first }
         let times: [Listing.Column] =
-            rotated.isEmpty ? [] : [.init("LastRotation", "ROTATED"), .init("NextRotation", "NEXT")]
+            rotated.isEmpty ? [] : [.init("LastRotation", "ROTATED"), .init("NextRotation", "NEXT", .date)]
         var listing = Listing(
             [
                 .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
-                .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES"),
-                .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+                .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES", .date),
+                .init("CreatedAt", "CREATED", rotated.isEmpty ? .cut(8) : .dispensable),
+                .init("UpdatedAt", "UPDATED", rotated.isEmpty ? .cut(8) : .dispensable),
             ] + times)
         for shown in answer.secrets {
             let secret = shown.secret ?? Secret()

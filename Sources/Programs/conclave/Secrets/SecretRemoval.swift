@@ -115,12 +115,10 @@ enum SecretRemoval {
     private static func wantsRetirement(_ shown: ShownSecret, _ session: Session) -> Bool {
         if session.parsed.isGiven("retire") { return session.parsed.has("retire") }
         if shown.secret?.spec?.driver != nil { return true }
-        guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO), !session.hasService(of: shown.services)
-        else { return false }
+        guard !session.hasService(of: shown.services) else { return false }
         let question =
             "The credential of \(shown.secret?.name ?? "") stays valid unless its hook retires it. Retire it?"
-        Output.writeText(question.printable + " [y/N] ", to: STDERR_FILENO)
-        return ["y", "yes"].contains(readLine()?.lowercased() ?? "")
+        return session.ask(question) ?? false
     }
 
     static func retireCredentials(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)

@@ -101,6 +101,7 @@ enum ServiceCreate {
             throw Failure(.invalid, "name must be provided", try: "conclave service create --name NAME …")
         }
         spec.labels = session.labels(parsed.list("label"))
+        SpecFlags.applyVolumePolicy(&spec.labels, session)
         try ModeFlags.setMode(&spec, session)
         spec.task = try task(session)
         try PortFlags.applyPortFlags(&spec, session)

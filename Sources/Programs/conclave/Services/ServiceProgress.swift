@@ -143,7 +143,9 @@ struct ServiceProgress {
         }
         var reason = TaskListing.reason(told, now: .max)
         if reason.isEmpty, told.state == .complete { reason = "the program ended with exit code 0" }
-        if reason.isEmpty, told.state == .starting, told.spec?.program?.health?.test.first ?? "NONE" != "NONE" {
+        if reason.isEmpty, told.state == .starting,
+            (told.status?.health ?? told.spec?.program?.health)?.test.first ?? "NONE" != "NONE"
+        {
             reason = "waiting for the health check to pass"
         }
         var line = Line(
@@ -162,6 +164,9 @@ struct ServiceProgress {
         if lines.contains(where: { $0.state == .pending && $0.cause == .noContainerRunner }) {
             return
                 "an image needs Docker or Podman on a node; to run a program of the host, create the service with --process"
+        }
+        if lines.contains(where: { $0.state == .pending && $0.cause == .volumeAway }) {
+            return "the task waits for its data; \"conclave volume ls\" shows where that is"
         }
         if lines.contains(where: { $0.state == .pending && $0.cause.isOfNode }) {
             return

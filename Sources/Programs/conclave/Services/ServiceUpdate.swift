@@ -98,7 +98,8 @@ enum ServiceUpdate {
         discussion: """
             Go back to the previous spec of a service.
 
-            The current and the previous spec are swapped, so a second rollback undoes the first. A rollback is refused if \
+            The previous spec is the last one that has worked. The two are swapped, so a second rollback undoes the first. \
+            Secrets and configs keep their versions; "conclave stack rollback" takes them back too. A rollback is refused if \
             the previous spec uses a secret or config that has been removed, or if the last update was already rolled back \
             automatically.
             """,

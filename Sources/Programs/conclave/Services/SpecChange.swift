@@ -11,6 +11,7 @@ enum SpecChange {
         let parsed = session.parsed
         var spec = service.spec ?? ServiceSpec()
         changeLabels(&spec.labels, "label", session)
+        SpecFlags.applyVolumePolicy(&spec.labels, session)
         try ModeFlags.applyModeFlags(&spec, session)
         var task = spec.task ?? TaskSpec()
         try changeProgram(&task, session)

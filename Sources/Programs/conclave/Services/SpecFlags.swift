@@ -39,6 +39,9 @@ enum SpecFlags {
             .choice(
                 "docker-api", nil, ["default", "discover", "engine"],
                 "What the tasks get at Docker's socket; discover only reads the cluster, without the engine"),
+            .choice(
+                "volume-policy", nil, VolumePolicy.allCases.map(\.rawValue),
+                "Whether a task waits for the node with its volume, or moves without the data"),
             secretMemory,
         ] + ModeFlags.job + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
 
@@ -67,6 +70,10 @@ enum SpecFlags {
         }
         if let level = parsed.text("docker-api").flatMap(DockerAPILevel.init(word:)) { task.dockerAPI = level }
         applySecretMemory(&task, session)
+    }
+
+    static func applyVolumePolicy(_ labels: inout StringMap, _ session: Session) {
+        if let policy = session.parsed.text("volume-policy") { labels[VolumePolicy.label] = policy }
     }
 
     /// Refuses a `--docker-api` that the service's label would override.

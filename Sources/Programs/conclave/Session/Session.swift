@@ -151,3 +151,12 @@ extension Operation {
         }
     }
 }
+
+extension Session {
+    /// Asks a question whose answer is no by default; `nil`: there is no terminal to ask on.
+    func ask(_ question: String) -> Bool? {
+        guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO) else { return nil }
+        Output.writeText(question.printable + " [y/N] ", to: STDERR_FILENO)
+        return ["y", "yes"].contains(readLine()?.lowercased() ?? "")
+    }
+}

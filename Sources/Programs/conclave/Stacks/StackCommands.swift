@@ -14,7 +14,7 @@ enum StackCommands {
             A stack consists of the services, networks, secrets and configs of one or more compose files. A stack is \
             deployed as one transaction: either every change is made, or none.
             """,
-        commands: [config, deploy, list, tasks, remove, services])
+        commands: [config, deploy, LogsCommand.ofStack, list, tasks, remove, rollback, services])
 
     private static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(
         [.files])
@@ -71,6 +71,38 @@ enum StackCommands {
             return code
         }
         return try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
+    }
+
+    private static let rollback: Verb = Verb(
+        "rollback", "Take back the last deploy of a stack",
+        discussion: """
+            Take back the last deploy of a stack: its services, configs and secrets go back together, or none does.
+            After several deploys that have not worked, the stack returns to what it was before the first of them. No job runs \
+            again, and no credential of a driver or a hook is taken back. The command names all that stays as it is.
+            """,
+        examples: [Example("conclave stack rollback shop", "Go back, and wait until the tasks run")],
+        flags: [Flags.detach, .truth("quiet", "q", "Show no progress")] + RolloutFlags.pace,
+        arguments: [Argument("STACK", offering: [.stacks])]
+    ) { session throws(Failure) in
+        let stack = session.parsed.arguments[0]
+        try checkStackName(stack)
+        var request = RollBackStack { $0.stack = stack }
+        request.rollout = try RolloutFlags.versionChange(session).rollout
+        let reply = try session.askDaemon(.rollBackStack(request))
+        let returned = try stackServices(stack, session).filter { $0.meta?.specRevision == reply.index }.map(\.name)
+        for name in returned { session.printNote("Rolling back service \(name)") }
+        if reply.rolloutID != .none {
+            let list = try session.askDaemon(.listRollouts(session.objectRequest(reply.rolloutID.description)))
+            for step in try RolloutCommands.rollout(in: list).rollout?.steps ?? [] {
+                session.printNote("Rolling back \(step.source.kind) \(step.name)")
+            }
+        }
+        guard !session.parsed.has("detach") else { return 0 }
+        if reply.rolloutID != .none {
+            let code = try RolloutWatch.followRollout(reply.rolloutID, isRollbackAsked: true, session)
+            guard code == 0 else { return code }
+        }
+        return returned.isEmpty ? 0 : try Convergence.awaitConvergence(for: returned, isRollback: true, session)
     }
 
     private static let config: Verb = Verb(
@@ -141,7 +173,7 @@ enum StackCommands {
         "rm", aliases: ["remove", "down"], "Remove stacks",
         discussion: """
             Remove stacks. A stack's services are removed first; its secrets, configs and networks follow once no task \
-            uses them. A network that another service uses stays.
+            uses them. A network that another service uses stays, and so do volumes, and secrets that the last deploy called external.
             """,
         flags: [.truth("detach", "d", "Do not wait for tasks to end; what they still use is not removed")],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
@@ -175,6 +207,10 @@ enum StackCommands {
             objects.append(Removable(kind: "service", name: service.spec?.name ?? "", operation: operation))
         }
         for secret in SecretRemoval.removalOrder(secrets.secrets.compactMap(\.secret)) {
+            if let reason = secret.reasonToKeep {
+                session.printNote("Keeping secret \(secret.name): \(reason); conclave secret rm removes it")
+                continue
+            }
             let operation = Operation.deleteSecret(.named(secret.id.description))
             objects.append(Removable(kind: "secret", name: secret.name, operation: operation, secret: secret))
         }
@@ -184,7 +220,9 @@ enum StackCommands {
         }
         let networks = try StackNetworks(session)
         let own = try networks.list(of: stack).compactMap(\.network)
-        if objects.isEmpty, own.isEmpty { session.printNote("Nothing found in stack: \(stack.printable)") }
+        if objects.isEmpty, own.isEmpty, secrets.secrets.isEmpty {
+            session.printNote("Nothing found in stack: \(stack.printable)")
+        }
         let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
         let code = session.tryEach(objects) { (object) throws(Failure) in
             let index = try object.remove(until: limit, session)
@@ -222,7 +260,7 @@ enum StackCommands {
     // MARK: - Helpers
 
     /// Refuses an empty stack name, as from an unset variable: its filter would match all stacks.
-    private static func checkStackName(_ stack: String) throws(Failure) {
+    static func checkStackName(_ stack: String) throws(Failure) {
         guard stack.contains(where: { !$0.isWhitespace }) else {
             throw Failure(.invalid, "invalid stack name: \"\(stack.printable)\"", try: "conclave stack ls")
         }

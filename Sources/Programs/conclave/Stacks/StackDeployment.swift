@@ -36,6 +36,7 @@ struct StackDeployment {
     consuming func deployStack() throws(Failure) -> [RolloutID] {
         try checkSources()
         let before = try listStackObjects()
+        try keepExternalSecrets()
         let earlier = try deployDrivers()
         try uploadStack()
         let rollout: RolloutID
@@ -44,14 +45,31 @@ struct StackDeployment {
         } catch {
             throw failure(error)
         }
-        if let after = try? listStackObjects() {
-            reportChanges(before, after)
-        } else {
+        guard let after = try? listStackObjects() else {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
+            return (earlier + [rollout]).filter { $0 != .none }
         }
-        if let advice = Self.socketAdvice(for: definition.services) { session.printNote(advice) }
-        if keepsImage { session.printNote("Unchanged tags keep their images; --resolve-image always looks them up") }
+        reportChanges(before, after)
+        // Notes are about this deploy: in the log of every run, nobody would read them.
+        let changed = Set(after.services.filter { !before.services.contains($0) }.map(\.name))
+        if let advice = Self.socketAdvice(for: definition.services.filter { changed.contains($0.name) }) {
+            session.printNote(advice)
+        }
+        if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.configs == after.configs {
+            session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
+        }
         return (earlier + [rollout]).filter { $0 != .none }
+    }
+
+    /// Marks the secrets that this stack has made and now calls external, so that they outlive it.
+    private func keepExternalSecrets() throws(Failure) {
+        let names = Set(definition.secrets.filter { $0.source == .external }.map(\.name))
+        guard !names.isEmpty else { return }
+        let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
+        guard case .secrets(let own)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
+        for secret in own.secrets.compactMap(\.secret) where names.contains(secret.name) {
+            if let wish = secret.keepAsExternal(of: stack) { _ = try session.askDaemon(.replaceSecret(wish)) }
+        }
     }
 
     /// One line about the services that mount the engine's socket and have chosen no level.

@@ -124,6 +124,8 @@ public struct TaskChange: Message {
     public var renewed = Index.zero
     /// The task's drain time, if this change asks it to stop. Level 9.
     public var drainMilliseconds: UInt64 = 0
+    /// The task's node is the home of its volumes. Level 11.
+    public var recordsHomes = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -139,6 +141,7 @@ public struct TaskChange: Message {
         try coder.bool(6, "remove", &remove)
         try coder.uint64(7, "renewed", &renewed)
         try coder.uint64(8, "drain_ms", &drainMilliseconds)
+        try coder.bool(9, "records_homes", &recordsHomes)
         try coder.unknown(&unknown)
     }
 }
@@ -152,6 +155,8 @@ public struct UpdateProgress: Message {
     public var status: UpdateStatus?
     /// Swaps the spec with the previous one: the update failed.
     public var rollback = false
+    /// The spec has converged; `status` may then be absent. Level 11.
+    public var isProven = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -163,6 +168,7 @@ public struct UpdateProgress: Message {
         try coder.uint64(2, "spec_revision", &specRevision)
         try coder.message(3, "status", &status)
         try coder.bool(4, "rollback", &rollback)
+        try coder.bool(5, "is_proven", &isProven)
         try coder.unknown(&unknown)
     }
 }

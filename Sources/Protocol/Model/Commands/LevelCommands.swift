@@ -44,6 +44,8 @@ extension Command {
         case .raiseLevel(let raise): raise.level
         case .recordExec: FeatureLevel.audit
         case .rotationResult: FeatureLevel.drivers
+        case .moveVolume: FeatureLevel.volumes
+        case .undoDeploy: FeatureLevel.provenSpecs
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks
         default: FeatureLevel.lowest
         }

@@ -72,6 +72,8 @@ public indirect enum Command: OneOf {
     case removeNetwork(RemoveNetwork)
     case moveNetwork(MoveNetwork)
     case rotationResult(RotationResult)
+    case moveVolume(MoveVolume)
+    case undoDeploy(UndoDeploy)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -167,6 +169,12 @@ public indirect enum Command: OneOf {
         }
         try coder.message(78, "rotation_result", &value, Self.rotationResult) {
             if case .rotationResult(let message) = $0 { message } else { nil }
+        }
+        try coder.message(79, "move_volume", &value, Self.moveVolume) {
+            if case .moveVolume(let message) = $0 { message } else { nil }
+        }
+        try coder.message(80, "undo_deploy", &value, Self.undoDeploy) {
+            if case .undoDeploy(let message) = $0 { message } else { nil }
         }
     }
 }

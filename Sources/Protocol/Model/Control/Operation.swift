@@ -45,6 +45,9 @@ public indirect enum Operation: OneOf {
     case putNetwork(PutNetwork)
     case deleteNetwork(DeleteObject)
     case convertNetwork(ConvertNetwork)
+    case listVolumes(ListObjects)
+    case changeVolume(ChangeVolume)
+    case rollBackStack(RollBackStack)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -171,6 +174,15 @@ public indirect enum Operation: OneOf {
         try coder.message(96, "claim_folder", &value, Self.claimFolder) {
             if case .claimFolder(let message) = $0 { message } else { nil }
         }
+        try coder.message(104, "list_volumes", &value, Self.listVolumes) {
+            if case .listVolumes(let message) = $0 { message } else { nil }
+        }
+        try coder.message(105, "change_volume", &value, Self.changeVolume) {
+            if case .changeVolume(let message) = $0 { message } else { nil }
+        }
+        try coder.message(106, "roll_back_stack", &value, Self.rollBackStack) {
+            if case .rollBackStack(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -234,11 +246,15 @@ extension Operation {
 
         case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
         case .deployStack: Row(.leader, .changes, .update, .stack)
+        case .rollBackStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.provenSpecs)
 
         case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
         case .putNetwork: Row(.leader, .changes, .create, .network, level: FeatureLevel.networks)
         case .convertNetwork: Row(.leader, .changes, .update, .network, level: FeatureLevel.networks)
         case .deleteNetwork: Row(.leader, .changes, .remove, .network, level: FeatureLevel.networks)
+
+        case .listVolumes(let list): Row(.leader, .lists(list), .view, .volume, level: FeatureLevel.volumes)
+        case .changeVolume: Row(.leader, .changes, .update, .volume, level: FeatureLevel.volumes)
 
         case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
         case .changeRollout: Row(.leader, .changes, .update, .rollout)

@@ -17,7 +17,7 @@ package struct Permission: Equatable, Sendable {
         /// The daemon that is asked, and its membership of a cluster.
         case daemon
         case cluster, keys, backup, audit, events
-        case node, secret, config, service, stack, rollout, network, grant
+        case node, secret, config, service, stack, rollout, network, grant, volume
         case task, logs, usage
     }
 

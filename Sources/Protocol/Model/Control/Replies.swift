@@ -59,6 +59,7 @@ public indirect enum Answer: OneOf {
     case preview(ChangePreview)
     case audit(AuditPage)
     case networks(NetworkList)
+    case volumes(VolumeList)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -103,6 +104,9 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(40, "folder", &value, Self.folder) {
             if case .folder(let message) = $0 { message } else { nil }
+        }
+        try coder.message(41, "volumes", &value, Self.volumes) {
+            if case .volumes(let message) = $0 { message } else { nil }
         }
     }
 }

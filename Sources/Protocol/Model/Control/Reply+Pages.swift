@@ -47,6 +47,10 @@ extension Reply {
             for case .networks(let page)? in more { list.networks += page.networks }
             sort(&list.networks) { $0.network?.name }
             result = .networks(list)
+        case .volumes(var list)?:
+            for case .volumes(let page)? in more { list.volumes += page.volumes }
+            sort(&list.volumes) { $0.name }
+            result = .volumes(list)
         case .status?, .token?, .joined?, .folder?, .events?, .preview?, .audit?, nil: break
         }
     }

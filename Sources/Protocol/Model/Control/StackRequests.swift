@@ -235,3 +235,41 @@ public struct PublishStack: Message {
         try coder.unknown(&unknown)
     }
 }
+
+/// Takes back what the last deploy of a stack has changed. Level 11. `RollBackStack` in `proto/control.proto`.
+@frozen
+public struct RollBackStack: Message {
+    public var stack = ""
+    /// The pace at which secrets and configs go back.
+    public var rollout: RolloutSpec?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "stack", &stack)
+        try coder.message(2, "rollout", &rollout)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Gives the objects that a stack's last deploy has changed their earlier specs and versions. Level 11.
+/// `UndoDeploy` in `proto/command.proto`.
+@frozen
+public struct UndoDeploy: Message {
+    public var stack = ""
+    public var rollout: RolloutSpec?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "stack", &stack)
+        try coder.message(2, "rollout", &rollout)
+        try coder.unknown(&unknown)
+    }
+}

@@ -30,6 +30,10 @@ public struct FaultReason: WireEnum {
     public static let networkFailed = FaultReason(rawValue: 18)
     /// The node lacks memory, processes or descriptors, or can't reach into the task.
     public static let hostFailed = FaultReason(rawValue: 19)
+    /// The node with the task's volume is away, or it is not known which node has it.
+    public static let volumeAway = FaultReason(rawValue: 20)
+    /// Somebody has removed the task's container or network from the engine before it started, as a prune does.
+    public static let pruned = FaultReason(rawValue: 21)
     /// The node's tunnel gets no answer from another node.
     public static let peerSilent = FaultReason(rawValue: 32)
     /// The node can't open the published port in `subject`.
@@ -50,6 +54,8 @@ public struct FaultReason: WireEnum {
         (17, "FAULT_REASON_DISK_FAILED"),
         (18, "FAULT_REASON_NETWORK_FAILED"),
         (19, "FAULT_REASON_HOST_FAILED"),
+        (20, "FAULT_REASON_VOLUME_AWAY"),
+        (21, "FAULT_REASON_PRUNED"),
         (32, "FAULT_REASON_PEER_SILENT"),
         (33, "FAULT_REASON_PORT_REFUSED"),
         (34, "FAULT_REASON_LINK_FAILED"),
@@ -58,7 +64,9 @@ public struct FaultReason: WireEnum {
 
 extension FaultReason {
     /// Whether the node is to blame. Such a fault is no verdict on a value or a spec.
-    package var isOfNode: Bool { [.engineFailed, .diskFailed, .networkFailed, .hostFailed].contains(self) }
+    package var isOfNode: Bool {
+        [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned].contains(self)
+    }
 }
 
 extension FaultReason: Hashable {}

@@ -16,6 +16,8 @@ public struct StatusReason: WireEnum {
     public static let takenBack = StatusReason(rawValue: 4)
     /// The program ended while its container engine did not answer.
     public static let endedWithEngine = StatusReason(rawValue: 5)
+    /// The task waits until one that was told to stop has given up its slot, volume, address or port.
+    public static let awaitsPredecessor = StatusReason(rawValue: 6)
     public static let names: [(Int32, String)] = [
         (0, "STATUS_REASON_UNSPECIFIED"),
         (1, "STATUS_REASON_LEAVING"),
@@ -23,6 +25,7 @@ public struct StatusReason: WireEnum {
         (3, "STATUS_REASON_HOST_RESTARTED"),
         (4, "STATUS_REASON_TAKEN_BACK"),
         (5, "STATUS_REASON_ENDED_WITH_ENGINE"),
+        (6, "STATUS_REASON_AWAITS_PREDECESSOR"),
     ]
 }
 
@@ -35,6 +38,7 @@ extension StatusReason {
         case .hostRestarted: "the node's host was restarted"
         case .takenBack: "taken back from a node that was down"
         case .endedWithEngine: "ended while the container engine did not answer"
+        case .awaitsPredecessor: "waiting for an earlier task to stop"
         default: ""
         }
     }

@@ -3,7 +3,8 @@
 /// Level 2 renews certificates and rotates keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
 /// user IDs of the first release's services, level 6 keeps sets together, level 7 has networks, ports and jobs,
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
-/// level 10 protects the tasks that a paused update has left, and level 11 has reason codes and accepted problems.
+/// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
+/// homes of volumes, and rollbacks to what has worked.
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
@@ -27,4 +28,10 @@ package enum FeatureLevel {
     package static let pausedUpdates: UInt32 = 10
     /// Faults beside the texts of failures, accepted problems, and a certificate's own life.
     package static let problems: UInt32 = 11
+    /// Tasks stay with their volumes, wait for earlier writers, and leave a drained node in their update order.
+    package static let volumes: UInt32 = 11
+    /// A rollback returns to the last spec that has worked, and a stack goes back as a whole.
+    package static let provenSpecs: UInt32 = 11
+    /// A service that is created from this level on, and names no log driver, has its engine's.
+    package static let engineLogs: UInt32 = 11
 }

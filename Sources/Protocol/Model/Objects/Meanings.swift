@@ -49,6 +49,8 @@ extension StoredTask {
     /// Whether the task is meant to run and has not ended.
     @inlinable public var isActive: Bool { !hasEnded && desired <= .running }
 
+    /// Whether the task is meant to run, and has a node.
+    package var isPlaced: Bool { isActive && nodeID != .none }
     /// Whether the task's node may be sent the values of its secrets (D1).
     @inlinable package var needsValues: Bool { isActive }
 

@@ -54,6 +54,8 @@ public struct NodeDescription: Message {
     public var level: UInt32 = 0
     /// What fails on the node now: its engine, its disk, its networks. From level 11 on.
     public var recordedFaults: [Fault] = []
+    /// Absent: its engine has not listed them since the daemon started.
+    public var volumes: NodeVolumes?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -77,6 +79,7 @@ public struct NodeDescription: Message {
         try coder.uint32(14, "user_ids", &userIDs)
         try coder.uint32(15, "level", &level)
         try coder.messages(16, "faults", &recordedFaults)
+        try coder.message(17, "volumes", &volumes)
         try coder.unknown(&unknown)
     }
 }
@@ -161,6 +164,8 @@ public struct Node: Message {
     public var networkNumber: UInt32 = 0
     /// Reported as compromised, and drained ever since: it is outside every grant. Level 9.
     public var isCompromised = false
+    /// The last volumes that it reported, while its description has none. Level 11.
+    public var earlierVolumes: NodeVolumes?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -199,6 +204,7 @@ public struct Node: Message {
         try coder.uint64(31, "unlocked_at", &unlockedAt)
         try coder.uint32(32, "network_number", &networkNumber)
         try coder.bool(33, "is_compromised", &isCompromised)
+        try coder.message(34, "earlier_volumes", &earlierVolumes)
         try coder.unknown(&unknown)
     }
 }

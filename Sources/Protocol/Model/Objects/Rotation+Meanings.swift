@@ -145,3 +145,8 @@ extension SecretSpec {
         rotation = kept
     }
 }
+
+extension Secret {
+    /// Whether neither a driver nor a hook tells a server of the secret's new values.
+    package var tellsNoServer: Bool { !isObtained && hook.isEmpty }
+}

@@ -126,6 +126,8 @@ public struct Secret: Message {
     public var rotation: RotationStatus?
     /// The name of the secret whose driver gives this one its values; empty: none does. Level 9.
     public var head = ""
+    /// For a seed: the last version with which a driver or a hook has succeeded, which is never pruned. Level 11.
+    public var workingSeedVersion: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -140,6 +142,7 @@ public struct Secret: Message {
         try coder.message(5, "standing", &standing)
         try coder.message(6, "rotation", &rotation)
         try coder.string(7, "head", &head)
+        try coder.uint64(8, "working_seed_version", &workingSeedVersion)
         try coder.unknown(&unknown)
     }
 }

@@ -153,6 +153,12 @@ public struct Service: Message {
     public var ports: [PortConfig] = []
     public var virtualAddresses: [NetworkAddress] = []
     public var jobStatus: JobStatus?
+    /// The level at which it was created, which selects its defaults; 0: below 11.
+    public var firstLevel: UInt32 = 0
+    /// No start or update has converged on `spec` yet. Level 11.
+    public var isUnproven = false
+    /// `previous_spec` never worked. Level 11.
+    public var previousIsUnproven = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -173,6 +179,9 @@ public struct Service: Message {
         try coder.messages(11, "ports", &ports)
         try coder.messages(12, "virtual_addresses", &virtualAddresses)
         try coder.message(13, "job_status", &jobStatus)
+        try coder.uint32(14, "first_level", &firstLevel)
+        try coder.bool(15, "is_unproven", &isUnproven)
+        try coder.bool(16, "previous_is_unproven", &previousIsUnproven)
         try coder.unknown(&unknown)
     }
 }

@@ -126,3 +126,12 @@ extension TaskSpec? {
         files + (self?.container?.registry.map { [SourceReference($0)] } ?? [])
     }
 }
+
+extension Source {
+    package var idText: String {
+        switch self {
+        case .secret(let id): id.description
+        case .config(let id): id.description
+        }
+    }
+}

@@ -91,6 +91,12 @@ package enum StoreLimits {
     package static let filledTogetherBytes = 1 << 19
     /// A node's description: all of it is kept in the log and in every manager's memory.
     package static let descriptionBytes = 16_384
+    /// The names of a node's volumes, which are a part of its description.
+    package static let volumeListBytes = 8192
+    /// Homes of volumes. Further volumes are found only by the nodes' reports.
+    package static let volumeHomes = 65_536
+    /// The slots of a new service whose volumes a command looks for.
+    package static let shownSlots: UInt64 = 64
     /// Accepted problems, which are a part of the cluster's row.
     package static let acceptances = 256
     /// The problems of one code in a status, which must fit into one message.

@@ -29,6 +29,8 @@ public struct TaskStatus: Message {
     public var recordedFault: Fault?
     /// The code of `message`.
     public var recordedReason = StatusReason.unspecified
+    /// The check in force, with the image's settings; of its test only the first word. Absent: it has none.
+    public var health: HealthCheck?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -50,6 +52,7 @@ public struct TaskStatus: Message {
         try coder.message(12, "folder", &folder)
         try coder.message(13, "fault", &recordedFault)
         try coder.enumeration(14, "reason", &recordedReason)
+        try coder.message(15, "health", &health)
         try coder.unknown(&unknown)
     }
 }
@@ -97,6 +100,8 @@ public struct StoredTask: Message {
     public var renewed = Index.zero
     /// How long the task goes on serving once it is asked to stop, for proxies that poll. Level 9.
     public var drainMilliseconds: UInt64 = 0
+    /// Copied from the service.
+    public var firstLevel: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -127,6 +132,7 @@ public struct StoredTask: Message {
         try coder.string(21, "volume", &volume)
         try coder.uint64(22, "renewed", &renewed)
         try coder.uint64(23, "drain_ms", &drainMilliseconds)
+        try coder.uint32(24, "first_level", &firstLevel)
         try coder.unknown(&unknown)
     }
 }

@@ -21,12 +21,7 @@ extension ProblemObject {
     }
 
     package init(_ object: some Versioned) {
-        let id =
-            switch object.source {
-            case .secret(let id): id.description
-            case .config(let id): id.description
-            }
-        self.init(object.source.kind, object.name, id: id)
+        self.init(object.source.kind, object.name, id: object.source.idText)
     }
 
     /// `service web`, or `cluster`.

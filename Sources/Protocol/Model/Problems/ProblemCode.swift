@@ -25,6 +25,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case serviceBelowReplicas = "service-below-replicas"
     case updatePaused = "update-paused"
     case jobFailed = "job-failed"
+    case volumePolicyUnset = "volume-policy-unset"
+    case volumeLeftBehind = "volume-left-behind"
+    case seedScheduled = "seed-scheduled"
     case grantFolderFailed = "grant-folder-failed"
     case grantNeedsUpgrade = "grant-needs-upgrade"
     case valueExpiring = "value-expiring"
@@ -47,13 +50,13 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         switch self {
         case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
-            .serviceBelowReplicas, .grantFolderFailed, .valueExpired:
+            .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .updatePaused, .jobFailed, .grantNeedsUpgrade,
             .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
-            .unlockKeyUnseen, .unclassified:
+            .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .unclassified:
             .warning
         }
     }

@@ -18,6 +18,8 @@ public struct LogsStart: Message {
     /// Tasks that were read before: each resumes at its position, and all output of other tasks is new. The leader
     /// sends only the position of its one task.
     public var known: [LogsPosition] = []
+    /// `reference` names a stack, whose present services are read. Level 11.
+    public var isOfStack = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -31,6 +33,7 @@ public struct LogsStart: Message {
         try coder.uint64(4, "tail", &tail)
         try coder.uint64(5, "since", &since)
         try coder.messages(6, "known", &known)
+        try coder.bool(7, "is_of_stack", &isOfStack)
         try coder.unknown(&unknown)
     }
 }

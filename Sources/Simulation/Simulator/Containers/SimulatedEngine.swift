@@ -70,6 +70,7 @@ final class SimulatedEngine {
             return images.contains(name) ? .success(["RepoDigests": ["app@sha256:1", "app@sha256:2"]]) : Self.missing
         case .pullImage(let name): images.insert(name)
         case .createVolume(let mount): volumes.insert(mount.source)
+        case .listVolumes: return .success(["Volumes": []])
         case .listContainers(let label): return listContainers { label == $0.task.label }
         case .listAttached(let network): return listContainers { $0.networks.contains(network) }
         case .createContainer(let name, _): return createContainer(name)

@@ -1,6 +1,7 @@
 import Bytes
 import Model
 import Platform
+import Wire
 
 /// A task's program on a simulated host: survives the agent, but not a power loss.
 package final class SimulatedProgram {
@@ -22,6 +23,7 @@ package final class SimulatedProgram {
     fileprivate init(_ launch: TaskLaunch) { self.launch = launch }
 
     package var isAlive: Bool { ended == nil }
+    var volumes: [String] { (launch.spec.program?.mounts ?? []).filter { $0.type == .volume }.map(\.source) }
 }
 
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
@@ -30,6 +32,7 @@ package final class SimulatedRunner: Runner {
     package var unavailable: String? { fault?.text }
     /// As the runner has last found it: an engine is polled.
     package private(set) var fault: Fault?
+    package private(set) var volumes: NodeVolumes?
     package let attributes: [(name: String, value: String)] = []
     private let process: SimulatedProcess
     private var host: SimulatedHost { process.host }
@@ -45,9 +48,11 @@ package final class SimulatedRunner: Runner {
 
     /// Removes nothing: the host keeps track of its programs.
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
-        guard name == "container", world.hasMortalEngines else { return }
+        guard name == "container", world.hasMortalEngines || world.hasDatabases else { return }
         world.plan(after: 2_000_000, in: process) { [self] in
             if exchange(&fault, with: needsDeadEngine ? Self.deadEngine : nil) != fault { changed() }
+            let found = world.hasDatabases ? NodeVolumes { $0.local = host.volumes.sorted() } : nil
+            if exchange(&volumes, with: found) != found { changed() }
             startRunner(keeping: tasks, changed: changed)
         }
     }
@@ -79,6 +84,7 @@ package final class SimulatedRunner: Runner {
         guard isHere(program), program.isAlive else { return }
         program.isStarted = true
         program.startedAt = world.now
+        host.volumes.formUnion(program.volumes)
         world.started?(host, program)
         program.exit = { [self, unowned program] code, microseconds in
             endProgram(program, after: microseconds, code: code, reason: code == 0 ? "" : "it failed")
@@ -103,7 +109,9 @@ package final class SimulatedRunner: Runner {
     package func stopTask(_ task: TaskID, grace: Duration) {
         guard let program = host.programs[task], program.isAlive else { return }
         program.isStopping = true
-        if world.below(5) == 0 {
+        if world.hasDatabases {
+            endProgram(program, after: grace.milliseconds * (500 + world.below(500)), code: 0, reason: "")
+        } else if world.below(5) == 0 {
             endProgram(program, after: grace.milliseconds * 1000, code: 137, reason: "")
         } else {
             endProgram(program, after: 500 + world.below(50_000), code: 143, reason: "")

@@ -30,6 +30,8 @@ package final class SimulatedWorld {
     weak var behaviour: (any ProgramBehaviour)?
     /// Whether the scenario lets container engines die, so that the daemons poll them.
     var hasMortalEngines = false
+    /// Whether every program takes most of its grace period to stop, and engines report their volumes.
+    var hasDatabases = false
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
     /// How many results of templates were judged.

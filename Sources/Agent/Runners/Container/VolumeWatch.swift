@@ -1,0 +1,42 @@
+import Containers
+import DockerJSON
+import Model
+import Platform
+import Text
+import Wire
+
+/// Keeps the list of the engine's named volumes, by which the managers find a task's data.
+final class VolumeWatch {
+    /// Stays as it was while the engine is away; `nil`: it has not answered yet.
+    private(set) var volumes: NodeVolumes?
+    var changed: () -> Void = {}
+    private let finder: EngineFinder
+    private let time: any Time
+    private var isListing = false
+
+    /// An operator who has copied a volume waits this long, at most, before the managers know of it.
+    private static let pause = Duration.seconds(10)
+
+    init(finder: EngineFinder, time: any Time) {
+        self.finder = finder
+        self.time = time
+    }
+
+    func startPolling() {
+        listVolumes()
+        time.after(Self.pause) { [weak self] in self?.startPolling() }
+    }
+
+    func listVolumes() {
+        guard !isListing, finder.reason == nil, let engine = finder.contact?.engine else { return }
+        isListing = true
+        engine.send(.listVolumes) { [weak self] answer in
+            guard let self else { return }
+            isListing = false
+            guard case .success(let list) = answer, case let found = NodeVolumes(dockerJSON: list), found != volumes
+            else { return }
+            volumes = found
+            changed()
+        }
+    }
+}

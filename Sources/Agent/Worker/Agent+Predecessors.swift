@@ -1,0 +1,42 @@
+import Model
+
+// The managers count a task as ended once its node is down, so a node that returns may get a successor while the old
+// program still runs. Only the node knows when that has ended (M2).
+
+extension Agent {
+    /// Whether a task that was told to stop still holds something that `held` needs.
+    func awaitsPredecessor(_ held: HeldTask) -> Bool {
+        ending.contains { id in
+            guard let old = tasks[id], old.task.kind != .grant, held.task.kind != .grant else { return false }
+            // An engine keeps a container's address and ports until it is removed.
+            return old.task.sharesEndpoint(with: held.task) || old.mayHoldValues && old.task.sharesWork(with: held.task)
+        }
+    }
+
+    /// Starts the tasks that have waited for `id`, of which nothing is left.
+    mutating func releaseSuccessors(of id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+        guard ending.remove(id) != nil else { return }
+        for next in order where tasks[next]?.status.reason == .awaitsPredecessor {
+            advanceTask(next, at: now, &effects)
+        }
+    }
+}
+
+extension StoredTask {
+    /// Whether the two have the same slot or a named volume.
+    fileprivate func sharesWork(with other: StoredTask) -> Bool {
+        // By name, since a stack that is deployed again has new services.
+        if kind == .service, serviceName == other.serviceName, slot == other.slot { return true }
+        let (own, others) = (spec?.program?.mounts ?? [], other.spec?.program?.mounts ?? [])
+        return own.contains { mount in
+            mount.type == .volume && mount.storage != .elsewhere
+                && others.contains { $0.type == .volume && $0.source == mount.source }
+        }
+    }
+
+    /// Whether the two have the same address or a port of the host.
+    fileprivate func sharesEndpoint(with other: StoredTask) -> Bool {
+        addresses.contains { mine in other.addresses.contains { $0.address == mine.address && mine.address != 0 } }
+            || ports.contains { $0.isHostMode && other.ports.filter(\.isHostMode).contains(where: $0.collides) }
+    }
+}

@@ -1,0 +1,52 @@
+import Model
+import Store
+import Wire
+
+extension RequestPlanner {
+    func listVolumes(_ list: ListObjects, _ page: inout Page) throws(Failure) -> VolumeList {
+        let filters = try Filters(list.filters, known: ["name"])
+        var all = OrderedMap<PageID, ShownVolume>()
+        for volume in store.shownVolumes { all[ReplicatedStore.pageID(ofVolume: volume.name)] = volume }
+        var answer = VolumeList()
+        answer.volumes = try page.rows(of: all, named: list.references) { name throws(Failure) in
+            guard let volume = all[ReplicatedStore.pageID(ofVolume: name)] else {
+                throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls")
+            }
+            return volume
+        } accept: { volume in
+            filters.matchObject(id: "", name: volume.name, labels: nil)
+        } row: { volume in
+            var shown = volume
+            (shown.nodes, shown.services) = (
+                Self.shortened(volume.nodes.sorted()), Self.shortened(volume.services.sorted())
+            )
+            shown.homes = volume.homes.prefix(fitting: Page.bytes)
+            return shown
+        }
+        return answer
+    }
+
+    func plan(_ change: ChangeVolume) throws(Failure) -> Planned {
+        guard Names.isVolume(change.volume) else {
+            throw Failure(.invalid, "\(change.volume.quoted) is not the name of a volume", try: "conclave volume ls")
+        }
+        var command = MoveVolume { $0.volume = change.volume }
+        guard !change.node.isEmpty else {
+            guard change.acceptsEmpty else {
+                throw Failure(
+                    .invalid, "no node is named",
+                    try: "name the node with the data, or accept an empty volume with --empty")
+            }
+            return Planned(command: .moveVolume(command))
+        }
+        let node = try store.findNode(change.node)
+        guard change.acceptsEmpty || node.hasVolume(change.volume) else {
+            throw Failure(
+                .conflict, "node \(node.name) does not report volume \(change.volume)",
+                why: "Conclave copies no data, so a task would start there on an empty volume",
+                try: "copy the data there first, or accept an empty volume with --empty")
+        }
+        command.nodeID = node.id
+        return Planned(command: .moveVolume(command))
+    }
+}

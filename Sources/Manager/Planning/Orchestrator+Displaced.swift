@@ -1,0 +1,50 @@
+import Model
+import Store
+import Wire
+
+// A task that must leave its node is replaced in its service's update order. With start-first it serves on until its
+// successor runs, fails or finds no node, but for a bounded time: whoever drains a node wants it empty.
+
+extension Orchestrator {
+    /// Whether a task that must leave its node may serve on for now.
+    func mayAwaitSuccessor(_ task: StoredTask, _ service: Service) -> Bool {
+        guard view.store.level >= FeatureLevel.volumes, service.kind == .service, service.spec?.startsFirst == true,
+            task.slot > 0, task.isActive, view.mayServe(task)
+        else { return false }
+        return view.store.sharedNode(task.nodeID)?.value.isShuttingDown == false
+    }
+
+    mutating func replaceDisplacedTasks(_ occupied: inout Occupied, _ service: Service) {
+        let leaving = occupied.active.filter { displaced[$0.id] != nil }
+        guard let old = leaving.last else { return }
+        awaitsTasks = true
+        guard !keepsServing(old, &occupied, service) else { return }
+        for task in leaving { stopTask(task, because: displaced[task.id]?.reason) }
+        occupied.active.removeAll { displaced[$0.id] != nil }
+        occupied.stopping += leaving
+    }
+
+    private mutating func keepsServing(_ old: StoredTask, _ occupied: inout Occupied, _ service: Service) -> Bool {
+        if let successor = occupied.active.last(where: { displaced[$0.id] == nil }) {
+            let isRefused = successor.nodeID == .none && successor.status?.error.isEmpty == false
+            return !view.runs(successor) && !isRefused && isWithinBound(since: successor.meta?.created)
+        }
+
+        let changed = max(view.store.node(old.nodeID)?.meta?.specRevision ?? .zero, old.meta?.specRevision ?? .zero)
+        // A successor has been tried since the node changed.
+        guard !occupied.tasks.contains(where: { !$0.isActive && $0.meta?.specRevision ?? .zero > changed }) else {
+            return false
+        }
+        // No update order allows a third task at one position.
+        guard occupied.hasRoomBeside else { return isWithinBound(since: occupied.stopping.first?.meta?.updated) }
+        createTask(service, &occupied)
+        return true
+    }
+
+    private mutating func isWithinBound(since start: Timestamp?) -> Bool {
+        guard let start, !view.isAhead(start) else { return false }
+        let end = start.adding(milliseconds: PlanLimits.displacedMilliseconds)
+        if view.time < end { plan.wake(at: end) }
+        return view.time < end
+    }
+}

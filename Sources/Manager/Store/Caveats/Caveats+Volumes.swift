@@ -1,0 +1,71 @@
+import Model
+import Wire
+
+extension Caveats {
+    func volumeCaveats(_ service: Service) -> [String] {
+        guard store.level >= FeatureLevel.volumes else { return [] }
+        let (finder, slots) = (VolumeFinder(store, for: service), store.slotData(of: service))
+        let own = slots.flatMap(\.ownVolumes).filter { !store.isRemote($0) }
+        var lines = own.compactMap { volume in
+            finder.excludedHome(of: volume).map {
+                "the data of volume \(volume) stays behind on node \($0), which the constraints of service "
+                    + "\(service.name) exclude; nothing is copied"
+            }
+        }
+        for data in slots {
+            guard case .blocked(let fault) = finder.demand(of: data.ownVolumes) else { continue }
+            lines.append("service \(service.name) can start no new task: \(fault.text)")
+        }
+        if let volume = own.first, service.spec?.startsFirst == true {
+            lines.append(
+                "service \(service.name) is start-first, so two of its programs will use volume \(volume) at once during "
+                    + "an update; a database needs stop-first")
+        }
+        return lines + optionCaveats(service)
+    }
+
+    /// An engine creates a volume once, and ignores the driver and the options from then on.
+    private func optionCaveats(_ service: Service) -> [String] {
+        let earlier = service.previousSpec?.task?.program?.mounts ?? []
+        let mounts = (service.spec?.task?.program?.mounts ?? []).filter { $0.type == .volume && !$0.source.isEmpty }
+        return mounts.compactMap { mount in
+            let old = earlier.first { $0.type == .volume && $0.source == mount.source }
+            let isChanged = old.map { $0.engineDriver != mount.engineDriver || $0.volumeOptions != mount.volumeOptions }
+            let holders = store.nodes(withVolume: mount.source).map(\.name).sorted()
+            guard isChanged == true || mount.storage != .localVolume && !holders.isEmpty else { return nil }
+            return "the driver and options of volume \(mount.source) have no effect on "
+                + (holders.isEmpty ? "nodes that have it already" : "\(Self.list(holders)), where it exists already")
+                + "; give it a new name, or remove it there"
+        }
+    }
+
+    /// What becomes of the services whose data is on a node that has been drained or removed.
+    func homeCaveats(ofNode id: NodeID) -> [String] {
+        guard store.nodes[id].map({ $0.spec?.availability == .drain }) ?? true else { return [] }
+        return store.volumeHomes.compactMap { _, home in
+            guard home.place?.nodeID == id, !store.isRemote(home.volume),
+                let service = store.indexes.services.byName[home.service.folded].flatMap(store.service),
+                store.slotData(of: service).contains(where: { $0.ownVolumes.contains(home.volume) })
+            else { return nil }
+            if case .blocked(let fault) = VolumeFinder(store, for: service).demand(of: [home.volume]) {
+                guard store.nodes[id] == nil else { return "service \(service.name) stops, and waits: \(fault.text)" }
+                return
+                    "service \(service.name) waits, and its program runs on until that host has left with conclave swarm leave: "
+                    + fault.text
+            }
+            let copies = store.nodes(withVolume: home.volume).filter { $0.id != id }.map(\.name).sorted()
+            return "service \(service.name) moves, and the data of volume \(home.volume) stays behind on node "
+                + (home.place?.nodeName ?? "")
+                + (copies.isEmpty ? "" : "; on \(Self.list(copies)) it would find an older copy")
+        }
+    }
+}
+
+extension Mount {
+    fileprivate var engineDriver: String { volumeDriver.isEmpty ? "local" : volumeDriver }
+}
+
+extension ServiceSpec {
+    /// Whether an update starts a task's successor before it stops the task.
+    package var startsFirst: Bool { job == nil && update?.order == .startFirst }
+}

@@ -1,0 +1,41 @@
+import Model
+import Wire
+
+extension ProblemFinder {
+    /// A task that waits for its volume is not among these: its service is below its replicas, for that reason.
+    func volumeProblems(of service: Service) -> [Problem] {
+        guard store.level >= FeatureLevel.volumes else { return [] }
+        let volumes = store.slotData(of: service).flatMap(\.ownVolumes).filter { !store.isRemote($0) }
+        return [unsetPolicy(of: service, volumes), dataLeftBehind(by: service, volumes)].compactMap(\.self)
+    }
+
+    private func unsetPolicy(of service: Service, _ volumes: [String]) -> Problem? {
+        guard let volume = volumes.first, service.volumePolicy == nil, let spec = service.spec?.task else { return nil }
+        let finder = VolumeFinder(store, for: service)
+        guard store.nodes.count(where: { $1.hasRunner(for: spec) && finder.suits($1) }) > 1 else { return nil }
+        return Problem(
+            .volumePolicyUnset, ProblemObject(service),
+            "service \(service.name) would start on another node, without the data of volume \(volume), if its node failed",
+            try:
+                "choose wait or move, which restarts nothing: conclave service update --volume-policy wait \(service.name)"
+        )
+    }
+
+    private func dataLeftBehind(by service: Service, _ volumes: [String]) -> Problem? {
+        let homes = volumes.compactMap { store.volumeHomes[CompositeKey($0, service.name)] }.filter {
+            $0.leftBehind != nil
+        }
+        let others =
+            homes.count < 2
+            ? "" : "; conclave volume ls shows the same for \(Caveats.list(homes.dropFirst().map(\.volume)))"
+        guard let home = homes.first, let old = home.leftBehind?.nodeName,
+            let new = home.place?.nodeName
+        else { return nil }
+        return Problem(
+            .volumeLeftBehind, ProblemObject(service), since: home.since,
+            "service \(service.name) has moved to node \(new), and the data of volume \(home.volume) has stayed on node \(old)\(others)",
+            try:
+                "to go back: conclave volume move \(home.volume) \(old); to stay: conclave volume move \(home.volume) \(new)"
+        )
+    }
+}

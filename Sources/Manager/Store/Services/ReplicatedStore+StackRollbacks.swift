@@ -1,0 +1,140 @@
+import Model
+import Wire
+
+// What one deploy has changed goes back together: a program may be unable to read another release's files.
+
+extension ReplicatedStore {
+    /// Notes what a deploy has changed, in place of the last deploy's changes. While one of those has not worked, they
+    /// are kept, so that a rollback returns to the state before both.
+    mutating func recordDeploy(
+        of stack: String, _ named: [ServiceID], _ targets: [SourceVersion], after before: ReplicatedStore
+    ) {
+        let changes =
+            named.compactMap { deployedChange(ofService: $0, after: before) }
+            + targets.compactMap { deployedChange(of: $0, after: before) }
+        guard !changes.isEmpty else { return }
+        let earlier = deployedChanges.rows(under: stack)
+        let isUnfinished = earlier.contains { $0.spec != nil && before.services[$0.serviceID]?.isUnproven == true }
+        if !isUnfinished { for change in earlier { removeSilently(change) } }
+        for var change in changes {
+            change.stack = stack
+            if let first = deployedChanges[change.rowKey], first.spec != nil || first.step != nil {
+                (change.spec, change.imageDigest) = (first.spec, first.imageDigest)
+                change.step?.from = first.step?.from ?? 0
+            }
+            putSilently(change)
+        }
+    }
+
+    private func deployedChange(ofService id: ServiceID, after before: ReplicatedStore) -> DeployedChange? {
+        guard let service = services[id], service.spec != before.services[id]?.spec else { return nil }
+        var change = DeployedChange { $0.serviceID = id }
+        guard let old = before.services[id] else { return change }
+        (change.spec, change.imageDigest) =
+            old.isUnproven ? (service.previousSpec, service.previousImageDigest) : (old.spec, old.imageDigest)
+        return change
+    }
+
+    private func deployedChange(of target: SourceVersion, after before: ReplicatedStore) -> DeployedChange? {
+        guard let old = before.versioned(target.source), before.currentVersion(of: old) != target.version else {
+            return nil
+        }
+        var step = RolloutStep { $0.source = target.source }
+        (step.name, step.from, step.to) = (old.name, old.completed, target.version)
+        return DeployedChange { $0.step = step }
+    }
+
+    mutating func forgetDeployedChange(of id: String, in meta: Meta?) {
+        if let change = deployedChanges[CompositeKey(meta?.stack ?? "", id)] { removeSilently(change) }
+    }
+}
+
+// MARK: - Going back
+
+/// What a rollback of a stack takes back, and what it leaves.
+package struct StackRollback {
+    fileprivate var services: [DeployedChange] = []
+    /// The steps of the deploy whose versions go back.
+    package fileprivate(set) var files: [RolloutStep] = []
+    /// A sentence for each changed object that stays as it is.
+    package fileprivate(set) var kept: [String] = []
+
+    package init(of stack: String, in store: ReplicatedStore) {
+        let changes = store.deployedChanges.rows(under: stack)
+        for step in changes.compactMap(\.step) { addFile(step, store) }
+        for change in changes where change.step == nil { addService(change, store) }
+        kept.sort()
+    }
+
+    private mutating func addService(_ change: DeployedChange, _ store: ReplicatedStore) {
+        guard let service = store.services[change.serviceID] else { return }
+        // A service that has gone back alone may be failing on the new files, which says nothing against the old ones.
+        let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
+        guard service.spec != change.spec || followsFiles else { return }
+        if service.kind == .job || change.spec?.kind == .job {
+            kept.append("job \(service.name) stays as it is, so that it does not run again")
+        } else if change.spec == nil {
+            kept.append("service \(service.name) stays, since the deploy has created it")
+        } else if service.spec?.task.isMeantToEnd == true {
+            kept.append("service \(service.name) stays as it is, so that its program does not run again")
+        } else {
+            services.append(change)
+        }
+    }
+
+    private mutating func addFile(_ step: RolloutStep, _ store: ReplicatedStore) {
+        guard let object = store.versioned(step.source), case let current = store.currentVersion(of: object),
+            current != step.from
+        else { return }
+        let why: String? =
+            if (object as? Secret)?.isObtained == true || object.hasCredential(current) {
+                "its credential is made by a driver or a hook"
+            } else if current != step.to {
+                "it was changed after the deploy"
+            } else if let old = object[version: step.from] {
+                old.exposed ? "version \(step.from) is exposed" : nil
+            } else {
+                "version \(step.from) is no longer kept"
+            }
+        guard let why else { return files.append(step) }
+        kept.append("\(step.source.kind) \(object.name) stays at version \(current), since \(why)")
+    }
+}
+
+extension ReplicatedStore {
+    /// All or nothing, like a deploy.
+    mutating func undoDeploy(_ command: UndoDeploy, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let rollback = StackRollback(of: command.stack, in: self)
+        guard !rollback.services.isEmpty || !rollback.files.isEmpty else {
+            throw Failure(
+                .notFound, "stack \(command.stack.quoted) has no deploy to take back",
+                why: (["nothing is left that could go back"] + rollback.kept.prefix(3)).joined(separator: "; "),
+                try: "deploy the files that it should have")
+        }
+        var (trial, at) = (self, at)
+        at.defersCrossChecks = true
+        var outcome = Outcome { $0.revision = at.index }
+        var pace = command.rollout ?? RolloutSpec()
+        pace.rollback = true
+        let targets = rollback.files.map { SourceVersion($0.source, $0.from) }
+        outcome.rolloutID = trial.rolloutRules.rollOut(targets, pace, at).rollout
+        for change in rollback.services { try trial.returnService(to: change, at) }
+        let returned = rollback.services.map(\.serviceID)
+        trial.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
+        for service in returned.compactMap({ trial.services[$0] }) { try trial.addressRules.checkPortsAreFree(service) }
+        for target in targets {
+            let template = trial.versioned(target.source)?[version: target.version]?.template
+            try trial.checkFollowers(of: target.source, taking: template)
+        }
+        self = trial
+        return outcome
+    }
+
+    private mutating func returnService(to change: DeployedChange, _ at: ApplyContext) throws(Failure) {
+        guard var service = services[change.serviceID] else { return }
+        try checkPresent(change.spec?.task, previousOf: service.name)
+        if service.spec != change.spec { service.swapSpecs() }
+        (service.spec, service.imageDigest, service.isUnproven) = (change.spec, change.imageDigest, false)
+        try putReturned(service, at)
+    }
+}

@@ -1,0 +1,16 @@
+import Model
+import Wire
+
+extension VolumeHome: StoredKind {
+    typealias RowKey = CompositeKey<String, String>
+
+    static var savedAs: SavedKind { .volumeHome }
+    var rowKey: RowKey { CompositeKey(volume, service) }
+    var savedName: String { "the home of volume \(volume)" }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<RowKey, VolumeHome> { store.volumeHomes }
+
+    static func replace(_ old: VolumeHome?, with new: VolumeHome?, at key: RowKey, in store: inout ReplicatedStore) {
+        store.volumeHomes[key] = new
+    }
+}

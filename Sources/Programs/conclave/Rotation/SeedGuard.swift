@@ -1,0 +1,24 @@
+import CommandLine
+import Model
+import Text
+
+/// Guards the secrets with which drivers and hooks log in: their servers would never learn a generated value.
+extension ShownSecret {
+    var isPlainSeed: Bool { !seedOf.isEmpty && secret?.tellsNoServer == true }
+
+    /// Asks on a terminal, and warns in a script, before a value is generated for a seed without a hook or a driver.
+    func confirmGeneration(_ session: Session) throws(Failure) {
+        guard isPlainSeed, let secret else { return }
+        let (name, working) = (
+            secret.name, secret.workingSeedVersion == 0 ? secret.completed : secret.workingSeedVersion
+        )
+        session.printWarning(
+            "\(name) is the login of \(seedOf.joined(separator: ", ")), and no server learns a generated value; "
+                + "\"conclave secret rollback \(name)@\(working)\" returns to the last one that has worked")
+        guard !session.parsed.has("force"), !session.parsed.has("dry-run"), session.ask("Generate it anyway?") == false
+        else { return }
+        throw Failure(
+            .unspecified, "secret \(name) was not changed",
+            try: "change the password on the server, then store it: conclave secret update \(name)")
+    }
+}
