@@ -111,7 +111,13 @@ func `all keys are rotated under load, whichever step a manager crashes after`(s
     #expect(try #require(beyondLast) > 10)
 }
 
-/// More by `Tools/simulate --rollouts`.
+/// More by `Tools/simulate --volumes`.
+@Test(arguments: Effort.seeds(1...2))
+func `tasks stay with their volumes, write alone, keep their order and return to what worked`(seed: Int) {
+    #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).keepDataThroughTrouble() }
+}
+
+/// More by `Tools/simulate --sick-nodes`.
 @Test(arguments: Effort.seeds(1...2))
 func `dead engines and full disks roll back no good change`(seed: Int) {
     #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).changeUnderSickNodes() }

@@ -16,6 +16,7 @@ import Simulator
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
 ///     simulate --sick-nodes [--seed N] [--seeds N]             changes are made while engines are dead and disks are full
+///     simulate --volumes [--seed N] [--seeds N]                databases that are slow to stop go through trouble
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --schedules [--seed N] [--seeds N] [--days N]   a year of rotations, with failing sources and leaders
@@ -26,7 +27,8 @@ import Simulator
 struct Main {
     static let usage = """
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks | --grants] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
-               simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes) [--seed N] [--seeds N] [--trace]
+               simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes | --volumes)
+                 [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
@@ -51,7 +53,7 @@ struct Main {
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
-                "--sick-nodes",
+                "--sick-nodes", "--volumes",
             ]
             .contains(name) {
                 kind = name
@@ -116,6 +118,10 @@ struct Main {
         case "--sick-nodes":
             runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
                 try simulation.changeUnderSickNodes()
+            }
+        case "--volumes":
+            runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
+                try simulation.keepDataThroughTrouble()
             }
         case "--refusals":
             let managers = Int(min(max(options["--managers"]!, 1), 7))
