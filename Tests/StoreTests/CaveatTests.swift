@@ -22,3 +22,12 @@ func `a service is told of nodes that can't show its verify the new files`(shows
     let (after, changes) = try hand.store.previewing(Proposal(command, at: .zero), sealed: [])
     #expect(Caveats(after).text(of: changes).contains("the verify of service web finds new files only in") == isTold)
 }
+
+@Test(arguments: [(#"password: {{- secret "db"}}"#, true), (#"{{ with secret "kv/db" }} {{.Name}} {"#, false)])
+func `a config that names a secret and is no template gets a warning`(text: String, isTold: Bool) throws {
+    let create = CreateConfig {
+        ($0.id, $0.spec, $0.data) = (ConfigID(high: 7, low: 1), ConfigSpec { $0.name = "app" }, Bytes(utf8: text))
+    }
+    let (after, changes) = try Hand().store.previewing(Proposal(.createConfig(create), at: .zero), sealed: [])
+    #expect(Caveats(after).text(of: changes).contains("config app is no template") == isTold)
+}

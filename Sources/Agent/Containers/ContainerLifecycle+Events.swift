@@ -100,7 +100,7 @@ extension ContainerLifecycle {
 
     package enum PreparationFailure: Error, Equatable {
         case engine(EngineError)
-        /// The container or a network was removed while the container was being connected.
+        /// Somebody has removed the container or a network that was just made.
         case pruned(EngineError)
         case recordNotWritten
         /// The task was cleaned up before it was ready.

@@ -51,7 +51,9 @@ extension ContainerLifecycle {
         case (.creatingContainer, _): takeContainer(answer.createdID, work)
         case (.removingLeftover, _): createRecord(work)
         case (.joiningNetwork(let rest), .success): joinNetworks(rest, work)
-        case (.joiningNetwork, .failure(let error)) where error.isRemoved: failPreparation(.pruned(error))
+        case (.ensuringNetworks, .failure(let error)) where error.isMissing,
+            (.joiningNetwork, .failure(let error)) where error.isRemoved:
+            failPreparation(.pruned(error))
         case (.ensuringNetworks, .failure(let error)), (.checkingMounts, .failure(let error)),
             (.joiningNetwork, .failure(let error)):
             failPreparation(.engine(error))

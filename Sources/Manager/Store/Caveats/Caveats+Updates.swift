@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Wire
 
@@ -52,6 +53,14 @@ extension Caveats {
             "no template is read in the \($0.0) of service \(service.name), so {{secret …}} stays there as plain text; "
                 + "put it into a variable, or into a config with template_driver: golang"
         }
+    }
+
+    func templateCaveat(ofConfig config: Config) -> String? {
+        guard let version = config.versions.last, version.created == config.meta?.updated, version.template == nil,
+            TemplateRules.namesValue(in: version.data)
+        else { return nil }
+        return "config \(config.name) is no template, so {{secret …}} stays there as plain text; "
+            + "create it with --template-driver golang, or give it template_driver: golang in its stack file"
     }
 
     private func rollbackCaveats(_ service: Service) -> [String] {

@@ -18,7 +18,8 @@ package struct Caveats {
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
-            case .cluster, .secret, .config, .task: []
+            case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
+            case .cluster, .secret, .task: []
             }
         }
         var said: Set<String> = []
