@@ -71,6 +71,7 @@ let targets: [Target] = [
     module("Sources/Base/Certificates", "Bytes", "Cryptography", "Text"),
 
     module("Sources/Protocol/Wire", "Bytes"),
+    module("Sources/Protocol/DriverContract"),
     module("Sources/Protocol/Model", "Bytes", "Wire"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
     module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Model", "Wire"),
@@ -82,9 +83,11 @@ let targets: [Target] = [
     module(
         "Sources/Manager/Storage", "Bytes", "Compression", "Cryptography", "Model", "Raft", "RaftLog", "Sealing",
         "Store", "Wire"),
-    module("Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "Model", "Schedules", "Text", "Wire"),
+    module(
+        "Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "DriverContract", "Model", "Schedules",
+        "Text", "Wire"),
     module("Sources/Manager/ManagerState", "Model", "Store"),
-    module("Sources/Manager/Planning", "Bytes", "Model", "Schedules", "Store", "Text", "Wire"),
+    module("Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
     module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Wire"),
     module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
@@ -96,8 +99,9 @@ let targets: [Target] = [
         "Sealing", "Store", "Text", "Wire"),
     module("Sources/Manager/Audit", "Bytes", "Logging", "ManagerState", "Model", "Store", "Text", "Wire"),
     module(
-        "Sources/Manager/Managing", "Audit", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "Identity",
-        "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform", "Raft",
+        "Sources/Manager/Managing", "Audit", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "DriverContract",
+        "Identity", "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform",
+        "Raft",
         "RaftLog", "Relaying", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
@@ -109,13 +113,14 @@ let targets: [Target] = [
     module("Sources/Agent/NameService"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "Gateways", "HTTP",
+        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "DriverContract",
+        "Gateways", "HTTP",
         "Model",
         "NameService",
         "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
-    module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
+    module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
     module("Sources/Host/HTTPServing", "Bytes", "CMicroHTTP", "Linux", "Platform"),
     module(
@@ -144,7 +149,7 @@ let targets: [Target] = [
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
-    program("Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "Text"),
+    program("Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "DriverContract", "Text"),
     program(
         "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",
         "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
@@ -200,7 +205,7 @@ let targets: [Target] = [
     tests("Certificates", "Bytes", "Certificates", "TestSupport"),
     tests("ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Schedules", "Store", "TestSupport", "Wire"),
     tests("CommandLine", "CommandLine"),
-    tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Text", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
     tests("Consumers", "Bytes", "Consumers", "Model", "Text"),
     tests("Containers", "Containers", "Model", "Text", "Wire"),
@@ -261,7 +266,7 @@ let targets: [Target] = [
         "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "Transport",
         "Wire"),
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
-    tests("Planning", "Bytes", "Model", "Planning", "Store", "TestSupport", "Wire"),
+    tests("Planning", "Bytes", "DriverContract", "Model", "Planning", "Store", "TestSupport", "Wire"),
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),

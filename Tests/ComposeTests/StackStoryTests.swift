@@ -124,6 +124,7 @@ private struct StackStory {
         switch source {
         case .external: "elsewhere"
         case .driver: "its driver"
+        case .generated(let recipe): "the recipe \(recipe)"
         case .member(let head, let field): "field \(field) of \(head)"
         case .file(let path): "file \(path)"
         case .environment(let name): "variable \(name)"

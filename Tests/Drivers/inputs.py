@@ -4,7 +4,7 @@ import http.server
 import json
 import threading
 
-from support import AWKWARD, Case
+from support import AWAY, AWKWARD, Case
 
 VALUE = json.dumps({"data": {"data": {"word": "hunter2"}, "metadata": {}}})
 
@@ -42,6 +42,10 @@ class Inputs(Case):
         sent = [(each["X-Vault-Namespace"], each["X-Vault-Token"].encode("latin1")) for _, each in self.server.requests]
         self.assertEqual(sent, 2 * [("team/shop", AWKWARD.encode())])
 
+    def test_requests_go_through_a_proxy(self):
+        self.assertEqual(self.must(address="http://vault.test", proxy="http://127.0.0.1:8200").value, "hunter2")
+        self.assertIn("http://vault.test/v1/secret/data/shop", dict(self.server.requests))
+
     def test_a_broken_answer_gives_no_value(self):
         answers = {
             "redirects": (307, VALUE, 0),
@@ -53,7 +57,7 @@ class Inputs(Case):
         }
         for words, answer in answers.items():
             self.server.answer = answer
-            self.refused(words)
+            self.refused(words, code=AWAY if words == "can't be reached" else 1)
         self.assertNotIn("/elsewhere", dict(self.server.requests))
 
     def test_a_server_adds_no_line_to_the_configuration_of_curl(self):
@@ -73,11 +77,14 @@ class Inputs(Case):
         self.refused("one login", seeds={"token": None})
         self.refused("not the URL", address="127.0.0.1:8200")
         self.refused("names nothing", path="secret/../sys")
+        self.refused("auth-mount can't", role_id="id", auth_mount="../../x", seeds={"token": None, "secret-id": "hunter2"})
         self.refused("ttl means nothing", ttl="1h")
         self.refused("can't read /run/absent", ca_file="/run/absent")
         self.refused("apt install curl", variables={"PATH": "/run/absent"})
         self.assertEqual(self.server.requests, [])
         self.driver, self.options, self.seeds = "redis", {"host": "127.0.0.1"}, {}
         self.refused("1 to 65535", port=65536)
-        self.refused("host has a port", host="127.0.0.1:6379")
+        self.refused("not HOST or HOST:PORT", host="127.0.0.1:0")
         self.refused("none of true, false", save="perhaps")
+        self.driver, self.options = "postgres", {"database": "shop", "role": "app"}
+        self.refused("host has a port", host="127.0.0.1:5432")

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from support import ADMIN_PASSWORD, AWKWARD, Case, Rotator, authority, run, start, wait_for
+from support import ADMIN_PASSWORD, AWAY, AWKWARD, Case, Rotator, authority, client_certificate, run, start, wait_for
 
 MYSQL = os.environ.get("MYSQL")
 
@@ -26,6 +26,7 @@ def accepts(version, script="SELECT 1"):
 
 def setUpModule():
     authority()
+    authority("client")
     common = ["--no-defaults", "--datadir=/run/my", "--user=root"]
     if MYSQL:
         run(f"{MYSQL}/mysqld", *common, "--initialize-insecure")
@@ -34,12 +35,14 @@ def setUpModule():
         run("mariadb-install-db", *common[:2], common[3], "--skip-test-db", "--skip-name-resolve")
     options = "--socket=/run/my.sock --skip-name-resolve --general-log --general-log-file=/run/statements.log"
     options += " --ssl-cert=/run/server.crt --ssl-key=/run/server.key" + (" --log-raw --mysqlx=0" if MYSQL else "")
+    options += " --ssl-ca=/run/client.crt"
     start("my.log", f"{MYSQL}/mysqld" if MYSQL else "mariadbd", *common, *options.split(), "--skip-log-bin")
     wait_for(lambda: accepts(None))
     password = ADMIN_PASSWORD.replace("\\", "\\\\").replace("'", "''")
     sql(f"""CREATE DATABASE my_shop; CREATE DATABASE myxshop;
         CREATE USER admin IDENTIFIED BY '{password}', weak IDENTIFIED BY '{password}', mighty IDENTIFIED BY '{password}';
         GRANT CREATE USER, PROCESS, CONNECTION{"_" if MYSQL else " "}ADMIN ON *.* TO admin;
+        GRANT SELECT ON mysql.* TO admin;
         GRANT ALL ON my_shop.* TO admin WITH GRANT OPTION; GRANT ALL ON *.* TO mighty WITH GRANT OPTION""")
 
 
@@ -95,7 +98,34 @@ class MariaDB(Rotator, Case):
     def test_what_is_missing_is_named(self):
         self.refused("GRANT CREATE USER, PROCESS, CONNECTION", admin="weak")
         self.refused("sees no database absent", database="absent")
-        self.refused("can't be reached", seeds={"ca": authority()}, tls=None)
+        self.refused("can't be reached", code=AWAY, seeds={"ca": authority()}, tls=None)
         self.refused("try-login=false", "prepare", self.must(), user_host="10.%")
         sql("CREATE DATABASE shown; GRANT SELECT ON shown.* TO admin")
         self.refused("WITH GRANT OPTION", "prepare", self.must(database="shown"), database="shown")
+
+    def test_a_read_only_server_gets_no_user(self):
+        self.options["admin"] = "mighty"
+        version = self.must()
+        self.addCleanup(sql, "SET GLOBAL read_only = OFF")
+        sql("SET GLOBAL read_only = ON")
+        for step in ["obtain", "prepare", "retire"]:
+            self.refused("is read-only", step, version)
+        self.assertNotIn(version.username, sql("SELECT user FROM mysql.user"))
+
+    def test_a_server_may_demand_a_client_certificate(self):
+        sql("CREATE USER guarded REQUIRE X509; GRANT ALL ON *.* TO guarded WITH GRANT OPTION")
+        self.options |= {"host": "localhost", "tls": None, "admin": "guarded"}
+        self.seeds = {"ca": authority()}
+        self.refused("refused the administrator's login")
+        self.assertTrue(accepts(self.rotate(seeds=client_certificate())))
+
+    def test_a_seed_is_not_quoted_in_any_case(self):
+        errors = self.step("obtain", seeds={"privileges": "Hunter2xyz"}).errors
+        self.assertIn("a word of the seed privileges", errors)
+        self.assertNotIn("hunter2", errors.lower())
+
+    def test_a_view_of_an_earlier_user_can_be_replaced(self):
+        old, new = self.rotate(), self.rotate()
+        sql("CREATE VIEW my_shop.answer AS SELECT 1", old)
+        self.assertFalse(accepts(new, "ALTER VIEW my_shop.answer AS SELECT 2"))
+        self.assertEqual(sql("USE my_shop; CREATE OR REPLACE VIEW answer AS SELECT 2; SELECT * FROM answer", new), "2")

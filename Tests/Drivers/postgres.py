@@ -1,8 +1,22 @@
 """The rotator for PostgreSQL."""
 
+import threading
 from pathlib import Path
 
-from support import ADMIN_PASSWORD, AWKWARD, Case, Rotator, authority, run, start, wait_for
+from support import (
+    ADMIN_PASSWORD,
+    AWAY,
+    AWKWARD,
+    NOT_YET,
+    REFUSED,
+    Case,
+    Rotator,
+    authority,
+    client_certificate,
+    run,
+    start,
+    wait_for,
+)
 
 PROGRAMS = max(Path("/usr/lib/postgresql").glob("*/bin"))
 PSQL = [PROGRAMS / "psql", "-XqAtw", "--set=ON_ERROR_STOP=1"]
@@ -19,18 +33,40 @@ def sql(script, version=None, database="shop", text=""):
     return run(*PSQL, f"--set=text={text}", input=script, env=login(version, database)).stdout.strip()
 
 
-def accepts(version):
-    return run(*PSQL, "-c", "", env=login(version, "postgres"), check=False).returncode == 0
+def accepts(version, port=5432):
+    return run(*PSQL, "-p", str(port), "-c", "", env=login(version, "postgres"), check=False).returncode == 0
+
+
+def start_pooler(port, authentication):
+    """Starts PgBouncer in transaction mode, with one connection to the server for each user."""
+    Path("pooler.users").write_text(f'"postgres" ""\n"admin" "{ADMIN_PASSWORD.replace(chr(34), 2 * chr(34))}"\n')
+    settings = f"""[databases]
+* = host=/run/pg {authentication}
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = {port}
+unix_socket_dir =
+auth_type = scram-sha-256
+auth_file = /run/pooler.users
+pool_mode = transaction
+default_pool_size = 1
+"""
+    Path(f"{port}.ini").write_text(settings)
+    start(f"{port}.log", "pgbouncer", f"{port}.ini", user="postgres")
+    wait_for(lambda: "process up" in Path(f"{port}.log").read_text())
 
 
 def setUpModule():
     authority()
+    authority("client")
     run("install", "-d", "-o", "postgres", "/run/pg")
     run(PROGRAMS / "initdb", "--no-sync", "--no-locale", "-E", "UTF8", "/run/pg", user="postgres")
     rules = ["local all all trust", "host all +remote all reject", "host all all all scram-sha-256"]
     # Every administrator is a member of each role, so this rule comes first.
-    Path("/run/pg/pg_hba.conf").write_text("\n".join(["host all admin all scram-sha-256", *rules]))
+    first = ["hostssl guarded all all scram-sha-256 clientcert=verify-ca", "host all admin all scram-sha-256"]
+    Path("/run/pg/pg_hba.conf").write_text("\n".join([*first, *rules, "local replication all trust"]))
     options = "-D /run/pg -k /run/pg -l --ssl_cert_file=/run/server.crt --ssl_key_file=/run/server.key"
+    options += " --ssl_ca_file=/run/client.crt"
     start("pg.log", PROGRAMS / "postgres", *options.split(), "--log_statement=all", user="postgres")
     wait_for(lambda: accepts(None))
     script = """CREATE ROLE admin LOGIN CREATEROLE PASSWORD :'text'; CREATE ROLE weak LOGIN PASSWORD :'text';
@@ -87,7 +123,8 @@ class Postgres(Rotator, Case):
         self.refused("name a superuser", role="postgres")
         self.refused('"absent" does not exist', database="absent")
         self.refused("--with username=NAME", fields="")
-        self.refused("does not match host name", seeds={"ca": authority()})
+        self.refused("one administrator with a fixed login must remain", role="admin")
+        self.refused("does not match host name", code=AWAY, seeds={"ca": authority()})
         sql("CREATE DATABASE closed OWNER admin; REVOKE CONNECT ON DATABASE closed FROM public")
         self.refused('GRANT CONNECT ON DATABASE "closed" TO "app"', "prepare", self.must(), database="closed")
         version = self.must(role="remote")
@@ -101,3 +138,71 @@ class Postgres(Rotator, Case):
         self.must("retire", first, role="deputy")
         self.must("retire", version, admin=None, seeds={"admin": second.username, "password": second.value})
         self.assertFalse(accepts(version))
+
+    def test_a_wrong_password_is_a_refused_login_and_is_tried_once(self):
+        version = self.rotate()
+        sql(f"ALTER ROLE {version.username} PASSWORD 'other'")
+        self.refused(f"refused {version.username}", "check", version, code=REFUSED, tls="false")
+        self.assertEqual(self.statements().count(f'authentication failed for user "{version.username}"'), 1)
+        self.must("check", version, remake="true")
+        self.assertTrue(accepts(version))
+
+    def test_a_pooled_session_keeps_no_setting(self):
+        start_pooler(6432, "auth_user=postgres")
+        self.options |= {"port": 6432}
+        old, new = self.rotate(), self.rotate()
+        self.must("check", new)
+        self.must("retire", old)
+        for user, password in [(new.username, new.value), ("admin", ADMIN_PASSWORD)]:
+            pooled = login(new) | {"PGPORT": "6432", "PGUSER": user, "PGPASSWORD": password}
+            shown = run(*PSQL, "-c", "SHOW search_path", "-c", "SHOW client_min_messages", env=pooled).stdout
+            self.assertEqual(shown, '"$user", public\nnotice\n')
+
+    def test_a_pooler_that_does_not_learn_new_logins_is_named(self):
+        start_pooler(6433, "")
+        self.refused("auth_user", "prepare", self.must(), code=NOT_YET, try_hosts="127.0.0.1:6433")
+
+    def test_a_new_login_waits_for_a_replica(self):
+        run("install", "-d", "-m", "700", "-o", "postgres", "/run/replica")
+        run(PROGRAMS / "pg_basebackup", *"-h /run/pg -D /run/replica -RN -c fast".split(), user="postgres")
+        replica = start("replica.log", PROGRAMS / "postgres", *"-D /run/replica -k /run/pg -p 5433".split(), user="postgres")
+        self.addCleanup(replica.terminate)
+        wait_for(lambda: sql("SELECT count(replay_lsn) FROM pg_stat_replication") == "1" and accepts(None, 5433))
+        self.refused("read-only", code=AWAY, port=5433)
+
+        def replay(verb):
+            run(*PSQL, "-p", "5433", "-c", f"SELECT pg_wal_replay_{verb}()", env=login(None))
+
+        self.assertIn("GRANT pg_read_all_stats TO admin", self.must().warning)
+        sql("GRANT pg_read_all_stats TO admin")
+        replay("pause")
+        version = self.must()
+        self.refused("does not take the new login", "prepare", version, code=NOT_YET, try_hosts="127.0.0.1:5433")
+        resume = threading.Timer(2, replay, ["resume"])
+        resume.start()
+        self.addCleanup(resume.join)
+        self.must("prepare", version)
+        self.assertTrue(accepts(version, 5433))
+        self.must("prepare", version, try_hosts="127.0.0.1:5433")
+
+    def test_a_login_gets_the_settings_of_its_role_or_says_which_it_lacks(self):
+        sql("""CREATE ROLE reader ADMIN admin; ALTER ROLE reader SET default_transaction_read_only = on;
+            ALTER ROLE reader SET timezone = 'Asia/Tokyo'; ALTER ROLE reader IN DATABASE shop SET statement_timeout = '7s';
+            ALTER ROLE reader SET log_min_duration_statement = 5""")
+        version = self.rotate(role="reader")
+        shown = sql("SHOW default_transaction_read_only; SHOW timezone; SHOW statement_timeout", version)
+        self.assertEqual(shown.split(), ["on", "Asia/Tokyo", "7s"])
+        self.assertIn("log_min_duration_statement", version.warning)
+        sql("ALTER ROLE postgres PASSWORD :'text'", text=ADMIN_PASSWORD)
+        mighty = self.rotate(role="reader", admin="postgres")
+        self.assertEqual((sql("SHOW log_min_duration_statement", mighty), hasattr(mighty, "warning")), ("5ms", False))
+
+    def test_a_server_may_demand_a_client_certificate(self):
+        sql("CREATE DATABASE guarded OWNER app")
+        self.options |= {"host": "localhost", "database": "guarded"}
+        self.refused("valid client certificate", seeds={"ca": authority()})
+        self.assertTrue(accepts(self.rotate(seeds={"ca": authority()} | client_certificate())))
+
+    def test_a_seed_is_in_no_handle(self):
+        sql('CREATE ROLE "Hidden_Name" ADMIN admin')
+        self.assertRegex(self.rotate(role=None, seeds={"role": "Hidden_Name"}).handle, "^login_[a-z0-9]+$")

@@ -1,10 +1,13 @@
 """The rotator for Redis."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
-from support import ADMIN_PASSWORD, AWKWARD, Case, Rotator, authority, run, start, wait_for
+from support import ADMIN_PASSWORD, AWAY, AWKWARD, Case, Rotator, authority, client_certificate, run, start, wait_for
 
 RIGHTS = ["+acl|whoami", "+acl|getuser", "+acl|setuser", "+acl|save", "+config|rewrite"]
+# What it takes to see whether a rewrite is harmless.
+RIGHTS += ["+info", "+acl|users", "+module|list", "+config|get"]
 
 
 def ask(*words, host="127.0.0.1"):
@@ -48,7 +51,7 @@ class Redis(Rotator, Case):
         self.assertFalse(accepts(version))
 
     def test_every_server_keeps_the_change_over_a_restart(self):
-        Path("redis.conf").touch()
+        Path("redis.conf").write_text("user admin on\nuser app on\n")
         Path("other.acl").touch()
         ways = {"127.0.0.2": ["/run/redis.conf"], "127.0.0.3": ["--aclfile", "other.acl"]}
         servers = {host: serve(host, *options) for host, options in ways.items()}
@@ -79,3 +82,59 @@ class Redis(Rotator, Case):
         self.refused("would lock out", user="default")
         ask("ACL", "SETUSER", "weak", "on", f">{ADMIN_PASSWORD}", *RIGHTS[:2])
         self.refused("+acl|setuser", admin="weak")
+
+    def test_a_file_is_not_rewritten_where_that_would_break_the_start_or_store_a_password(self):
+        users = "user admin on\nuser app on\n"
+        Path("more.conf").write_text(users)
+        Path("secret.conf").write_text("masterauth hunter2\n")
+        cases = [
+            ("include /run/more.conf\n", [], "does not define the user"),
+            ("user admin on\n", ["--user", "app", "on"], "does not define the user app"),
+            (users, ["--masterauth", "hunter2"], "does not have its masterauth"),
+            (users + "user default on nopass +@all\ninclude /run/secret.conf\n", [], "does not have its masterauth"),
+        ]
+        for number, (text, options, words) in enumerate(cases):
+            host, file = f"127.0.1.{number + 1}", Path(f"/run/{number}.conf")
+            file.write_text(text)
+            serve(host, file, *options)
+            self.refused(words, host=host)
+            self.assertEqual(file.read_text(), text)
+
+    def test_a_file_that_the_driver_cannot_read_is_rewritten_only_with_consent(self):
+        file = Path("/run/closed.conf")
+        file.touch(0o600)
+        serve("127.0.0.5", file)
+        self.refused("save=rewrite", host="127.0.0.5")
+        self.assertEqual(file.read_text(), "")
+        self.assertIn(self.rotate(host="127.0.0.5", save="rewrite").handle, file.read_text())
+
+    def test_a_service_that_starts_with_its_secret_gets_all_passwords_back(self):
+        self.options, self.seeds = {"host": "cache"}, {}
+        first = self.must(variables={"CONCLAVE_SERVICES": "cache="})
+        task = {"variables": {"CONCLAVE_SERVICES": "cache=127.0.0.6"}}
+        server = serve("127.0.0.6", "--requirepass", first.value)
+        self.must("prepare", first, valid=[first], **task)
+        second = self.rotate(valid=[first], **task)
+        server.kill()
+        server.wait()
+        serve("127.0.0.6", "--requirepass", second.value)
+        self.assertFalse(accepts(first, "127.0.0.6"))
+        self.must("check", second, valid=[first, second], **task)
+        self.assertTrue(accepts(first, "127.0.0.6") and accepts(second, "127.0.0.6"))
+        self.must("retire", first, valid=[second], **task)
+        self.assertFalse(accepts(first, "127.0.0.6"))
+
+    def test_a_password_from_before_the_driver_is_not_called_unknown(self):
+        ask("ACL", "SETUSER", "mixed", "on", ">by-hand")
+        version = self.rotate(user="mixed")
+        self.assertEqual(self.must("check", version, user="mixed").handles.strip(), version.handle)
+        self.must("check", SimpleNamespace(value="by-hand"), user="mixed")
+
+    def test_servers_may_have_ports_of_their_own_and_demand_a_client_certificate(self):
+        authority("client")
+        tls = "--tls-port 6381 --tls-cert-file server.crt --tls-key-file server.key --tls-ca-cert-file client.crt"
+        serve("127.0.0.7", *tls.split())
+        self.options |= {"host": "localhost:6380, 127.0.0.7:6381", "save": "false"}
+        self.refused("127.0.0.7 can't be reached", code=AWAY, seeds={"ca": authority()})
+        version = self.rotate(seeds={"ca": authority()} | client_certificate())
+        self.assertTrue(accepts(version) and accepts(version, "127.0.0.7"))

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 PATIENCE = 30 * int(os.environ.get("CONCLAVE_TIME_SCALE") or 1)
 HOOK_USER = 1900065536
+GONE, AWAY, NOT_YET, REFUSED, SEED_REFUSED = 67, 69, 75, 77, 78
 # Every character that means something to a shell, to SQL, to a client or in its option file.
 AWKWARD = "a'\u0301b\"c`d\\! e;#$(f)%:g\\"
 ADMIN_PASSWORD = "Adm1n-" + AWKWARD
@@ -47,6 +48,11 @@ def authority(name="server"):
     return Path(f"{name}.crt").read_text()
 
 
+def client_certificate():
+    """The seeds of a client certificate, which /run/client.crt vouches for."""
+    return {"cert": authority("client"), "key": Path("client.key").read_text()}
+
+
 @functools.cache
 def clients():
     """A folder of the real clients, behind scripts that write down their arguments."""
@@ -65,8 +71,11 @@ class Case(unittest.TestCase):
     """`setUp` gives `driver`, `options`, `seeds` and `fields`. A call may change options and seeds; `None` drops one."""
 
     def step(self, step, version=None, seeds=None, fields=None, variables=None, **options):
+        """The option `valid` lists the versions that should work; by default, that of a check."""
+        valid = options.pop("valid", [version] if step == "check" else [])
         folder = Path(tempfile.mkdtemp(dir="/run"))
-        folders = {name: folder / name for name in ["CONCLAVE_SECRETS", "CONCLAVE_VALUES", "CONCLAVE_OUTPUT", "TMPDIR"]}
+        names = ["CONCLAVE_SECRETS", "CONCLAVE_VALUES", "CONCLAVE_OUTPUT", "CONCLAVE_VALID", "TMPDIR"]
+        folders = {name: folder / name for name in names}
         for each in [folder, *folders.values()]:
             each.mkdir(exist_ok=True)
             os.chown(each, HOOK_USER, HOOK_USER)
@@ -74,21 +83,27 @@ class Case(unittest.TestCase):
         options = {name: value for name, value in (self.options | options).items() if value is not None}
         for name, value in seeds.items():
             (folder / "CONCLAVE_SECRETS" / name).write_text(value, errors="surrogateescape")
+            os.chown(folder / "CONCLAVE_SECRETS" / name, HOOK_USER, HOOK_USER)
+            (folder / "CONCLAVE_SECRETS" / name).chmod(0o400)
+        for number, each in enumerate(valid):
+            (folder / "CONCLAVE_VALID" / str(number)).write_text(each.value)
         environment = folders | {f"CONCLAVE_OPT_{name.upper()}": str(value) for name, value in options.items()}
         environment |= {
             "PATH": clients(),
             "CONCLAVE_OPTIONS": " ".join(options).replace("_", "-"),
             "CONCLAVE_FIELDS": self.fields if fields is None else fields,
-            "CONCLAVE_HANDLE": version.handle if version else "",
+            "CONCLAVE_HANDLE": getattr(version, "handle", ""),
+            "CONCLAVE_HANDLES": "\n".join(f"{n} {getattr(each, 'handle', '')}" for n, each in enumerate(valid)),
         } | (variables or {})
-        value = version.value if step == "prepare" else ""
+        value = version.value if step in ("prepare", "check") else ""
         user = {"user": HOOK_USER, "group": HOOK_USER, "extra_groups": []}
         done = run("/run/conclave-driver", self.driver, step, check=False, input=value, env=environment, **user)
         seen = done.stderr + "".join(path.read_text() for path in folder.glob("TMPDIR/arguments"))
         for secret in filter(None, [value, done.stdout, *seeds.values()]):
             self.assertNotIn(secret, seen)
         self.assertLessEqual(len(done.stderr.encode()), 512)
-        results = {path.name: path.read_text() for path in folder.glob("CONCLAVE_[VO]*/*")}
+        outputs = [*folder.glob("CONCLAVE_VALUES/*"), *folder.glob("CONCLAVE_OUTPUT/*")]
+        results = {path.name: path.read_text() for path in outputs}
         return SimpleNamespace(code=done.returncode, value=done.stdout, errors=done.stderr, **results)
 
     def must(self, step="obtain", version=None, **changes):
@@ -132,7 +147,24 @@ class Rotator:
     def test_a_wrong_login_or_port_is_named(self):
         self.refused("refused the administrator's login", seeds={"password": "not-the-one"})
         self.refused("--seed password=SECRET", seeds={"password": None})
-        self.refused("can't be reached", port=9)
+        self.refused("can't be reached", code=AWAY, port=9)
+
+    def test_a_check_tells_a_lost_login_from_a_wrong_seed_and_an_absent_server(self):
+        old, new = self.rotate(), self.rotate()
+        self.assertLessEqual({old.handle, new.handle}, set(self.must("check", new).handles.split()))
+        self.refused("can't be reached", "check", new, code=AWAY, port=9)
+        self.refused("administrator's login", "check", new, code=SEED_REFUSED, seeds={"password": "not-the-one"})
+        self.must("retire", old)
+        self.assertNotIn(old.handle, self.must("check", new).handles)
+        self.refused("", "check", old, code=GONE)
+        self.assertFalse(self.accepts(old))
+
+    def test_a_check_makes_lost_logins_again_only_if_it_may(self):
+        old, new = self.rotate(), self.rotate()
+        self.must("retire", old)
+        self.must("retire", new)
+        self.must("check", new, valid=[old, new], remake="true")
+        self.assertTrue(self.accepts(old) and self.accepts(new))
 
     def test_a_seed_may_come_from_an_editor(self):
         self.must(seeds={"password": f"\ufeff{ADMIN_PASSWORD}\r\n"})
@@ -144,5 +176,6 @@ class Rotator:
     def test_tls_needs_the_right_authority(self):
         self.options |= {"host": "localhost", "port": self.tls_port, "tls": None}
         self.assertTrue(self.accepts(self.rotate(seeds={"ca": authority()})))
-        self.refused("certificate", seeds={"ca": authority("stranger")})
-        self.refused("certificate", tls="true")
+        self.refused("certificate", code=AWAY, seeds={"ca": authority("stranger")})
+        self.refused("certificate", code=AWAY, tls="true")
+        self.refused("cert and key go together", seeds={"cert": authority("client")})

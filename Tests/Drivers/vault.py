@@ -6,10 +6,11 @@ import os
 import ssl
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import postgres
 from postgres import accepts
-from support import AWKWARD, Case, authority, run, start, wait_for
+from support import AWAY, AWKWARD, GONE, SEED_REFUSED, Case, authority, client_certificate, run, start, wait_for
 
 KEYS = {"root_token": ""}
 
@@ -37,7 +38,10 @@ def new_token(**settings):
 def setUpModule():
     authority()
     listener = {"address": "127.0.0.1:8200", "tls_cert_file": "server.crt", "tls_key_file": "server.key"}
-    settings = {"storage": {"inmem": {}}, "listener": {"tcp": listener}, "disable_mlock": True}
+    guarded = {"address": "127.0.0.1:8300", "tls_require_and_verify_client_cert": True, "tls_client_ca_file": "client.crt"}
+    authority("client")
+    listeners = [{"tcp": listener}, {"tcp": listener | guarded}]
+    settings = {"storage": {"inmem": {}}, "listener": listeners, "disable_mlock": True}
     Path("vault.json").write_text(json.dumps(settings))
     start("vault.log", os.environ["VAULT"], "server", "-config=vault.json", env={"HOME": "/run"})
     postgres.setUpModule()
@@ -145,7 +149,7 @@ class KeyValue(VaultCase):
     def test_a_sealed_vault_is_named_and_is_no_refused_login(self):
         api("sys/seal", "POST")
         try:
-            self.refused("Vault is sealed")
+            self.refused("Vault is sealed", code=AWAY)
         finally:
             api("sys/unseal", key=KEYS["keys"][0])
         wait_for(lambda: self.step("obtain").value == AWKWARD)
@@ -157,7 +161,32 @@ class KeyValue(VaultCase):
             self.refused("is not trusted", seeds={"ca": wrong})
         self.refused("is not trusted", address="https://127.0.0.1:8200")
         self.refused("http or https", address="http://localhost:8200", seeds={"ca": None})
-        self.refused("can't be reached", address="https://localhost:9")
+        self.refused("can't be reached", code=AWAY, address="https://localhost:9")
+
+    def test_a_server_may_demand_a_client_certificate(self):
+        self.options["address"] = "https://localhost:8300"
+        self.assertNotEqual(self.step("obtain").code, 0)
+        self.assertEqual(self.must(seeds=client_certificate()).value, AWKWARD)
+
+    def test_the_end_of_a_token_is_announced(self):
+        ends = {"ends in": {"ttl": "2h", "renewable": False}, "maximum life": {"ttl": "2h"}}
+        ends |= {"uses left": {"num_uses": 20}, "may pass between two renewals": {"period": "5m"}}
+        for words, settings in ends.items():
+            self.use_token(new_token(**settings))
+            version = self.must()
+            self.assertIn(words, version.warning)
+            self.assertIn(words, self.must("check", version).warning)
+
+    def test_a_check_keeps_a_periodic_token_alive(self):
+        token = new_token(period="24h")
+        self.use_token(token)
+        self.assertNotIn("warning", vars(self.must("check", SimpleNamespace(value="earlier"))))
+        self.assertIn("last_renewal", api("auth/token/lookup-self", token=token)["data"])
+
+    def test_a_secret_id_for_one_use_is_found_out_by_the_first_check(self):
+        self.use_role("secret/data/shop", secret_id_num_uses=1)
+        self.options["field"] = "word"
+        self.refused("must allow many uses", "check", self.must(), code=SEED_REFUSED)
 
 
 class Logins(VaultCase):
@@ -174,6 +203,14 @@ class Logins(VaultCase):
             self.assertEqual((accepts(old), accepts(new)), (False, True))
         self.assertNotIn(old.username, postgres.sql("SELECT rolname FROM pg_roles"))
         self.refused("can't make a credential again", "prepare", old)
+
+    def test_a_check_finds_a_revoked_lease_and_asks_for_another_only_if_it_may(self):
+        version = self.must()
+        self.must("check", version)
+        api("sys/leases/revoke", lease_id=version.handle, sync=True)
+        for remake in ["false", "true"]:
+            result = self.step("check", version, remake=remake)
+            self.assertEqual((result.code, hasattr(result, "renew")), (GONE, remake == "true"))
 
     def test_a_lease_ends_with_its_token(self):
         seconds = 3 * int(os.environ.get("CONCLAVE_TIME_SCALE") or 1)

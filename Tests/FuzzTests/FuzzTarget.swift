@@ -49,7 +49,7 @@ struct FuzzTarget: Sendable {
             .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .sightings,
             .registries,
             .reactions,
-            .schedule, .rotationSchedule, .driverOutput, .zone, .ports,
+            .schedule, .rotationSchedule, .driverOutput, .checkOutput, .zone, .ports,
             .dns, .networkFiles, .dockerSpecs, .dockerRequests, .volumeCalls,
         ]
 }

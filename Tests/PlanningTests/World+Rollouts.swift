@@ -50,6 +50,9 @@ extension World {
                     ($0.source, $0.version, $0.attempt) = (given.source, given.version, given.attempt)
                 }
                 (line.stage, line.confirmed, line.error) = isFailed ? (.failed, false, "no") : (.notified, true, "")
+                if task.slot > 0, task.slot <= opened.count {
+                    (line.shown, line.opened) = (given.version, opened[Int(task.slot) - 1])
+                }
                 return line
             }
             news.insert(task.id)

@@ -31,6 +31,8 @@ struct World {
     var planner: Planner
     var observed: [TaskID: TaskStatus] = [:]
     var ledger: [TaskID: [HeldVersion]] = [:]
+    /// The version that the task of each slot reports to have opened last.
+    var opened: [UInt64] = []
     var demands: [NodeID: GrantDemands] = [:]
     var news: Set<TaskID> = []
     var now = Timestamp(seconds: 1000)

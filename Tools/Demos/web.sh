@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# A site of nginx, an application and PostgreSQL on three hosts, changed under load; sourced by Tools/quickstart.
+# A site of nginx, an application and PostgreSQL on three hosts: from a compose file with a .env to a login that rotates,
+# and changed under load. Sourced by Tools/quickstart.
 
 site=$base/site addresses=(10.0.0.11 10.0.0.12 10.0.0.13)
 
@@ -17,6 +18,9 @@ deploy() {
     (cd "$site" && show stack deploy -c stack.yml --wait --timeout 5m site) ||
         { on m1 stack ps --no-trunc site; on m1 logs --tail 5 site_nginx; die "stack deploy failed"; }
 }
+logins() { on m1 exec site_db.1 psql -XAt -U site -c "SELECT rolname FROM pg_roles WHERE rolname LIKE 'site\\_%'"; }
+has_other_login() { [[ $(logins) =~ ^site_[a-z0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
+count_visits() { on m1 service run site_app psql -XAt -c "SELECT count(*) FROM visits WHERE client = '203.0.113.7'"; }
 placement() { on m1 stack ps --filter desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' site; }
 is_drained() { ! on m1 node ps w2 | grep -q Running && [ "$(placement | grep -c ' Running')" -eq 5 ]; }
 
@@ -37,24 +41,31 @@ postgres=$(printf '%s\n' /usr/lib/postgresql/* | sort -V | tail -n 1)
 image() { Tools/rig image "$base" "$1" "Tools/Demos/Web/$1" "${@:2}" || die "the image $1 could not be made"; }
 image nginx /usr/sbin/nginx
 image app "$postgres/bin/psql"
-Tools/engine image "$base/m1/engine" postgres Tools/Demos/Web/postgres "$postgres"/bin/{initdb,postgres,psql} \
+Tools/engine image "$base/m1/engine" postgres Tools/Demos/Web/postgres "$postgres"/bin/{initdb,postgres,psql,pg_isready} \
     "$postgres"/lib/{plpgsql,dict_snowball}.so "${postgres/lib/share}" /usr/share/zoneinfo/UTC ||
     die "the image postgres could not be made"
 Tools/rig form "$base" || die "the cluster did not form"
 show node ls
 
-title "The stack"
+title "An ordinary compose file, with a password in its .env"
 # The keys and the password are made in memory.
 mount --mkdir -t tmpfs -o size=1m,mode=0700 tmpfs "$site" || die "no memory could be mounted at $site"
-cp Tools/Demos/Web/{stack.yml,nginx.conf,index.html} "$site"
-openssl rand -hex 16 >"$site/password"
+cp Tools/Demos/Web/{compose.yml,stack.yml,nginx.conf,index.html} "$site"
+echo "DB_PASSWORD=$(openssl rand -hex 16)" >"$site/.env"
 make_certificate 1001
 make_certificate 1002
 # The hosts have mount namespaces of their own, and do not see that memory.
 cp "$site/trusted" "$base/trusted"
 use_certificate 1001
-shown "cat stack.yml"
-cat "$site/stack.yml"
+shown "cat compose.yml"
+cat "$site/compose.yml"
+(cd "$site" && show stack secure --yes -c compose.yml site) || die "stack secure failed"
+shown "rm .env compose.yml"
+rm "$site"/{.env,compose.yml}
+
+title "One file with the database, the migration, the application and its login"
+shown "diff compose.secure.yml stack.yml"
+diff "$site"/{compose.secure.yml,stack.yml}
 deploy
 show stack services site
 placement
@@ -80,11 +91,26 @@ deploy
 expect_served 1002 1
 [ "$before" = "$(on m1 service ps --quiet site_nginx)" ] || die "a task of nginx was replaced"
 
-title "A new release of the application, start-first"
+title "A new login; the old one is dropped"
+before=$(logins)
+show secret rotate --quiet --wait site_login || die "the rotation failed"
+wait_for 300 has_other_login "$before" || die "the database has the logins $(logins)"
+echo "the database's login was $before, and is $(logins)"
+expect_served 1002 1
+
+title "A new release of the application, after its migration"
 shown "export RELEASE=2"
 export RELEASE=2
 deploy
 expect_served 1002 2
+
+title "A release whose migration fails: the old one serves on"
+shown "export RELEASE=3"
+(cd "$site" && RELEASE=3 show stack deploy -c stack.yml --quiet --wait --timeout 5m site) && die "the deploy went through"
+on m1 status | grep -F 'keeps its old version' || die "status does not say so"
+expect_served 1002 2
+shown "export RELEASE=2"
+deploy
 
 title "A node is drained, and still answers"
 placement | grep -q ' w2 ' || die "w2 has no task"
@@ -98,10 +124,16 @@ touch "$base/stop"
 tail --pid "$load" -s 0.1 -f /dev/null
 sent=$(wc -l <"$base/requests") answered=$(grep -c '^ok .* 203\.0\.113\.7$' "$base/requests")
 cut -d ' ' -f 1,2 "$base/requests" | sort | uniq -c
-stored=$(on m1 exec site_db.1 "$postgres/bin/psql" -XAt -h /tmp -c "SELECT count(*) FROM visits WHERE client = '203.0.113.7'")
+stored=$(count_visits)
 echo "the client: $sent sent, $answered answered; the database: $stored visits from 203.0.113.7, with curl's three"
 [ "$sent" -eq "$answered" ] || die "a request failed, or nginx saw another address"
 [ "$stored" -eq $((sent + 3)) ] || die "the counts differ"
+
+title "The stack is removed and deployed again, and finds its data"
+show stack rm site || die "stack rm failed"
+deploy
+[ "$(count_visits)" = "$stored" ] || die "the visits are gone"
+echo "the database still has $stored visits"
 
 title "Removing it all"
 show stack rm site || die "stack rm failed"

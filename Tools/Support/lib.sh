@@ -77,7 +77,7 @@ TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES systemd-container"
 # Only for Tools/test --all: the languages of the manual's examples, the databases whose passwords are rotated beside Redis,
 # and what tests the package, its booted hosts, its metrics and its page.
 HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-server-core mariadb-client-core"
-HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lintian debootstrap prometheus chromium"
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES pgbouncer lintian debootstrap prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.

@@ -100,7 +100,7 @@ extension HostReconciler {
         // WireGuard takes 80 bytes of a packet, and VXLAN 50 more.
         let mtu = max(min(host.links[host.uplink]?.mtu ?? 1500, 1500), 760) - 80
         let sizes = [tunnel: mtu, HostNames.ingress: mtu - 50]
-        var steps: [HostStep] = host.forwards ? [] : [.set("ipv4/ip_forward", to: "1")]
+        var steps: [HostStep] = host.forwards || !plan.forwards ? [] : [.set("ipv4/ip_forward", to: "1")]
         var (shared, passing): ([String], [String]) = ([], [])
         for (name, link) in host.links.sorted(by: { $0.key < $1.key }) {
             let isShared = name == HostNames.anchor || sizes[name] != nil

@@ -35,6 +35,9 @@ package struct HostReconciler: Sendable {
     package static let tableSubject = "the firewall's table"
     static let tunnelSubject = "the tunnel"
     static let settingsSubject = "the links"
+    static let routesSubject = "the routes"
+    /// Without these, a packet for a task could leave by the host's default route.
+    package static let routeSubjects = [tableSubject, tunnelSubject, settingsSubject, routesSubject]
 
     /// The steps for existing links: their settings, peers and routes, and the engine's firewall.
     package mutating func settings(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {

@@ -61,7 +61,7 @@ package struct NetworkPlan: Equatable, Sendable {
     private(set) var number: UInt32 = 0
     private(set) var attached: [Attached] = []
     private(set) var tasks: [OwnTask] = []
-    /// The subnets that the host routes: the attached ones, and those that a published port leads into.
+    /// The subnets that the host routes: the attached ones, and those that a published port or a driver leads into.
     private(set) var subnets: [Subnet] = []
     package private(set) var peers: [Peer] = []
     /// The tasks behind each virtual address of the attached networks.
@@ -71,8 +71,13 @@ package struct NetworkPlan: Equatable, Sendable {
     /// The addresses of all tasks that may still run.
     private(set) var addresses: Set<IPv4Address> = []
 
+    /// The addresses of the tasks that this manager's drivers connect to, and that its host has a route to.
+    package private(set) var reached: Set<IPv4Address> = []
+
     /// Whether the host needs nothing of ours.
-    package var isEmpty: Bool { tasks.isEmpty && ports.isEmpty }
+    package var isEmpty: Bool { !forwards && reached.isEmpty }
+    /// Whether the host passes packets on, and does not only send its own.
+    var forwards: Bool { !tasks.isEmpty || !ports.isEmpty }
     var address: IPv4Address { HostNames.address(ofNode: number) }
 
     /// - Parameter own: the node's description, with the host's own routes and whether it has a tunnel.
@@ -82,6 +87,11 @@ package struct NetworkPlan: Equatable, Sendable {
         attach(ownTasks, view)
         reachable[node] = number
         let endpoints = Self.endpoints(view, ownTasks, node: node).filter { reachable[$0.nodeID] != nil }
+        let servers = Set(view.services.filter(\.isReached).map(\.serviceID))
+        reached = Set(
+            endpoints.filter { servers.contains($0.serviceID) }.compactMap(\.addresses.first).map {
+                IPv4Address($0.address)
+            })
         placeAddresses(endpoints, reachable)
         let byService = Dictionary(grouping: endpoints, by: \.serviceID)
         var zones = Zones(attached, view.networks + ownTasks.flatMap(\.networks).compactMap(\.network))
@@ -93,12 +103,13 @@ package struct NetworkPlan: Equatable, Sendable {
         }
         publishHostPorts(ownTasks)
         names = zones.table(for: tasks, attached)
-        let used = Set(ports.flatMap(\.backends).map(\.address))
+        let used = reached.union(ports.flatMap(\.backends).map(\.address))
         let far = view.networks.compactMap(\.subnet).filter { subnet in
             used.contains(where: subnet.contains) && own.route(overlapping: subnet) == nil
                 && !attached.contains { $0.subnet.overlaps(subnet) }
         }
         subnets = (attached.map(\.subnet) + far).sorted()
+        reached = reached.filter { [subnets] address in subnets.contains { $0.contains(address) } }
     }
 }
 
@@ -169,7 +180,8 @@ extension NetworkPlan {
         addresses = Set(tasks.flatMap(\.members).map(\.address))
         for endpoint in endpoints {
             for each in endpoint.addresses where addresses.insert(IPv4Address(each.address)).inserted {
-                guard joined.contains(each.networkID), let place = numbers[endpoint.nodeID].flatMap({ places[$0] })
+                guard joined.contains(each.networkID) || reached.contains(IPv4Address(each.address)),
+                    let place = numbers[endpoint.nodeID].flatMap({ places[$0] })
                 else { continue }
                 peers[place].addresses.append(IPv4Address(each.address))
             }

@@ -59,7 +59,10 @@ struct Routing {
         lines += host.ruleTables.subtracting(tables).sorted().map(Self.deletion)
         lines += tables.subtracting(host.ruleTables).sorted().map { "rule add \(Self.rule($0))" }
         // A task's link goes when the task ends, which may be at any moment.
-        let batches = [("bridge", neighbours, "the routes"), ("ip", passing, nil), ("ip", lines, "the routes")]
+        let batches = [
+            ("bridge", neighbours, HostReconciler.routesSubject), ("ip", passing, nil),
+            ("ip", lines, HostReconciler.routesSubject),
+        ]
         return batches.compactMap { program, lines, subject in
             HostCommand.batch(program, lines).map { .run($0, subject: subject) }
         }

@@ -8,6 +8,7 @@ package struct RuleSet {
     private let plan: NetworkPlan
     private let ports: [NetworkPlan.Published]
     private let upstreams: Set<IPv4Address>
+    private let driverUser: UInt32
     private var tunnel: String { "\"\(HostNames.tunnel(of: plan.node))\"" }
     private var ingress: String { "\"\(HostNames.ingress)\"" }
 
@@ -19,7 +20,9 @@ package struct RuleSet {
     /// - Parameters:
     ///   - held: the ports that no program of the host has.
     ///   - upstreams: the host's resolvers, which an engine gives to containers that are no tasks.
-    package init(_ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = []) {
+    ///   - driverUser: the user as which drivers and hooks run.
+    package init(_ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = [], driverUser: UInt32 = 0) {
+        self.driverUser = driverUser
         self.upstreams = upstreams
         self.plan = plan
         ports = plan.ports.filter { held.contains($0.port) }
@@ -70,7 +73,7 @@ package struct RuleSet {
             ("virtuals", plan.virtuals.keys.sorted().map { "\($0)" }),
             ("gateways", plan.attached.map { "\($0.subnet) : \($0.subnet.gateway)" }),
             ("hosts", hosts), ("upstreams", upstreams.sorted().map { "\($0)" }), ("services", services),
-            ("ports", published),
+            ("ports", published), ("servers", servers),
             (
                 "exits",
                 Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()
@@ -82,6 +85,11 @@ package struct RuleSet {
                 }
             ),
         ]
+    }
+
+    private var servers: [String] {
+        plan.reached.filter { address in !plan.attached.contains { !$0.isIngress && $0.subnet.contains(address) } }
+            .sorted().map { "\($0)" }
     }
 
     private var hosts: [String] {
@@ -132,6 +140,8 @@ package struct RuleSet {
          # A node can't answer its own address through another node, so it is not named to itself as a client.
          set hosts { type mark . ipv4_addr; }
          set virtuals { type ipv4_addr; }
+         # The tasks that this host reaches only for its drivers.
+         set servers { type ipv4_addr; }
          map gateways { type ipv4_addr : ipv4_addr; flags interval; }
          map services { typeof ip daddr . numgen random mod \(shares) : ip daddr; flags interval; }
          map ports { typeof ip daddr . ip protocol . th dport . numgen random mod \(shares) : ip daddr . th dport; flags interval; }
@@ -218,6 +228,10 @@ package struct RuleSet {
              # While the responder restarts, a query is lost and asked again; a refusal would fail the lookup at once.
              chain quiet { type filter hook output priority -10;
               icmp type destination-unreachable ct reply ip saddr \(HostNames.ownAddress) ct reply proto-src \(HostNames.responderPort) drop
+             }
+             chain drivers { type filter hook output priority -10;
+              ct status dnat return
+              ct state new ip daddr @servers meta skuid != { \(Set([0, driverUser]).sorted().map { "\($0)" }.joined(separator: ", ")) } reject
              }
              chain segments { type filter hook postrouting priority 0;
               tcp flags & (syn | rst) == syn oifname { \(tunnel), \(ingress) } tcp option maxseg size set rt mtu

@@ -38,6 +38,7 @@ extension AgentDriver {
             if let status = task.status { since[task.id] = (status.state, status.since, status.started) }
             let launch = adoptedLaunch(of: task, as: UserTable.User(uid: note.uid, gid: note.gid))
             launches[task.id] = launch
+            if !note.isOver { watchAdopted(task, note.shown, launch) }
             let isStale = (try? environment.files.status(unwrittenMark(of: task.id))) != nil
             if isStale { unwritten.insert(task.id) }
             let isOfEarlierBoot = !note.boot.isEmpty && note.boot != plan.options.boot

@@ -156,6 +156,7 @@ extension AgentDriver {
         var launch = try plan.launch(of: task, as: user, folders: folders)
         if !task.addresses.isEmpty { launch.networkNamespace = networks?.namespace(of: task.id) }
         launches[task.id] = launch
+        if !runner(of: task.id).showsOpeners { opensMissed(in: task.id) }
         runner(of: task.id).prepareTask(launch, credentials: credentials) { [self] result in
             switch result {
             case .success(let prepared):
@@ -250,6 +251,7 @@ extension AgentDriver {
         lateNotes.remove(id)
         since[id] = nil
         retries[id] = nil
+        judges[id] = nil
         records.removeRecord(id) { [self] error in
             if let error { notice("the folder of task \(id) was not removed: \(error)") }
         }

@@ -125,7 +125,7 @@ extension AgentDriver {
             launch.terminal = WindowSize(
                 rows: UInt16(clamping: start.rows), columns: UInt16(clamping: start.columns))
         }
-        open.execution = runner(of: start.taskID).exec(start.taskID, launch) { [weak self] event in
+        open.execution = visitTask(start.taskID, launch, as: .other) { [weak self] event in
             guard let self else { return event.wipe() }
             stepExec(open, .program(event))
         }

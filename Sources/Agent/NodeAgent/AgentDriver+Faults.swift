@@ -26,6 +26,13 @@ extension AgentDriver {
         stepAgent(.described(description))
     }
 
+    /// Tells the leader which drivers and hooks this host can run.
+    package func describeHooks(_ support: HookSupport) {
+        guard hasBegun, support != description.hooks else { return }
+        description.hooks = support
+        describeNode()
+    }
+
     /// Tries whether the state directory takes a file, after a write has failed; and again until it does.
     func probeDisk() {
         guard !isProbingDisk, !isShut else { return }

@@ -10,7 +10,7 @@ extension AgentDriver {
         var launch = ExecLaunch()
         launch.arguments = check.arguments
         let limit = Duration.milliseconds(check.effectiveTimeoutMilliseconds)
-        runProbe(launch, in: id, within: limit) { [weak self] end, output in
+        runProbe(launch, in: id, as: .check, within: limit) { [weak self] end, output in
             let start = ProgramOutput(output.revealed.prefix(bytes: Self.maxHealthBytes))
             let result: HealthWatch.Result =
                 switch end {

@@ -112,7 +112,8 @@ extension AgentDriver {
             if inView { launch.staged = folders }
             launch.stagedVariables = folders[.secrets]
         }
-        runProbe(launch, in: id, within: limit) { [weak self] end, output in
+        runProbe(launch, in: id, as: agent.task(id)?.isRunningOnChange == true ? .onChange : .other, within: limit) {
+            [weak self] end, output in
             func fail(_ fault: Fault, isSuspect: Bool) {
                 report(CommandResult(failure: fault, output: output), isSuspect)
             }

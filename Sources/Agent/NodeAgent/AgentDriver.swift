@@ -90,6 +90,11 @@ package final class AgentDriver {
     /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
     var discarding: [TaskID: () -> Void] = [:]
 
+    // Opens of the tasks' files.
+    var judges: [TaskID: OpenJudge] = [:]
+    /// The opens about which an engine is being asked.
+    var unjudged: [TaskID: [SourceVersion]] = [:]
+
     // Faults of the node.
     /// How often in a row the node could not carry out each task's action.
     var retries: [TaskID: Int] = [:]
@@ -141,6 +146,8 @@ package final class AgentDriver {
             description: description, sealKey: sealKey, generator: SplitMix(seed: environment.time.random()),
             quarantine: environment.quarantine)
         grants?.events = self
+        agent.watchesOpens = taskFiles.opens != nil
+        taskFiles.opens?.events = self
     }
 
     /// Starts the agent: adopts the tasks of an earlier agent, then dials.

@@ -123,6 +123,7 @@ struct LaunchPlan: Sendable {
                         uid: try Self.owner(file.target.uid, above: base.uid, else: uid),
                         gid: try Self.owner(file.target.gid, above: base.gid, else: gid),
                         mode: mode))
+                files[files.count - 1].watched = file.watched
             }
         }
         return files

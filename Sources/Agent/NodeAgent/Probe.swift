@@ -8,7 +8,8 @@ extension AgentDriver {
     ///
     /// - Parameter done: called once, with the end of the output; the task's values are taken out of it.
     func runProbe(
-        _ launch: ExecLaunch, in id: TaskID, within limit: Duration, done: @escaping (Probe.End, ProgramOutput) -> Void
+        _ launch: ExecLaunch, in id: TaskID, as visit: OpenJudge.Visit, within limit: Duration,
+        done: @escaping (Probe.End, ProgramOutput) -> Void
     ) {
         let values = quotableValues(of: id)
         let probe = Probe(time: environment.time, limit: limit) { [weak self] end, tail in
@@ -17,7 +18,7 @@ extension AgentDriver {
             if case .timedOut = end, let fault = self?.runner(of: id).fault { return done(.unreachable(fault), output) }
             done(end, output)
         }
-        probe.attachExecution(runner(of: id).exec(id, launch) { event in probe.handleProbeEvent(event) })
+        probe.attachExecution(visitTask(id, launch, as: visit) { event in probe.handleProbeEvent(event) })
     }
 
     private func quotableValues(of id: TaskID) -> [SecretBox] {

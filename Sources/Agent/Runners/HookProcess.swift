@@ -1,13 +1,11 @@
 import Bytes
+import DriverContract
 import Glibc
 import Model
 import Platform
 
 /// One hook from its start until it has ended and its output is read.
 final class HookProcess: ConnectionEvents {
-    /// `EX_NOPERM` of sysexits.h.
-    private static let refusal = ExitStatus.exited(77)
-
     private let launch: HookLaunch
     private let collector = HookCollector()
     private var done: ((HookEnd) -> Void)?
@@ -19,6 +17,7 @@ final class HookProcess: ConnectionEvents {
     private var tail = OutputTail()
     private var status: ExitStatus?
     private var overrun: Duration?
+    private(set) var isKilled = false
 
     init(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) {
         self.launch = launch
@@ -54,7 +53,15 @@ final class HookProcess: ConnectionEvents {
         }
     }
 
-    func killHook() { _ = try? process?.signal(SIGKILL) }
+    func killHook() {
+        isKilled = true
+        _ = try? process?.signal(SIGKILL)
+    }
+
+    /// Ends a hook that was not started.
+    func abandonHook(_ end: HookEnd, on host: any Host) {
+        if let done = done.take() { host.time.atEndOfTurn { done(end) } }
+    }
 
     func bytesReceived(_ bytes: Bytes) {
         tail.appendOutput(bytes)
@@ -79,14 +86,17 @@ final class HookProcess: ConnectionEvents {
         var end = HookEnd(failure: nil)
         end.files = collector.takeFiles(launch.collected)
         let values = end.files.filter { $0.key == launch.collected.first || $0.key.hasPrefix("values/") }
-        var words = tail.takeText(hiding: inputs + Array(values.values))
+        let given = launch.files.filter { !$0.path.hasPrefix(HookNames.folder) }.map(\.content)
+        var words = tail.takeText(hiding: given + [launch.value].compactMap(\.self) + Array(values.values))
         guard status != .exited(0) else { return done(end) }
         // The values of a killed program are not known, and so can't be hidden.
         if overrun != nil, !launch.collected.isEmpty { words = "" }
         let cause = overrun.map { "it took over \($0.milliseconds) ms" } ?? "exit code \(status.code ?? -1)"
         end.failure = Fault(text: cause, output: ProgramOutput(words))
-        // A hook without seeds may be older than this meaning of the code.
-        end.isRefusal = status == Self.refusal && (launch.isOfDriver || !launch.files.isEmpty)
+        // A hook without seeds may be older than these meanings of the codes.
+        if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
+            end.code = status.code.flatMap(DriverExit.init)
+        }
         done(end)
     }
 }

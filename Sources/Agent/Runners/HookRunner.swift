@@ -1,28 +1,33 @@
 import Bytes
+import DriverContract
 import Glibc
 import Model
 import Platform
+import Wire
 
 /// Runs the hooks and drivers in one folder of a manager's host, and the shipped drivers, as a user without privileges.
 package final class HookRunner: Hooks {
     package struct Options: Hashable, Sendable {
-        /// Has a folder for each hook or driver, with the programs `obtain`, `prepare` and `retire`.
+        /// Has a folder for each hook or driver, with the programs `obtain`, `prepare`, `retire` and `check`.
         package var folder = "/etc/conclave/hooks"
         package var limit = Duration.seconds(30)
 
         package init() {}
     }
 
-    /// The drivers in `conclave-driver`. A folder of the same name with a program `obtain` takes the place of one.
-    private static let shipped: Set = ["vault", "openbao", "postgres", "mariadb", "mysql", "redis"]
+    private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    /// How often, and how far apart, the routes to a service are looked for.
+    private static let routePolls = (count: 200, pause: Duration.milliseconds(50))
     /// Empty on the host: each run has a file system there that only it sees.
     private static let runFolder = "/run/conclave-hook"
 
     private let host: any Host
     private let options: Options
     private let user: (uid: UInt32, gid: UInt32)
+    private let networks: LinuxNetworks?
 
-    package init(host: any Host, options: Options, user: (uid: UInt32, gid: UInt32)) {
+    package init(host: any Host, options: Options, user: (uid: UInt32, gid: UInt32), networks: LinuxNetworks? = nil) {
+        self.networks = networks
         self.host = host
         self.options = options
         self.user = user
@@ -37,17 +42,64 @@ package final class HookRunner: Hooks {
         }
     }
 
+    package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool {
+        isOfDriver && isShipped(name) || HostPath.facts(of: "\(options.folder)/\(name)/check") != nil
+    }
+
+    package func findSupport(done: @escaping (HookSupport) -> Void) {
+        let (files, folder) = (host.files, options.folder)
+        host.work.diskJob {
+            let shipped = ClientPackage.ofDrivers.filter { _, client in
+                client.paths(in: Self.searchPath).contains { unsafe access($0, X_OK) == 0 }
+            }
+            let own = ((try? files.list(folder)) ?? []).filter { $0.utf8.count <= StoreLimits.nameBytes }
+            // A node's description is bounded.
+            let names = Set(own + shipped.keys).sorted()
+            return HookSupport { ($0.names, $0.isPartial) = (Array(names.prefix(32)), names.count > 32) }
+        } done: {
+            done($0)
+        }
+    }
+
     package func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void {
+        var launch = launch
+        launch.files += HookNames.files(for: launch.hosts)
         let process = HookProcess(launch, done: done)
+        awaitRoutes(to: launch.reached, tries: Self.routePolls.count) { [self] obstacle in
+            if let obstacle {
+                process.abandonHook(HookEnd(failure: obstacle, code: .away), on: host)
+            } else {
+                startHook(launch, process)
+            }
+        }
+        return process.killHook
+    }
+
+    /// Without its route, a task's address would lead to whoever has it outside the cluster.
+    private func awaitRoutes(to addresses: [String], tries: Int, done: @escaping (Fault?) -> Void) {
+        guard !addresses.allSatisfy({ IPv4Address($0).map { networks?.reached.contains($0) == true } == true }) else {
+            return done(nil)
+        }
+        guard tries > 0 else {
+            let own = networks?.description ?? NodeNetwork()
+            let why = ([own.unavailable, own.tunnelUnavailable] + own.problems).first { !$0.isEmpty }
+            return done(Fault(text: "this manager has no route to the service's tasks" + (why.map { ": \($0)" } ?? "")))
+        }
+        host.time.after(Self.routePolls.pause) { [self] in awaitRoutes(to: addresses, tries: tries - 1, done: done) }
+    }
+
+    private func startHook(_ launch: HookLaunch, _ process: HookProcess) {
+        guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
         var arguments = ["conclave-hook", "hook", "uid=\(user.uid)", "gid=\(user.gid)", "directory=/"]
-        var environment = launch.environment + ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
-        if launch.isOfDriver || !launch.files.isEmpty {
+        var environment = launch.environment + ["PATH=\(Self.searchPath)"]
+        if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             let folder = Self.runFolder
             arguments += ["folder=\(folder)"] + launch.files.map { "file=\($0.content.count):\($0.path)" }
+            if !launch.hosts.isEmpty { arguments.append("names") }
             arguments += launch.collected.map { "collect=\(StoreLimits.secretBytes):\($0)" }
             environment += [
                 "CONCLAVE_SECRETS=\(folder)/secrets", "CONCLAVE_VALUES=\(folder)/values",
-                "CONCLAVE_OUTPUT=\(folder)/output", "TMPDIR=\(folder)/tmp",
+                "CONCLAVE_OUTPUT=\(folder)/output", "CONCLAVE_VALID=\(folder)/valid", "TMPDIR=\(folder)/tmp",
             ]
         }
         do {
@@ -57,15 +109,19 @@ package final class HookRunner: Hooks {
             request.diesWithParent = true
             try process.startHook(request, within: options.limit, on: host)
         } catch {
-            host.time.atEndOfTurn { done(HookEnd(failure: "\(error)")) }
+            process.abandonHook(HookEnd(failure: "\(error)"), on: host)
         }
-        return process.killHook
+    }
+
+    /// A folder with a program `obtain` takes the place of the shipped driver of its name.
+    private func isShipped(_ name: String) -> Bool {
+        ClientPackage.ofDrivers[name] != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
     }
 
     /// The helper's last arguments.
     private func command(of name: String, _ program: String, isOfDriver: Bool) throws(RunnerError) -> [String] {
         let folder = "\(options.folder)/\(name)"
-        guard isOfDriver, Self.shipped.contains(name), HostPath.facts(of: "\(folder)/obtain") == nil else {
+        guard isOfDriver, isShipped(name) else {
             // Whoever can change a hook learns every value that it is given.
             try HostPath.checkProgram("\(folder)/\(program)")
             return ["--", "\(folder)/\(program)"]

@@ -94,7 +94,8 @@ extension Agent {
     }
 
     private func finishSwap(_ change: FileChange, of held: inout HeldTask, at now: Moment, _ effects: inout [Effect]) {
-        held.files.markShown(change.versions, atStart: change.isBeforeStart, at: time)
+        held.files.markShown(
+            change.versions, atStart: change.isBeforeStart, isWatched: watchesOpens && held.folder == nil, at: time)
         held.folder?.written = change.revision
         let keys = change.versions.filter { $0.configID != .none }.flatMap { version in
             [version.version, version.previous].map { ConfigKey(config: version.configID, version: $0) }
@@ -245,6 +246,9 @@ extension Agent {
             var target = reference.target ?? FileTarget()
             if target.label.isEmpty { target.name = reference.name }
             files.append(PublishedFile(target: target, content: content, isOfConfig: given.configID != .none))
+            if watchesOpens, held.folder == nil, !target.isVariable {
+                files[files.count - 1].watched = held.files.unopened(given, among: bySource)
+            }
             guard !target.isVariable, given.templates.isEmpty,
                 let previous = self.content(of: reference.source, given.previous, for: held)
             else { continue }

@@ -173,6 +173,16 @@ extension Agent {
         case .actionEnded(let generation, let result):
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .retry: advanceTask(id, at: now, &effects)
+        case .opened(let versions):
+            guard held.mayHoldValues else { return }
+            var held = held
+            held.files.markOpened(versions, at: time)
+            storeTask(held)
+        case .opensMissed(let isLasting):
+            guard held.mayHoldValues else { return }
+            var held = held
+            held.files.markOpensMissed(isLasting: isLasting)
+            storeTask(held)
         case .cleaned:
             guard held.phase == .cleaning else { return }
             tasks[id]?.phase = .cleaned

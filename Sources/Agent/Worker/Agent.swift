@@ -66,6 +66,10 @@ package struct Agent {
         case actionEnded(generation: UInt64, CommandResult)
         /// An action that the node could not carry out may be tried again.
         case retry
+        /// The task's own processes have opened these versions.
+        case opened([SourceVersion])
+        /// Opens may have gone unseen; if that lasts, also those of later versions.
+        case opensMissed(isLasting: Bool)
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }
@@ -130,6 +134,8 @@ package struct Agent {
     var description: NodeDescription
     let sealKey: Bytes
     let quarantine: CrashQuarantine
+    /// Whether the driver reports the opens of files that are `watched`.
+    package var watchesOpens = false
     /// The wall clock of the current event, for the ledger.
     var time = Timestamp.zero
     var generator: any RandomNumberGenerator & Sendable

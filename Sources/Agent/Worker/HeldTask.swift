@@ -72,6 +72,11 @@ package struct HeldTask: Sendable {
         }
     }
 
+    /// Whether the command that runs for its files tells the program of them, and is no verification.
+    package var isRunningOnChange: Bool {
+        if case .notifying(let jobs)? = change?.step { jobs.first?.verifies == false } else { false }
+    }
+
     /// At most a day: a longer grace period is surely a mistake.
     var graceMilliseconds: UInt64 { min(task.graceMilliseconds, 86_400_000) }
 
@@ -174,6 +179,8 @@ package struct PublishedFile: Sendable {
     package var content: Content
     /// A config that is a template has a secret content.
     var isOfConfig = false
+    /// The versions that a program gets by opening the file, if that is yet to be noted.
+    package var watched: [SourceVersion] = []
     /// Whether it belongs to `/run/secrets`; else to `/run/configs`.
     package var isSecret: Bool { if case .secret = content { !isOfConfig } else { false } }
 }

@@ -24,6 +24,9 @@ package struct TaskLedger: Sendable {
     private var refused: Set<Source> = []
     private var owed: Set<Source> = []
     private var changed: Set<Source> = []
+    private var opens = OpenedVersions()
+    /// The secrets and configs that the program gets as variables.
+    private let variables: Set<Source>
     /// Whether a program is there to verify the files; a grant's folder may have none.
     private(set) var isAttended = true
     /// The files whose verification the node could not run. They may lack the version that a rollback returns to.
@@ -35,6 +38,10 @@ package struct TaskLedger: Sendable {
         self.task = task.id
         references = task.spec.files
         bySource = Dictionary(grouping: references, by: \.source)
+        let named = Set(task.spec?.program?.variableTemplates.flatMap(\.named) ?? [])
+        variables = Set(
+            references.enumerated().filter { $1.target?.isVariable == true || named.contains(UInt32($0)) }.map(
+                \.element.source))
         var seen: Set<Source> = []
         sources = references.map(\.source).filter { seen.insert($0).inserted }
     }
@@ -63,6 +70,7 @@ package struct TaskLedger: Sendable {
         sources.compactMap { shownLines[$0] }.map { line in
             var line = line
             line.commandOutput = ProgramOutput()
+            opens.stamp(&line, showing: line.version)
             return line
         }
     }
@@ -74,9 +82,10 @@ package struct TaskLedger: Sendable {
     var lines: [HeldVersion] { sources.compactMap(line) }
 
     private func line(of source: Source) -> HeldVersion? {
-        var line = offeredLines[source] ?? shownLines[source]
-        line?.shown = showing[source]?.version ?? 0
-        if let obstacle, line?.confirmed == false, line?.stage != .failed { line?.fault = obstacle }
+        guard var line = offeredLines[source] ?? shownLines[source] else { return nil }
+        line.shown = showing[source]?.version ?? 0
+        opens.stamp(&line, showing: line.shown)
+        if let obstacle, !line.confirmed, line.stage != .failed { line.fault = obstacle }
         return line
     }
 
@@ -91,6 +100,7 @@ package struct TaskLedger: Sendable {
     mutating func recall(_ lines: [HeldVersion], unnotified: [Source]) {
         for var line in lines where bySource[line.source] != nil {
             line.confirmed = false
+            opens.recall(line)
             shownLines[line.source] = line
             showing[line.source] = SourceVersion(line.source, line.version)
             if line.isTemplate { showing[line.source]?.templates = [line.version] }
@@ -106,6 +116,34 @@ package struct TaskLedger: Sendable {
         offeredLines = [:]
         owed = []
         changed = []
+    }
+
+    // MARK: - Opens
+
+    /// What an open of a version's file would add to the ledger: that version, and those that its template names.
+    func unopened(_ given: SourceVersion, among all: [Source: SourceVersion]) -> [SourceVersion] {
+        let named =
+            given.isTemplate
+            ? given.named.filter { $0 < references.count }.compactMap { all[references[Int($0)].source] } : []
+        return ([given] + named).filter { !hasOpened($0) }.map { SourceVersion($0.source, $0.version) }
+    }
+
+    package func hasOpened(_ version: SourceVersion) -> Bool { opens.last[version.source]?.version == version.version }
+
+    mutating func markOpened(_ versions: [SourceVersion], at time: Timestamp) {
+        for version in versions where !hasOpened(version) {
+            // A file that was replaced a moment ago can still be opened, which takes nothing back.
+            if showing[version.source].map(hasOpened) == true, wanted[version.source]?.version != version.version {
+                continue
+            }
+            opens.noteOpen(of: version, at: time)
+            changed.insert(version.source)
+        }
+    }
+
+    mutating func markOpensMissed(isLasting: Bool) {
+        opens.noteMissedOpens(isLasting: isLasting)
+        changed.formUnion(sources)
     }
 
     // MARK: - A grant's folder
@@ -230,7 +268,8 @@ package struct TaskLedger: Sendable {
     }
 
     /// Notes that the files show `versions`. A higher attempt repeats what has failed since.
-    mutating func markShown(_ versions: [SourceVersion], atStart: Bool, at time: Timestamp) {
+    /// - Parameter isWatched: whether the node learns of opens of the files.
+    mutating func markShown(_ versions: [SourceVersion], atStart: Bool, isWatched: Bool = false, at time: Timestamp) {
         postponed = []
         for removed in Set(showing.keys).subtracting(versions.map(\.source)) {
             showing[removed] = nil
@@ -255,6 +294,8 @@ package struct TaskLedger: Sendable {
                 line.fault = nil
                 line.swapped = time
                 line.atStart = atStart
+                if isWatched { opens.noteShown(version) }
+                if atStart, variables.contains(source) { opens.noteOpen(of: version, at: time) }
             } else if line.stage == .failed, line.attempt < version.attempt {
                 if line.atStart || line.verified == .zero {
                     line.stage = .swapped

@@ -98,7 +98,7 @@ enum Merging {
         case "environment", "labels", "annotations", "deploy.labels", "sysctls": return .pairs
         case "extra_hosts": return .lines
         case "env_file", "tmpfs", "dns", "dns_search", "dns_opt", "label_file": return .texts
-        case "networks": return .names
+        case "networks", "depends_on": return .names
         case "command", "entrypoint", "healthcheck.test": return .replace
         case "secrets", "configs": return .keyed(["target", "x-env", "source"])
         case "volumes": return .keyed(["target"])

@@ -244,7 +244,7 @@ struct Section {
         }
     }
 
-    private static func isAlphanumeric(_ unit: UInt8) -> Bool {
+    static func isAlphanumeric(_ unit: UInt8) -> Bool {
         (0x30...0x39).contains(unit) || (0x41...0x5a).contains(unit) || (0x61...0x7a).contains(unit)
     }
 

@@ -8,7 +8,6 @@ extension ServiceReader {
         section.noteIgnoredKeys([
             "build": "images are not built here; build and push the image, then set image",
             "expose": "tasks on the same network reach all of each other's ports",
-            "depends_on": "tasks start in any order and are restarted when they fail",
             "container_name": "containers are named after their service and slot", "links": "use a network and aliases",
             "external_links": "use a network and aliases", "privileged": "use cap_add and devices",
             "security_opt": isolation, "userns_mode": isolation, "pid": isolation, "ipc": isolation,

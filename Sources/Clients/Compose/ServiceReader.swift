@@ -2,6 +2,13 @@ import Model
 import Text
 import Wire
 
+/// Where the value of a task's variable is written.
+enum VariableOrigin {
+    /// The scalar under `environment`.
+    case stackFile(Mark)
+    case envFile(Mark)
+}
+
 /// Reads one service of a stack file.
 struct ServiceReader {
     var section: Section
@@ -10,6 +17,7 @@ struct ServiceReader {
     let names: StackNames
     let context: StackContext
     var report: Report { section.report }
+    private(set) var origins: [String: VariableOrigin] = [:]
 
     init(_ section: Section, name: String, mark: Mark, names: StackNames, context: StackContext) {
         self.section = section
@@ -133,11 +141,20 @@ struct ServiceReader {
             if values.updateValue(value, forKey: name) == nil { order.append(name) }
         }
         for item in section.oneOrMore("env_file") {
-            for variable in fileVariables(item) { set(variable.name, variable.value) }
+            for variable in fileVariables(item) {
+                set(variable.name, variable.value)
+                origins[variable.name] = .envFile(variable.mark)
+            }
         }
         for (name, value) in section.pairs("environment") {
             if value == nil, context.variables[name] == nil { values[name] = nil }
             set(name, value)
+        }
+        switch section.node("environment")?.content {
+        case .mapping(let mapping)?: for pair in mapping.pairs { origins[pair.key] = .stackFile(pair.value.mark) }
+        case .sequence(let items)?:
+            for pair in Merging.pairs(items).pairs { origins[pair.key] = .stackFile(pair.value.mark) }
+        case .scalar?, nil: break
         }
         return order.compactMap { name in values[name].map { "\(name)=\($0)" } }
     }

@@ -14,6 +14,8 @@ package struct StackDefinition: Equatable, Sendable {
         /// The value is inline in the stack file.
         case content(String)
         case command(ValueCommand)
+        /// A manager makes the value once, by this recipe.
+        case generated(String)
         /// The item's driver gives the values.
         case driver
         /// The driver of the secret with this key in the file gives them.

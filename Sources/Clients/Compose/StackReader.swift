@@ -22,6 +22,9 @@ package struct StackReader {
     package private(set) var context: StackContext
     let report = Report()
     private var interpolation: Interpolation
+    /// Where each variable of each service is written, by the service's key; and where the `.env` sets each of its own.
+    private(set) var origins: [String: [String: VariableOrigin]] = [:]
+    private(set) var dotEnvMarks: [String: Mark] = [:]
 
     /// Bounds the memory that ranges of ports can take: every number, with both protocols.
     private static let maxPorts = 1 << 17
@@ -39,7 +42,10 @@ package struct StackReader {
             let read = try VariableFile(file.text, name: file.name, variables: context.variables)
             report.warn(of: read.interpolation.missing)
             var values: [String: String] = [:]
-            for variable in read.variables { values[variable.name] = variable.value }
+            for variable in read.variables {
+                values[variable.name] = variable.value
+                if context.variables[variable.name] == nil { dotEnvMarks[variable.name] = variable.mark }
+            }
             context.variables.merge(values) { held, _ in held }
         } catch {
             throw StackProblems(error)
@@ -100,15 +106,20 @@ package struct StackReader {
         let services = top.sections("services")
         if services.isEmpty { report.error(merged.mark, "the file has no services") }
         var ports = 0
-        for (name, mark, section) in services {
+        var dependencies = DependencyReader()
+        for (name, mark, given) in services {
+            var section = given
+            dependencies.readKey(of: "\(context.stack)_\(name)", &section, stack: context.stack)
             var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
             definition.services.append(reader.readService())
+            origins[name] = reader.origins
             ports += definition.services.last?.task?.ports.count ?? 0
             guard ports <= Self.maxPorts else {
                 report.error(mark, "the stack has more than \(Self.maxPorts) ports")
                 break
             }
         }
+        dependencies.link(&definition.services, report)
         definition.networks = usedNetworks(networks, by: definition.services)
         top.reportUnknownKeys()
         let refused = report.problems.filter { problem in
@@ -158,7 +169,7 @@ package struct StackReader {
                     "driver_opts": external,
                 ])
                 if section.node("environment") != nil || section.node("content") != nil
-                    || section.node("x-from-command") != nil
+                    || section.node("x-from-command") != nil || section.node("x-generate") != nil
                 {
                     report.error(mark, "\(kind).\(key.printable) is external; it can only have a name")
                 }
@@ -196,7 +207,7 @@ package struct StackReader {
         if section.text("template_driver")?.isEmpty == false {
             item.templating = section.choice("template_driver", ["golang": Driver.golang])
         }
-        if kind == "secrets" { sources += DriverReader.readKeys(&section, into: &item) }
+        if kind == "secrets" { sources += DriverReader.readKeys(&section, into: &item) + readRecipe(&section, &item) }
         // As in Swarm, a driver's file is not read.
         if sources.count == 2, case .file = sources[0], sources[1] == .driver {
             section.note("file", "is ignored: the driver gives the value")
@@ -205,10 +216,21 @@ package struct StackReader {
         if sources.count != 1 {
             report.error(
                 item.mark,
-                "\(section.path) needs exactly one of file, environment, content, x-from-command, external or a secret's driver"
+                "\(section.path) needs exactly one of file, environment, content, x-from-command, external, or a secret's x-generate or driver"
             )
         }
         item.source = sources.first ?? .external
+    }
+
+    private func readRecipe(_ section: inout Section, _ item: inout StackDefinition.Item) -> [StackDefinition.Source] {
+        guard let text = section.text("x-generate") else { return [] }
+        let recipe = text == "true" ? "password" : text
+        do throws(Failure) { _ = try Recipe(recipe) } catch {
+            report.error(
+                section.mark(of: "x-generate"), "\(section.name("x-generate")) must be \(error.advice); \(error.why)")
+        }
+        item.labels[KeptSecret.label] = KeptSecret.generated.rawValue
+        return [.generated(recipe)]
     }
 
     /// The stack's own networks, each with its declaration; the default network may have none.

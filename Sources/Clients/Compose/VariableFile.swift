@@ -27,6 +27,7 @@ struct VariableFile {
         var name: String
         /// `nil`: the file gives only the name.
         var value: String?
+        var mark: Mark
     }
 
     private let mark: Mark
@@ -80,7 +81,7 @@ struct VariableFile {
         guard !name.isEmpty, !name.unicodeScalars.contains(where: \.properties.isWhitespace) else {
             throw ComposeError(location, "a line must be NAME=value, with no spaces in the name")
         }
-        guard rest.first == "=" else { return variables.append(Variable(name: name, value: nil)) }
+        guard rest.first == "=" else { return variables.append(Variable(name: name, value: nil, mark: location)) }
         skipCharacter()
         let value =
             switch format {
@@ -91,7 +92,7 @@ struct VariableFile {
         guard !value.unicodeScalars.contains("\0") else {
             throw ComposeError(location, "the value of \(name.printable) contains a zero byte")
         }
-        variables.append(Variable(name: name, value: value))
+        variables.append(Variable(name: name, value: value, mark: location))
         if !isRaw { interpolation.variables[name] = value }
     }
 

@@ -31,6 +31,17 @@ extension JSONObject {
     mutating func addRotation(of secret: Secret, seedOf: [String]) {
         if !secret.head.isEmpty { self["MemberOf"] = .string(secret.head) }
         if !seedOf.isEmpty { self["SeedOf"] = seedOf.dockerJSON }
+        if !secret.boundServices.isEmpty {
+            var services = JSONObject()
+            for bound in secret.boundServices { services[bound.host] = .string(bound.service) }
+            self["Reaches"] = .object(services)
+        }
+        if let check = secret.lastCheck {
+            self["Check"] = [
+                "Outcome": .string(check.outcome.word), "Version": JSON(check.version), "Since": check.since.dockerJSON,
+                "Err": .string(check.fault?.revealed ?? ""), "Unknown": check.strangers.dockerJSON,
+            ]
+        }
         guard let status = secret.rotation else { return }
         self["Rotation"] = [
             "LastAt": status.last.dockerJSON, "NextAt": (secret.nextRotation ?? .zero).dockerJSON,

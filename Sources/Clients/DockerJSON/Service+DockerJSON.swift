@@ -6,7 +6,7 @@ extension ShownService {
     ///
     /// - Parameter networks: those in which it has a virtual address.
     package func dockerJSON(in networks: [Network]) -> JSON {
-        (service ?? Service()).dockerJSON(in: networks, nextRun: nextRun)
+        (service ?? Service()).dockerJSON(in: networks, nextRun: nextRun, holdReason)
     }
 
     /// The tasks that must succeed in a job's latest run. `desired` counts only those that should run now.
@@ -15,9 +15,9 @@ extension ShownService {
 
 extension Service {
     /// The service in detail, as far as its own row tells.
-    package var dockerJSON: JSON { dockerJSON(in: [], nextRun: .zero) }
+    package var dockerJSON: JSON { dockerJSON(in: [], nextRun: .zero, nil) }
 
-    fileprivate func dockerJSON(in networks: [Network], nextRun: Timestamp) -> JSON {
+    fileprivate func dockerJSON(in networks: [Network], nextRun: Timestamp, _ reason: HoldReason?) -> JSON {
         var object = JSONObject(id: id.description, meta: meta)
         var current = spec ?? ServiceSpec()
         if let image { current.task?.container?.image = image }
@@ -29,6 +29,21 @@ extension Service {
             object["PreviousSpec"] = previous.dockerJSON
         }
         if let status = updateStatus { object["UpdateStatus"] = status.dockerJSON }
+        if !current.dependencies.isEmpty {
+            object["DependsOn"] = .array(
+                current.dependencies.map {
+                    [
+                        "Service": .string($0.service),
+                        "Condition": $0.awaitsCompletion ? "service_completed_successfully" : "service_healthy",
+                    ]
+                })
+        }
+        if let hold {
+            object["HeldBack"] = [
+                "Since": hold.since.dockerJSON, "Reason": .string(reason?.fault?.revealed ?? ""),
+                "Failed": .bool(reason?.hasFailed == true),
+            ]
+        }
         let addresses = virtualAddresses.map { held -> JSON in
             let network = networks.first { $0.id == held.networkID } ?? Network()
             return ["NetworkID": "\(held.networkID)", "Addr": .string(network.text(ofAddress: held.address))]

@@ -81,7 +81,8 @@ extension HeldVersion {
             "Output": .string(commandOutput.revealed),
             "Shown": JSON(shown), "Confirmed": .bool(confirmed), "AtStart": .bool(atStart),
             "DeliveredAt": delivered.dockerJSON, "VerifiedAt": verified.dockerJSON, "SwappedAt": swapped.dockerJSON,
-            "NotifiedAt": notified.dockerJSON,
+            "NotifiedAt": notified.dockerJSON, "Opened": JSON(opened), "OpenedAt": openedAt.dockerJSON,
+            "Watched": .bool(isWatched),
         ]
     }
 }

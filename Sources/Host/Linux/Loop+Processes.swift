@@ -158,7 +158,7 @@ func readSmall(_ path: String) -> String {
     guard descriptor >= 0 else { return "" }
     defer { _ = close(descriptor) }
     var all: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 65_536)
+    var buffer = [UInt8](repeating: 0, count: 4096)
     while true {
         let count = unsafe read(descriptor, &buffer, buffer.count)
         if count <= 0 { return String(decoding: all, as: UTF8.self) }

@@ -66,6 +66,7 @@ final class LocalNode {
     /// A manager whose link the agent waits for.
     private var awaited: NodeID?
     private var leaderWatch = LeaderWatch()
+    private var nextHookSearch = Moment.zero
     private var onFatal: (Failure) -> Void
     private(set) var isStopped = false
     private(set) var isLeaving = false
@@ -157,6 +158,14 @@ final class LocalNode {
         tickNode()
     }
 
+    /// A client program may be installed or removed at any time.
+    private func describeHooks() {
+        let now = parts.environment.time.now
+        guard manager != nil, nextHookSearch <= now else { return }
+        nextHookSearch = now + .seconds(5)
+        parts.hooks?.findSupport { [weak self] in self?.agent?.describeHooks($0) }
+    }
+
     /// Once a second: says what is missing, and goes on with a change of role that could not finish.
     private func tickNode() {
         guard !isStopped else { return }
@@ -169,6 +178,7 @@ final class LocalNode {
         case nil: break
         }
         discovery.checkDeadlines()
+        describeHooks()
         logOverdueCertificate()
         followRole()
         parts.environment.time.after(.seconds(1)) { [weak self] in self?.tickNode() }

@@ -1,9 +1,10 @@
 import Bytes
+import DriverContract
 import Model
 
 /// One run of a hook's or a driver's program on a manager.
 package struct HookLaunch: Sendable {
-    /// The hook or driver, and `obtain`, `prepare` or `retire`.
+    /// The hook or driver, and `obtain`, `prepare`, `retire` or `check`.
     package var hook: String
     package var program: String
     package var isOfDriver = false
@@ -11,10 +12,14 @@ package struct HookLaunch: Sendable {
     package var environment: [String]
     /// The program's standard input.
     package var value: SecretBox?
-    /// What the program finds in a folder in memory, below `secrets/` and `values/`.
+    /// What the program finds in a folder in memory, below `secrets/`, `values/` and `valid/`.
     package var files: [(path: String, content: SecretBox)] = []
     /// The files that are read from that folder at the end; standard output goes to the first.
     package var collected: [String] = []
+    /// The names that mean services for this program, each with its tasks' addresses.
+    package var hosts: [(name: String, addresses: [String])] = []
+    /// Those of the addresses that are in networks of the cluster.
+    package var reached: [String] = []
 
     package init(hook: String, program: String, environment: [String], value: SecretBox?) {
         self.hook = hook
@@ -28,12 +33,15 @@ package struct HookLaunch: Sendable {
 package struct HookEnd: Sendable {
     /// The reason for a failure, without any value; `nil`: the program succeeded.
     package var failure: Fault?
-    /// Whether the program says that its login was refused.
-    package var isRefusal = false
+    /// The exit code, if it has a meaning.
+    package var code: DriverExit?
     /// The collected files that are not empty, each cut at the size that no value reaches.
     package var files: [String: SecretBox] = [:]
 
-    package init(failure: Fault?) { self.failure = failure }
+    package init(failure: Fault?, code: DriverExit? = nil) { (self.failure, self.code) = (failure, code) }
+
+    /// Whether the program says that its login was refused.
+    package var isRefusal: Bool { code == .refused }
 }
 
 /// Runs the programs that obtain values, and make and remove credentials. On the loop's thread.
@@ -44,4 +52,15 @@ package protocol Hooks: AnyObject {
 
     /// Why this host can't run a driver; `nil`: it is installed.
     func absence(ofDriver name: String) -> String?
+
+    /// Whether a driver or a hook has the program `check`, which it may lack.
+    func hasCheck(_ name: String, isOfDriver: Bool) -> Bool
+
+    /// Finds what this host can run; `done` is not called if that is not known.
+    func findSupport(done: @escaping (HookSupport) -> Void)
+}
+
+extension Hooks {
+    package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool { false }
+    package func findSupport(done: @escaping (HookSupport) -> Void) {}
 }

@@ -124,6 +124,8 @@ package protocol Runner: AnyObject {
     var volumes: NodeVolumes? { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
     var showsStaged: Bool { get }
+    /// Whether a task's processes open its files themselves, as far as this kernel sees.
+    var showsOpeners: Bool { get }
     /// The host's IDs of user 0 and group 0 in a new task.
     var rootOwner: (uid: UInt32, gid: UInt32) { get }
     /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
@@ -155,6 +157,8 @@ package protocol Runner: AnyObject {
     /// Kills the task with all its processes.
     func killTask(_ task: TaskID)
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution
+    /// Tells whether a program runs in the task that was put there past this daemon; may answer inside the call.
+    func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void)
     /// Reads the output of a task, even one that has ended and was cleaned up, for which `launch` may hold only the ID
     /// and the log path. `nil`: this runner keeps no output.
     func logs(_ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void) -> (any LogReading)?
@@ -169,6 +173,10 @@ extension Runner {
     package var volumes: NodeVolumes? { nil }
 
     package var showsStaged: Bool { false }
+
+    package var showsOpeners: Bool { true }
+
+    package func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void) { done(false) }
 
     package var rootOwner: (uid: UInt32, gid: UInt32) { (0, 0) }
 

@@ -18,6 +18,8 @@ package struct TaskFile: Sendable {
     package var gid: UInt32
     /// Permission bits, such as 0o400; at most 0o777.
     package var mode: UInt32
+    /// The versions that a program gets by opening the file, if that is yet to be noted.
+    package var watched: [SourceVersion] = []
 
     package init(path: String, in tree: FileTree = .secrets, content: Content, uid: UInt32, gid: UInt32, mode: UInt32) {
         self.path = path
@@ -54,6 +56,8 @@ package struct TaskFolders: Equatable, Sendable {
 package protocol TaskFiles: AnyObject {
     /// The best protection that this host offers; determined once, at the start. Unspecified: nothing can be mounted.
     var protection: Protection { get }
+    /// Tells of opens of the files that are `watched`; `nil`: this host can't.
+    var opens: (any OpenWatch)? { get }
     /// Mounts the task's file system and writes `files` as its first generation. After a failure, `wipeFiles` removes any
     /// leftovers.
     ///
@@ -82,6 +86,8 @@ package protocol TaskFiles: AnyObject {
 }
 
 extension TaskFiles {
+    package var opens: (any OpenWatch)? { nil }
+
     package func maySwap(process pid: Int32) -> Bool { false }
 
     /// The protection of a task whose program is the process `pid`; 0: it does not run.

@@ -9,6 +9,10 @@ package struct Observations: Sendable {
     /// Overdue certificates and wrong clocks, in words.
     package var problems: [NodeID: String] = [:]
 
+    /// The leader's wall clock, and when it first planned.
+    package var time = Timestamp.zero
+    package var begun = Timestamp.zero
+
     package init() {}
 
     /// The state of a task: as committed once it ended, else as last reported.

@@ -170,7 +170,12 @@ extension RequestPlanner {
         let active = store.followers(of: rollout).filter(\.isActive)
         for task in active.filter({ $0.nodeID == .none }) + active.filter({ $0.nodeID != .none }) {
             if task.nodeID != .none { shown.tasks += 1 }
-            guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else { continue }
+            guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else {
+                if shown.waiting.count < 4, store.isHeldBack(rollout, by: task.serviceID) {
+                    shown.waiting.append(store.taskFailure(of: task, "the deploy of its service is held back"))
+                }
+                continue
+            }
             guard task.nodeID != .none else {
                 if shown.waiting.count < 4 {
                     shown.waiting.append(store.taskFailure(of: task, Fault(text: Self.whyUnplaced(task))))
@@ -216,6 +221,12 @@ extension RequestPlanner {
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             shown.addProgress(ofJob: service, in: store, zones: zones)
+            if service.hold != nil {
+                let order = DeployOrder(
+                    store, ProblemFinder.Observations(tasks: observed.tasks, begun: observed.begun), at: observed.time)
+                shown.holdReason = order.reason(toHold: service)
+                if shown.encodedSize > Page.rowBytes { shown.service?.hold?.spec?.task = nil }
+            }
             // One service with two huge specs must not keep all others from being listed.
             if shown.encodedSize > Page.rowBytes { shown.service?.previousSpec = nil }
             return shown

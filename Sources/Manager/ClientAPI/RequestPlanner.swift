@@ -230,7 +230,8 @@ extension RequestPlanner {
     private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
         guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
         guard
-            hasContent || hasSpec || change.rollback || change.retire || change.rotate || !change.note.isEmpty
+            hasContent || hasSpec || change.rollback || change.retire || change.rotate || change.checks
+                || change.retiresOld || !change.note.isEmpty
                 || change.expires != .zero
         else {
             throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
@@ -281,8 +282,11 @@ extension RequestPlanner {
             }
             staged.id = held?.id ?? SecretID(random: &generator)
             staged.current = held?.newest?.number ?? 0
+            // A value that a stack generates is made once: no server would learn a second one.
+            let isKept = held != nil && !put.set && secret.spec?.isGeneratedOnce == true
+            if isKept { staged.change = nil }
             command.piece = .secret(staged)
-            if secret.awaitsDriver { return Planned(command: .stagePiece(command)) }
+            if secret.awaitsDriver || isKept { return Planned(command: .stagePiece(command)) }
             var planned = try planValue(
                 secret.value, secret.change, of: staged.id, for: .stagePiece(command), spec: put.set ? nil : secret.spec
             )

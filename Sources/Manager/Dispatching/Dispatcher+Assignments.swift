@@ -114,7 +114,8 @@ extension Dispatcher {
         // plan.
         if plan.isPartial, plan.refused.isEmpty || !steps.isEmpty { pacing.postpone(node) }
         session.isDirty = false
-        session.feed?.follow(plan.networks, in: directory)
+        let isManager = store.sharedNode(node)?.value.role == .manager
+        session.feed?.follow(plan.networks, reaching: isManager ? directory.reached : [], in: directory)
         if session.number == 0 || !steps.isEmpty { session.sent = plan.content }
         dropRemovedFiles(of: plan.changedFolders)
         return steps + takeRefusals(&session, of: node, store)

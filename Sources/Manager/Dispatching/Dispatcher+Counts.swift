@@ -13,7 +13,7 @@ extension Dispatcher {
         let hasFailed: Bool
     }
 
-    /// Whether a line of the ledger has failed, or shows another version than the completed one.
+    /// Whether a line of the ledger has failed, or shows or was last opened in another version than the completed one.
     package func mayHaveTasksBehind(_ store: ReplicatedStore) -> Bool {
         holdings.keys.contains { $0.hasFailed || $0.shown != 0 && $0.shown != store.completedVersion(of: $0.source) }
     }
@@ -43,7 +43,8 @@ extension Dispatcher {
 
     private mutating func countLine(_ line: HeldVersion, _ change: Int) {
         let key = Holding(
-            source: line.source, shown: line.shown, hasFailed: line.stage == .failed || !line.error.isEmpty)
+            source: line.source, shown: line.shown,
+            hasFailed: line.stage == .failed || !line.error.isEmpty || line.hasOpenedOther)
         let count = holdings[key, default: 0] + change
         holdings[key] = count == 0 ? nil : count
     }

@@ -4,6 +4,15 @@ import Store
 // MARK: - The nodes' views of the networks
 
 extension Dispatcher {
+    package func hasOtherBindings(than store: ReplicatedStore) -> Bool { directory.bindings != store.boundServices }
+
+    mutating func noticeObjects(_ objects: [Change.Object], _ store: ReplicatedStore) {
+        let reached = directory.reached
+        directory.noticeChanges(objects, store)
+        guard reached != directory.reached else { return }
+        for node in order where store.sharedNode(node)?.value.role == .manager { markDirty(node) }
+    }
+
     /// Brings the directory up to date, and notes which nodes are owed its changes.
     mutating func refreshDirectory(_ store: ReplicatedStore) {
         let hadPublishers = directory.publishers > 0

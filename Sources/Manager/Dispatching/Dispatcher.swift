@@ -190,7 +190,7 @@ package struct Dispatcher {
             for node in nodes { markDirty(node) }
         case .sourcesChanged(let sources): pacing.noticeSources(sources)
         case .objectsChanged(let objects):
-            directory.noticeChanges(objects, store)
+            noticeObjects(objects, store)
             noticeGrants(among: objects, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)

@@ -10,12 +10,16 @@ struct NetworkDirectory {
     private(set) var rows: [NetworkRow.Key: NetworkRow] = [:]
     /// The number of services with a port that every node answers.
     private(set) var publishers = 0
+    /// The services that drivers connect to, and the store's names from which they were found.
+    private(set) var reached: Set<ServiceID> = []
+    private(set) var bindings: [String: Set<SecretID>] = [:]
     /// The rows that must be derived again.
     private var stale: Set<NetworkRow.Key> = []
     /// Whether the nodes have rows. A cluster without networks spends nothing on them.
     private var listsPeers = false
 
     init(_ store: ReplicatedStore) {
+        (bindings, reached) = (store.boundServices, store.reachedServices)
         guard !store.networks.isEmpty else { return }
         stale.formUnion(store.networks.map { .network($0.key) })
         stale.formUnion(store.services.map { .service($0.key) })
@@ -25,6 +29,9 @@ struct NetworkDirectory {
     mutating func noticeTask(_ task: StoredTask) { if !task.networks.isEmpty { stale.insert(.task(task.id)) } }
 
     mutating func noticeChanges(_ objects: [Change.Object], _ store: ReplicatedStore) {
+        if !bindings.isEmpty || !store.boundServices.isEmpty {
+            (bindings, reached) = (store.boundServices, store.reachedServices)
+        }
         guard listsPeers || !store.networks.isEmpty else { return }
         for object in objects {
             switch object {

@@ -2,10 +2,11 @@ import Model
 
 /// What one node may see of the `NetworkDirectory`, and the rows that it is still owed.
 ///
-/// A node sees the services and tasks of its own tasks' networks, and those with a port that every node answers. If it
-/// sees any, it also gets all networks and peers.
+/// A node sees the services and tasks of its own tasks' networks, and those with a port that every node answers. A
+/// manager also sees those that drivers connect to. A node that sees any also gets all networks and peers.
 struct NetworkFeed: Sendable {
     private var networks: Set<NetworkID> = []
+    private var reached: Set<ServiceID> = []
     private(set) var isViewing = false
     private var owed: Set<NetworkRow.Key> = []
     /// Whether the node has been told that it has the whole view.
@@ -17,12 +18,17 @@ struct NetworkFeed: Sendable {
     var isDue: Bool { !owed.isEmpty || !isWhole }
 
     /// Takes the networks that the node's tasks have now.
-    mutating func follow(_ networks: Set<NetworkID>, in directory: NetworkDirectory) {
+    mutating func follow(
+        _ networks: Set<NetworkID>, reaching reached: Set<ServiceID> = [], in directory: NetworkDirectory
+    ) {
         let before = self
-        self.networks = networks
-        isViewing = !networks.isEmpty || directory.publishers > 0
-        guard networks != before.networks || isViewing != before.isViewing else { return }
+        (self.networks, self.reached) = (networks, reached)
+        isViewing = !networks.isEmpty || directory.publishers > 0 || !reached.isEmpty
+        guard networks != before.networks || isViewing != before.isViewing || reached != before.reached else { return }
         for (key, row) in directory.rows where sees(row) != before.sees(row) { owed.insert(key) }
+        for id in reached.symmetricDifference(before.reached) where sees(directory.rows[.service(id)]) {
+            owed.insert(.service(id))
+        }
     }
 
     mutating func noticeRow(_ key: NetworkRow.Key, _ old: NetworkRow?, _ new: NetworkRow?) {
@@ -34,6 +40,9 @@ struct NetworkFeed: Sendable {
         let keys = owed.sorted().prefix(Self.rowsAtOnce)
         owed.subtract(keys)
         var rows = keys.map { key in directory.rows[key].flatMap { sees($0) ? $0 : nil } ?? NetworkRow(removing: key) }
+        for place in rows.indices where !reached.isEmpty && !rows[place].isRemoved {
+            if let id = rows[place].service?.serviceID { rows[place].service?.isReached = reached.contains(id) }
+        }
         if !isWhole, owed.isEmpty {
             isWhole = true
             rows.append(NetworkRow())
@@ -44,9 +53,11 @@ struct NetworkFeed: Sendable {
     private func sees(_ row: NetworkRow?) -> Bool {
         guard let row, isViewing else { return false }
         if let service = row.service {
-            return !service.ports.isEmpty || service.networks.contains { networks.contains($0.networkID) }
+            return !service.ports.isEmpty || reached.contains(service.serviceID)
+                || service.networks.contains { networks.contains($0.networkID) }
         }
         guard let task = row.task else { return true }
-        return !task.ports.isEmpty || task.addresses.contains { networks.contains($0.networkID) }
+        return !task.ports.isEmpty || reached.contains(task.serviceID)
+            || task.addresses.contains { networks.contains($0.networkID) }
     }
 }

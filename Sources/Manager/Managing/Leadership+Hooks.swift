@@ -1,4 +1,6 @@
 import Bytes
+import Dispatching
+import DriverContract
 import KeyManagement
 import Logging
 import Model
@@ -12,7 +14,16 @@ import Wire
 extension Leadership {
     func stepHooks(_ event: HookPacer.Event) {
         guard !isStopped else { return }
-        for run in hookPacer.step(event, store: manager.store, at: manager.now, time: manager.wallClock) {
+        let observed = ProblemFinder.Observations(tasks: dispatcher.observed, begun: planner.begun ?? manager.wallClock)
+        let around = HookPacer.Surroundings(observed, leader: manager.identity.nodeID)
+        for run in hookPacer.step(event, store: manager.store, around, at: manager.now, time: manager.wallClock) {
+            guard
+                run.call.program != .check
+                    || manager.hooks?.hasCheck(run.program.name, isOfDriver: run.isOfDriver) == true
+            else {
+                skipCheck(run)
+                continue
+            }
             confirmLeader(for: run, files: run.files(in: manager.store))
         }
     }
@@ -31,23 +42,28 @@ extension Leadership {
             } done: { [weak self] launch in
                 guard let self, !isStopped else { return }
                 guard run.call.program != .obtain else { return rotateSecret(run, launch) }
-                runProgram(launch, of: run) { $0.commitResult(of: run, $1) }
+                runProgram(launch, of: run) { leadership, end in
+                    guard run.call.program == .check else { return leadership.commitResult(of: run, end) }
+                    leadership.commitCheck(of: run, end, launch, begunWith: store)
+                }
             }
         }
     }
 
     /// - Parameters:
     ///   - launch: `nil`: its values could not be opened.
-    ///   - done: not called after this term.
+    ///   - done: not called after this term, nor if the run is postponed.
     func runProgram(_ launch: HookLaunch?, of run: HookRun, done: @escaping (Leadership, HookEnd) -> Void) {
         guard let hooks = manager.hooks, let launch else {
             return done(
                 self, HookEnd(failure: launch == nil ? "the value could not be opened" : "this manager runs no hooks"))
         }
+        if let absence = run.absence { return done(self, HookEnd(failure: Fault(text: absence), code: .away)) }
         runningHooks[run.call.secret] = hooks.runHook(launch) { [weak self] end in
             guard let self else { return }
             runningHooks[run.call.secret] = nil
-            if !isStopped { done(self, end) }
+            guard !isStopped else { return }
+            if run.isPostponed(by: end.code) { stepHooks(.ended(run.call, .postponed)) } else { done(self, end) }
         }
     }
 
@@ -86,6 +102,9 @@ extension Sealer {
             value: run.secret[version: call.version].flatMap { openValue($0.sealed, of: call.secret) })
         launch.isOfDriver = run.isOfDriver
         if call.program == .obtain { launch.collected = DriverOutput.paths(fields: run.fields) }
+        if call.program == .check { launch.collected = CheckOutput.paths }
+        launch.hosts = run.servers.map { ($0.bound.host, $0.tasks.map(\.address)) }
+        launch.reached = run.servers.flatMap(\.tasks).filter(\.isInNetwork).map(\.address)
         for file in files {
             guard let content = openValue(file.version.sealed, of: file.secret) else { return nil }
             launch.files.append((file.path, content))

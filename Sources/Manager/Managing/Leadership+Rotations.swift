@@ -1,5 +1,6 @@
 import Bytes
 import Cryptography
+import DriverContract
 import KeyManagement
 import Logging
 import Model

@@ -81,7 +81,7 @@ package final class Leadership {
     func storeChanged(_ changes: [Change]) {
         var nodes: [NodeID] = []
         var sources: [Source] = []
-        var concernsPlanner = false
+        var concernsPlanner = manager.store.hasHeldServices
         for change in changes {
             switch change.object {
             case .secret(let id): sources.append(.secret(id))
@@ -101,7 +101,9 @@ package final class Leadership {
             default: concernsPlanner = true
             }
         }
-        if manager.store.level >= FeatureLevel.networks, changes.contains(where: { $0.object.kind != .secret }) {
+        if manager.store.level >= FeatureLevel.networks,
+            changes.contains(where: { $0.object.kind != .secret }) || dispatcher.hasOtherBindings(than: manager.store)
+        {
             stepDispatcher(.objectsChanged(changes.map(\.object)))
         }
         stepDiscovery(.storeChanged)

@@ -4,6 +4,7 @@ import Dispatching
 import KeyManagement
 import ManagerState
 import Model
+import Planning
 import Platform
 import Raft
 import Schedules
@@ -81,6 +82,7 @@ extension Manager: RequestView {
     package var observations: Observations {
         var observed = Observations()
         observed.leader = leader ?? .none
+        (observed.time, observed.begun) = (wallClock, leadership?.planner.begun ?? wallClock)
         observed.tasks = leadership?.dispatcher.observed ?? [:]
         observed.held = leadership?.dispatcher.held ?? [:]
         observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])

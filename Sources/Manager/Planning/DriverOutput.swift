@@ -52,15 +52,19 @@ package struct DriverOutput: Sendable {
         }
         obtained.expires = try Self.time("expires", files, start)
         obtained.renews = try Self.time("refresh", files, start)
-        guard let remark = files["output/warning"] else { return }
+        warning = Self.remark(in: files, hiding: seeds + values)
+    }
+
+    static func remark(in files: Files, hiding values: [SecretBox]) -> String {
+        guard let remark = files["output/warning"] else { return "" }
         let bytes = unsafe remark.borrow { unsafe Bytes($0) }
         defer { bytes.wipe() }
         var tail = OutputTail()
         tail.appendOutput(bytes)
-        warning = tail.takeText(hiding: seeds + values)
+        return tail.takeText(hiding: values)
     }
 
-    private static func line(_ name: String, _ files: Files) throws(Failure) -> String {
+    static func line(_ name: String, _ files: Files) throws(Failure) -> String {
         guard let file = files["output/\(name)"] else { return "" }
         var bytes = unsafe file.borrow { unsafe [UInt8]($0.prefix(StoreLimits.handleBytes + 3)) }
         let isWhole = bytes.count == file.count

@@ -13,22 +13,42 @@ package struct HookPacer {
         case ended(HookCall, Ending)
     }
 
-    package enum Ending: Sendable {
+    package enum Ending: Equatable, Sendable {
         case succeeded, failed
         /// The program's login was refused, and repeating it may lock the account.
         case refused
+        /// The server is not ready, which is no failure yet; nothing was committed.
+        case postponed
+        /// A check has passed, and wants no other for so long.
+        case rests(Duration)
+    }
+
+    /// What the leader knows beside the store.
+    package struct Surroundings {
+        let observed: ProblemFinder.Observations
+        let leader: NodeID
+
+        package init(_ observed: ProblemFinder.Observations = ProblemFinder.Observations(), leader: NodeID = .none) {
+            (self.observed, self.leader) = (observed, leader)
+        }
     }
 
     private struct Rest {
         var until: Moment
         var length: Duration
-        /// Other seeds or options end the rest.
+        /// When the first of the runs in a row that were postponed ended.
+        var postponedSince: Moment?
+        /// Other seeds, options or tasks of its server end the rest.
         var run: HookRun
     }
 
     /// Programs wait for servers, so many can run; each is a process, though.
     private static let maxAtOnce = 256
     private static let maxHooksAtOnce = 4
+    /// Checks are nobody's wait, and must leave the processor to requests.
+    private static let maxChecksAtOnce = 4
+    /// How long a credential may take to work everywhere.
+    private static let longestPostponement = Duration.seconds(300)
     /// Starting a process takes the loop about a millisecond.
     private static let maxStartsInStep = 4
     private static let longestRest = Duration.seconds(300)
@@ -36,15 +56,19 @@ package struct HookPacer {
     private var running: [SecretID: HookRun] = [:]
     private var rests: [HookCall: Rest] = [:]
     private var logins = LoginGuard()
+    private var checks = CheckSchedule()
+    /// When each running check began.
+    private var checkStarts: [SecretID: Moment] = [:]
 
     package init() {}
 
     /// Takes one event and returns the programs to start.
-    package mutating func step(_ event: Event, store: ReplicatedStore, at now: Moment, time: Timestamp) -> [HookRun] {
+    package mutating func step(
+        _ event: Event, store: ReplicatedStore, _ around: Surroundings = Surroundings(), at now: Moment, time: Timestamp
+    ) -> [HookRun] {
+        checks.noticeChanges(store, observed: around.observed.tasks, at: now)
         if case .ended(let call, let ending) = event, let run = running.removeValue(forKey: call.secret) {
-            logins.noteEnd(of: run, ending, at: now)
-            let length = min(rests[call].map { $0.length * 2 } ?? .seconds(1), Self.longestRest)
-            rests[call] = Rest(until: now + (ending == .refused ? LoginGuard.hold : length), length: length, run: run)
+            noteEnd(of: run, ending, store, at: now)
         }
         guard running.count < Self.maxAtOnce else { return [] }
         let due = store.dueHooks + store.rotationRules.dueRotations(at: time)
@@ -54,22 +78,58 @@ package struct HookPacer {
         }
         var started: [HookRun] = []
         // Programs that have not failed go first, so that broken ones starve no other.
-        for call in due.filter({ rests[$0] == nil }) + due.filter({ rests[$0] != nil })
+        let calls = due.filter { rests[$0] == nil } + due.filter { rests[$0] != nil }
+        for call in calls + checks.dueChecks(in: store, at: now, atMost: 4 * Self.maxChecksAtOnce)
         where running[call.secret] == nil {
             guard started.count < Self.maxStartsInStep, running.count < Self.maxAtOnce else { break }
-            guard let run = HookRun(call, in: store), mayStart(run, store, at: now) else { continue }
+            guard call.program != .check || hasRoomForCheck(at: now) else { break }
+            guard var run = HookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else {
+                // It gives way to the checks behind it.
+                if call.program == .check { checks.plan(call.secret, at: now + .seconds(1)) }
+                continue
+            }
+            run.mayBePostponed = rests[call]?.postponedSince.map { now < $0 + Self.longestPostponement } ?? true
             logins.noteStart(of: run)
+            if call.program == .check {
+                checks.noteStart(of: call.secret)
+                checkStarts[call.secret] = now
+            }
             running[call.secret] = run
             started.append(run)
         }
         return started
     }
 
+    /// A check that has run for a second waits for a silent server, and takes no processor.
+    private func hasRoomForCheck(at now: Moment) -> Bool {
+        checkStarts.count < Self.maxAtOnce / 8
+            && checkStarts.values.count { now < $0 + .seconds(1) } < Self.maxChecksAtOnce
+    }
+
+    private mutating func noteEnd(of run: HookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {
+        let call = run.call
+        logins.noteEnd(of: run, ending, at: now)
+        guard call.program != .check else {
+            checkStarts[call.secret] = nil
+            return checks.noteEnd(of: call.secret, ending, store, at: now)
+        }
+        guard ending != .postponed else {
+            rests[call] = Rest(
+                until: now + .seconds(1), length: .milliseconds(500),
+                postponedSince: rests[call]?.postponedSince ?? now, run: run)
+            return
+        }
+        let length = min(rests[call].map { $0.length * 2 } ?? .seconds(1), Self.longestRest)
+        rests[call] = Rest(until: now + (ending == .refused ? LoginGuard.hold : length), length: length, run: run)
+    }
+
     private func mayStart(_ run: HookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {
-        if let rest = rests[run.call], now < rest.until, rest.run.seeds == run.seeds, rest.run.program == run.program {
+        if let rest = rests[run.call], now < rest.until, rest.run.seeds == run.seeds, rest.run.program == run.program,
+            rest.run.servers == run.servers
+        {
             return false
         }
-        guard logins.allowsStart(of: run, at: now) else { return false }
+        guard !run.awaitsServer, logins.allowsStart(of: run, at: now) else { return false }
         guard !run.isOfHook || running.values.count(where: \.isOfHook) < Self.maxHooksAtOnce else { return false }
         return run.call.program != .retire
             || !store.rotationRules.isSeedInUse(run.call, running: running.values.flatMap(\.seeds))

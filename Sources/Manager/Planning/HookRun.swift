@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Store
 import Wire
@@ -18,9 +19,15 @@ package struct HookRun: Sendable {
     package let program: Driver
     package let seeds: [SourceVersion]
     private let seedNames: StringMap
+    /// The services that the program connects to.
+    package private(set) var servers: [ServerState] = []
+    /// Whether one of them has the secret itself, and so starts with one of its values.
+    private var isServersOwn = false
+    /// `false`: the program has said for too long that its credential does not work everywhere yet.
+    package internal(set) var mayBePostponed = true
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
-    package init?(_ call: HookCall, in store: ReplicatedStore) {
+    init?(_ call: HookCall, in store: ReplicatedStore, _ around: HookPacer.Surroundings, at time: Timestamp) {
         guard let secret = store.secret(call.secret) else { return nil }
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
         seedNames = store.rotationRules.seedNames(of: secret, version: call.version)
@@ -34,6 +41,33 @@ package struct HookRun: Sendable {
         program =
             secret[version: call.version]?.obtained?.driver ?? secret.spec?.driver
             ?? Driver { ($0.name, $0.options) = (secret.hook, secret.rotationSpec.hookOptions) }
+        let bound = isGenerating ? [] : secret.boundServices(in: program.options)
+        servers = bound.map { ServerState($0, in: store, around.observed, leader: around.leader, at: time) }
+        isServersOwn = bound.compactMap(store.service(boundAs:)).contains { store.startsWithValue($0, of: secret) }
+    }
+
+    /// Whether the run makes the first value for a server that can't start without it.
+    private var precedesServer: Bool { isServersOwn && call.program == .obtain && secret.versions.isEmpty }
+
+    var awaitsServer: Bool { !precedesServer && servers.contains(where: \.isStarting) }
+
+    /// Why the program need not be started: it could not reach a server.
+    package var absence: String? { precedesServer ? nil : servers.lazy.compactMap(\.absence).first }
+
+    /// Whether a program that has ended with this code is run again in a moment, without counting as failed.
+    package func isPostponed(by code: DriverExit?) -> Bool {
+        code == .away && servers.contains(where: \.isWarmingUp)
+            || code == .notYet && mayBePostponed && call.program == .prepare
+    }
+
+    /// The versions whose values the server should take now. Other options may mean another server, which gets none.
+    private var validVersions: [StoredVersion] {
+        guard call.program == .check || isServersOwn else { return [] }
+        return secret.versions.filter { version in
+            isServersOwn && version.number == secret.completed
+                || version.credential == .prepared && version.obtained?.prepares != false
+                    && (version.obtained?.driver ?? program).options.hostText == program.options.hostText
+        }
     }
 
     package var isOfDriver: Bool { secret.spec?.driver != nil }
@@ -41,7 +75,8 @@ package struct HookRun: Sendable {
 
     /// Whether a user waits for the run.
     var isAsked: Bool {
-        call.program == .obtain
+        guard call.program != .check else { return call.since != .zero }
+        return call.program == .obtain
             ? secret.rotation?.asked != .zero : call.since == secret.meta?.revision && call.version == secret.completed
     }
 
@@ -51,17 +86,19 @@ package struct HookRun: Sendable {
     /// Whether the store still asks for this run.
     package func isDue(in store: ReplicatedStore) -> Bool {
         guard let secret = store.secret(call.secret) else { return false }
+        guard call.program != .check else { return secret.completed == call.version }
         return call.since
             == (call.program == .obtain ? secret.rotation?.turn : secret[version: call.version]?.hook?.since)
     }
 
-    /// The seeds and, for `prepare` and `retire`, the other values of the set.
+    /// The seeds; except for `obtain`, the other values of the set; and the values that should work.
     package func files(in store: ReplicatedStore) -> [File] {
         let seeds = zip(seedNames.pairs, seeds).map { ("secrets/\($0.key)", $1) }
         let values = zip(fields, store.members(of: secret)).map {
             ("values/\($0)", SourceVersion($1.source, call.version))
         }
-        return (seeds + values).compactMap { path, wanted in
+        let valid = validVersions.map { ("valid/\($0.number)", SourceVersion(secret.source, $0.number)) }
+        return (seeds + values + valid).compactMap { path, wanted in
             store.secret(wanted.secretID)?[version: wanted.version].map {
                 File(path: path, secret: wanted.secretID, version: $0)
             }
@@ -81,7 +118,13 @@ package struct HookRun: Sendable {
             "CONCLAVE_SCHEDULE=\(secret.rotationSpec.schedule)", "CONCLAVE_FIELDS=\(fields.joined(separator: " "))",
             "CONCLAVE_OPTIONS=\(options.map(\.key).joined(separator: " "))",
         ]
-        return fixed + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
+        let services = servers.map { "\($0.bound.host)=\($0.tasks.map(\.address).joined(separator: ","))" }
+        let handles = validVersions.map { "\($0.number) \($0.obtained?.handle ?? "")" }
+        let lists = [
+            "CONCLAVE_SERVICES=\(services.joined(separator: " "))",
+            "CONCLAVE_HANDLES=\(handles.joined(separator: "\n"))",
+        ]
+        return fixed + lists + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
 
     /// The command that ends a run of `obtain`, without its envelopes' sizes and the schedule's next time.
@@ -101,4 +144,9 @@ package struct HookRun: Sendable {
     package func isStray(lease handle: String, in store: ReplicatedStore) -> Bool {
         !(secret.versions + (store.secret(secret.id)?.versions ?? [])).contains { $0.obtained?.handle == handle }
     }
+}
+
+extension StringMap {
+    /// The options that say which server is meant.
+    fileprivate var hostText: [String?] { ["host", "port", "address"].map { self[$0] } }
 }

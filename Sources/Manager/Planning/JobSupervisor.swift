@@ -60,6 +60,8 @@ struct JobSupervisor {
         guard let last = occupied?.tasks.last(where: service.isOfLatestRun) else {
             return .create(after: .zero, failures: 0)
         }
+        // A command that may have run in part is never run again unasked.
+        guard !job.isOneOff else { return .never }
         return RestartSupervisor.successor(after: last, last.restartPolicy, at: view.time)
     }
 

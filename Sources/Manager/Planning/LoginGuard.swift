@@ -48,11 +48,11 @@ struct LoginGuard {
         guard var login = logins[key], login.seeds == run.seeds else { return }
         login.running = max(0, login.running - 1)
         switch ending {
-        case .succeeded: (login.isProven, login.refusals, login.refusedAt) = (true, 0, nil)
+        case .succeeded, .rests: (login.isProven, login.refusals, login.refusedAt) = (true, 0, nil)
         case .refused:
             (login.isProven, login.refusedAt) = (false, now)
             if !run.isAsked { login.refusals += 1 }
-        case .failed: break
+        case .failed, .postponed: break
         }
         logins[key] = login
     }

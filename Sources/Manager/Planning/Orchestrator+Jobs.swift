@@ -14,6 +14,7 @@ extension Orchestrator {
         let busy = positions.values.filter { !$0.isVacant }
         let needs = wanted.lazy.filter { positions[$0]?.isVacant != false }
             .map { (position: $0, next: supervisor.nextTask(at: positions[$0])) }.filter { $0.next != .never }
+        if supervisor.job.isOneOff, busy.isEmpty, needs.isEmpty { removeWhenForgotten(service, positions) }
         let decision = supervisor.decideSchedule(isBusy: !busy.isEmpty || !needs.isEmpty)
         if let wake = decision.wakeAt { plan.wake(at: wake) }
         if let run = decision.run { plan.runs.append(run) }
@@ -31,6 +32,17 @@ extension Orchestrator {
             createTask(service, &occupied, failures, after: start)
         }
         return true
+    }
+
+    /// Removes a one-off job that its client has left behind, since its pins would keep credentials valid.
+    private mutating func removeWhenForgotten(_ job: Service, _ positions: [Position: Occupied]) {
+        let ended = positions.values.flatMap(\.tasks).compactMap(\.status?.since).max() ?? job.meta?.updated ?? .zero
+        let due = min(ended, view.time).adding(milliseconds: PlanLimits.oneOffMilliseconds)
+        guard due <= view.time else { return plan.wake(at: due) }
+        plan.updates.append(
+            UpdateProgress {
+                ($0.serviceID, $0.specRevision, $0.removes) = (job.id, job.meta?.specRevision ?? .zero, true)
+            })
     }
 
     /// Prunes the history, and stops the tasks on nodes that no longer suit a global job.

@@ -47,6 +47,7 @@ struct Orchestrator {
     mutating func planService(_ id: ServiceID) -> Bool {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
+        if service.hold != nil { return planHeldService(service) }
         switch service.kind {
         case .grant: return planGrant(service)
         case .job:
@@ -58,7 +59,7 @@ struct Orchestrator {
         }
     }
 
-    private mutating func planReplicas(of service: Service, _ supervisor: UpdateSupervisor) -> Bool {
+    mutating func planReplicas(of service: Service, _ supervisor: UpdateSupervisor) -> Bool {
         let firstChange = plan.changes.count
         defer { drainStoppedTasks(of: service, from: firstChange) }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }

@@ -66,3 +66,10 @@ package enum PlanLimits {
     /// … within this time make the node the last choice.
     package static let faultMilliseconds: UInt64 = 300_000
 }
+
+extension PlanLimits {
+    /// How often a deploy that is held back is examined while nothing happens.
+    static let holdMilliseconds: UInt64 = 15_000
+    /// How long a one-off job outlives its task: time for its client to read the output, which removes it sooner.
+    static let oneOffMilliseconds: UInt64 = 600_000
+}

@@ -62,9 +62,9 @@ extension Planner {
     func planReleases(_ view: PlanView, _ plan: inout Plan) {
         for source in view.store.releasableSources {
             guard plan.releases.count < PlanLimits.changes else { return plan.isPartial = true }
-            guard let object = view.store.versioned(source), let time = view.store.nextRelease(of: object) else {
-                continue
-            }
+            guard let object = view.store.versioned(source), view.store.nextRelease(of: object) != nil else { continue }
+            let opened = view.store.openedCredentials(of: object, ledger: view.ledger)
+            guard let time = view.store.nextRelease(of: object, sparing: opened) else { continue }
             guard time <= view.time else {
                 plan.wake(at: time)
                 continue
@@ -75,6 +75,7 @@ extension Planner {
             plan.releases.append(
                 Release {
                     $0.source = source
+                    $0.opened = opened
                     $0.revision = object.meta?.revision ?? .zero
                     $0.rolloutID = object.standing?.rolloutID ?? .none
                 })

@@ -43,11 +43,33 @@ package struct Preview {
 
     private mutating func addSource(_ source: Source) {
         guard let new = after.versioned(source) else { return }
-        guard let old = before.versioned(source) else { return addObject(source.kind, new.name, "create") }
+        let servers = (new as? Secret).map { awaitedServers(of: after.secret(named: $0.head) ?? $0) } ?? []
+        let running = servers.map { "\($0.service) runs" }
+        guard let old = before.versioned(source) else {
+            return addObject(source.kind, new.name, "create", after: running)
+        }
         // A rollout names its own steps.
         guard after.activeRollout(of: new).map({ $0.attempt <= before.index }) != false else { return }
         let isSame = old.completed == new.completed
-        addObject(source.kind, new.name, isSame ? "change settings" : "v\(old.completed) → v\(new.completed)")
+        addObject(
+            source.kind, new.name, isSame ? "change settings" : "v\(old.completed) → v\(new.completed)", after: running)
+    }
+
+    /// The services that must run before a secret's driver can; not one that starts with the value.
+    private func awaitedServers(of secret: Secret) -> [BoundService] {
+        guard secret.rotation?.asked ?? .zero > before.index else { return [] }
+        return secret.boundServices(in: secret.programOptions).filter { bound in
+            after.service(boundAs: bound).map { !after.startsWithValue($0, of: secret) } ?? true
+        }
+    }
+
+    /// What the deploy of a service will wait for.
+    private func awaited(by service: Service) -> [String] {
+        guard let hold = service.hold else { return [] }
+        let heads = (service.spec?.task).secretIDs.compactMap(after.secret).filter {
+            $0.spec?.driver != nil && ($0.versions.isEmpty || hold.sources[$0.source] != nil)
+        }
+        return (service.spec?.dependencies ?? []).map(\.conditionText) + heads.map { "\($0.name) has a value" }
     }
 
     private mutating func addRollout(_ rollout: Rollout) {
@@ -96,11 +118,15 @@ package struct Preview {
 
     private mutating func addService(_ id: ServiceID, named name: String) {
         let active = before.tasks(of: id).filter(\.isActive).sorted { Position($0) < Position($1) }
-        guard let service = after.service(id), let supervisor = UpdateSupervisor(service, view) else {
+        // The tasks are shown as they will change once the deploy goes on.
+        var released = after.service(id)
+        let awaited = released.map(awaited(by:)) ?? []
+        released?.hold = nil
+        guard let service = released, let supervisor = UpdateSupervisor(service, view) else {
             addObject("service", name, "remove")
             return active.forEach { addTask($0, "stop") }
         }
-        addObject("service", name, before.service(id) == nil ? "create" : "update")
+        addObject("service", name, before.service(id) == nil ? "create" : "update", after: awaited)
         if let job = JobSupervisor(service, view) { return addJob(job) }
         let (wanted, surplus) = Orchestrator(view, crowdedOut: [], generator: SplitMix(seed: 0)).previewPositions(
             service)
@@ -162,13 +188,14 @@ package struct Preview {
             }, "start")
     }
 
-    private mutating func addObject(_ kind: String, _ name: String, _ action: String) {
+    private mutating func addObject(_ kind: String, _ name: String, _ action: String, after awaited: [String] = []) {
         guard preview.objects.count < Self.maxRows else { return }
         preview.objects.append(
             PlannedObject {
                 $0.kind = kind
                 $0.name = name
                 $0.action = action
+                $0.after = Array(awaited.prefix(16))
             })
     }
 

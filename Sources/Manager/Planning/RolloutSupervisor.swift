@@ -141,6 +141,7 @@ struct RolloutSupervisor {
         let isSettled = !verdicts.contains { $0.isBehind }
         progress.settles = isSettled && rollout.batches.last?.settled == .zero
         let dirty = verdicts.count == slots.count ? [] : dirtySlots
+        let open = dirty.filter { [view, rollout] in !view.store.isHeldBack(rollout, by: $0.position.serviceID) }
         let stages =
             verdicts.map { verdict -> Batches.Stage in
                 verdict.isBehind || !verdict.batch.isSettled && !isSettled
@@ -162,6 +163,9 @@ struct RolloutSupervisor {
         } else if isUntried, !passedBy.isEmpty, dirty.first.map(isOnSickNode) != false, isSettled {
             // No sound node can judge the versions, so the rollout waits for one.
             return
+        } else if dirty.isEmpty, isSettled, isAwaitedByHold {
+            // New tasks will start with the versions, and may be the only ones that try them.
+            return
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
             let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
@@ -175,10 +179,18 @@ struct RolloutSupervisor {
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
             }
-        } else if !dirty.isEmpty, batches.countBusy(stages) == 0, !isOnTrial(verdicts, before: dirty) {
+        } else if !open.isEmpty, batches.countBusy(stages) == 0, !isOnTrial(verdicts, before: open) {
             if canary == 0 || tried.contains(where: { $0 != last }) || batches.isMonitored(stages) {
-                reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
+                reachNextBatch(of: open, stages, canary: tried.isEmpty ? canary : 0, isLast: open.count == dirty.count)
             }
+        }
+    }
+
+    /// Whether a service that follows the rollout, and has run before, is held back.
+    private var isAwaitedByHold: Bool {
+        services.contains { [view, rollout] in
+            view.store.isHeldBack(rollout, by: $0) && view.store.service($0)?.kind == .service
+                && view.store.service($0)?.hold?.spec != nil
         }
     }
 
@@ -225,9 +237,11 @@ struct RolloutSupervisor {
         return !spec.task.references(following: sources).isEmpty
     }
 
-    private mutating func reachNextBatch(of dirty: [RolloutSlot], _ stages: [Batches.Stage], canary: Int) {
+    /// - Parameter isLast: whether `dirty` has all positions that are left, so that none is held back.
+    private mutating func reachNextBatch(of dirty: [RolloutSlot], _ stages: [Batches.Stage], canary: Int, isLast: Bool)
+    {
         progress.state = .running
-        progress.reachesAll = canary == 0 && rollout.pace.effectiveParallelism == 0
+        progress.reachesAll = isLast && canary == 0 && rollout.pace.effectiveParallelism == 0
         guard !progress.reachesAll else { return }
         let size = canary > 0 ? canary : batches.countRoom(stages)
         progress.batch = dirty.prefix(min(size, PlanLimits.batchPositions)).map(\.position)

@@ -68,7 +68,8 @@ struct UpdateSupervisor {
 
     /// Whether a task matches the spec. A changed placement matters only if the task's node no longer suits it.
     private func isOfSpec(_ task: StoredTask) -> Bool {
-        if task.serviceRevision == revision || task.spec == spec { return true }
+        // While a deploy is held back, no task is replaced for its spec.
+        if task.serviceRevision == revision || task.spec == spec || service.hold != nil { return true }
         guard let node = view.store.node(task.nodeID), service.isRun(by: task, view.status(task)) else { return false }
         return spec.constraints.allSatisfy { $0.matches(node) }
     }

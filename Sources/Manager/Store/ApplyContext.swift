@@ -15,6 +15,8 @@ struct ApplyContext {
     /// Whether ports are compared later: a stack may pass a port from one of its services to another.
     /// So are templates and the services that use them, which a stack changes together.
     var defersCrossChecks = false
+    /// Whether a service may name values that no driver has given yet, since it is held back until then.
+    var awaitsValues = false
     /// Whether the command is only tried out, so that no driver has given a new secret its value.
     var isPreview = false
 }

@@ -1,17 +1,18 @@
 /// A pair of keys, ordered by the first, then the second: a many-to-many index is an ordered map of these.
-struct CompositeKey<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>: Comparable,
+package struct CompositeKey<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>:
+    Comparable,
     Hashable,
     Sendable
 {
-    var first: First
-    var second: Second
+    package var first: First
+    package var second: Second
 
-    init(_ first: First, _ second: Second) {
+    package init(_ first: First, _ second: Second) {
         self.first = first
         self.second = second
     }
 
-    static func < (left: Self, right: Self) -> Bool {
+    package static func < (left: Self, right: Self) -> Bool {
         left.first == right.first ? left.second < right.second : left.first < right.first
     }
 }

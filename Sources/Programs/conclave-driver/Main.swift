@@ -1,4 +1,5 @@
 import CommandLine
+import DriverContract
 import Glibc
 import Text
 
@@ -30,7 +31,7 @@ struct Main {
     private static func command(_ name: String, _ summary: String, _ driver: any Driver.Type) -> Command<Work> {
         Command(
             name, summary, discussion: (["\(summary)."] + driver.settings.map(\.help)).joined(separator: "\n\n"),
-            arguments: [Argument("obtain|prepare|retire")], action: .drive(driver))
+            arguments: [Argument("obtain|prepare|retire|check")], action: .drive(driver))
     }
 
     static func main() {
@@ -42,7 +43,7 @@ struct Main {
             exit(2)
         } catch {
             Files.writeText("\(error)\n", to: STDERR_FILENO)
-            exit((error as? Failure)?.exitCode ?? 1)
+            exit((error as? Failure)?.exit?.rawValue ?? 1)
         }
     }
 
@@ -70,9 +71,19 @@ struct Main {
             case "obtain": return try kind.init(run).obtain()
             case "prepare": try kind.init(run).prepare()
             case "retire": try kind.init(run).retire()
+            case "check": try checkCredential(kind, run)
             default: throw parsed.failure("unknown step \(parsed.arguments[0].printable)")
             }
             return ""
+        }
+    }
+
+    /// Only a check tells the leader that the driver's own login was refused: it alone is repeated without anybody asking.
+    private static func checkCredential(_ kind: any Driver.Type, _ run: DriverRun) throws(Failure) {
+        do { try kind.init(run).check() } catch {
+            var failure = error
+            if failure.isOfOwnLogin { failure.exit = .seedRefused }
+            throw failure
         }
     }
 

@@ -198,7 +198,8 @@ final class Running {
         if let why = runner.unavailable { logger.warning("host programs can't run on this node: \(why)") }
         let files: MemoryTaskFiles
         do throws(RunnerError) {
-            files = try MemoryTaskFiles(time: environment.time, folder: "\(options.runDirectory)/tasks")
+            files = try MemoryTaskFiles(
+                time: environment.time, folder: "\(options.runDirectory)/tasks", opens: FanotifyWatch(environment.loop))
         } catch {
             Main.exitWithFailure(
                 Failure(.unspecified, "in-memory file systems can't be mounted", why: "\(error)"), logger)
@@ -213,8 +214,10 @@ final class Running {
             environment: environment,
             runners: addingGateways(to: [runner, engine]) + [grants], taskFiles: grants.taskFiles,
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
-        parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
-        parts.networks = LinuxNetworks(networkSupport, containers: engine, version: programVersion, host: environment)
+        let networks = LinuxNetworks(
+            networkSupport, containers: engine, driverUser: hookUser.uid, version: programVersion, host: environment)
+        parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser, networks: networks)
+        parts.networks = networks
         return parts
     }
 

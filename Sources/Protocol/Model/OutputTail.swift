@@ -2,8 +2,8 @@ import Bytes
 
 /// The end of a program's output, which is shown to people once the values are taken out of it.
 ///
-/// A program often quotes a part of its input, so every run of `window` bytes that occurs in a value is hidden. An
-/// encoded or shorter quotation is not recognised.
+/// A program often quotes a part of its input, so every run of `window` bytes that occurs in a value is hidden. So is
+/// one in other capitals; an encoded or shorter quotation is not recognised.
 package struct OutputTail {
     private static let maxBytes = 512
     private static let window = 6
@@ -42,18 +42,19 @@ package struct OutputTail {
         let width = min(Self.window, count)
         guard width > 0, width <= bytes.count else { return }
         let mask = UInt64.max >> UInt64(64 - 8 * width)
+        func folded(_ byte: UInt8) -> UInt64 { UInt64((0x41...0x5a).contains(byte) ? byte | 0x20 : byte) }
         func slot(_ run: UInt64) -> Int { Int((run &* 0x9e37_79b9_7f4a_7c15) >> 50) }
         // The table spares a large value nearly all looks into the dictionary.
         var (ends, isPossible) = ([UInt64: [Int]](), [Bool](repeating: false, count: 1 << 14))
         var run: UInt64 = 0
         for (end, byte) in bytes.enumerated() {
-            run = (run << 8 | UInt64(byte)) & mask
+            run = (run << 8 | folded(byte)) & mask
             guard end + 1 >= width else { continue }
             ends[run, default: []].append(end)
             isPossible[slot(run)] = true
         }
         for offset in 0..<count {
-            run = unsafe (run << 8 | UInt64(value[offset])) & mask
+            run = unsafe (run << 8 | folded(value[offset])) & mask
             guard offset + 1 >= width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
                 continue
             }

@@ -28,6 +28,21 @@ extension FuzzTarget {
                 handle.utf8.count <= StoreLimits.handleBytes && !handle.utf8.contains(0), "a handle can't be passed on")
         })
 
+    /// The files that a driver's `check` leaves, with `|` between them.
+    static let checkOutput = FuzzTarget(
+        name: "check-output",
+        variants: 3,
+        seeds: { ["|app_1\napp_2\n|ends soon|86400|yes", "|hunter2hunter2"].map { Bytes(utf8: $0) } },
+        run: { (input) throws(Broken) in
+            let parts = unsafe [UInt8](input).split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
+            let boxes = parts.map { SecretBox(SecretBytes(copying: Bytes(Array($0)))) }
+            let value = SecretBox(SecretBytes(copying: Bytes(utf8: "hunter2hunter2")))
+            let files = Dictionary(uniqueKeysWithValues: zip(CheckOutput.paths, boxes))
+            let check = CheckOutput(of: Secret(), failure: nil, nil, files, hiding: [value], stores: []).check
+            try Broken.unless(check.encodedSize < 8192, "a check's result has no bound")
+            try Broken.unless(!"\(check.strangers)\(check.warning)".contains("hunter2hunter2"), "a value is quoted")
+        })
+
     /// The text of `--rotate-every`.
     static let rotationSchedule = FuzzTarget(
         name: "rotation-schedule",

@@ -54,6 +54,23 @@ extension FuzzTarget {
             "services:\n  a:\n    image: |\n      x\n\n    hostname: >-\n      y\n    user: 'z'\n    tty: no", "{}",
             "A=$B",
         ],
+        [
+            """
+            x-e: &e {PASSWORD: "${TOKEN}", URL: "a://b:c%40d@e/?password=f"}
+            services:
+              a: &a
+                image: a
+                environment: *e
+                depends_on: {b: {condition: service_completed_successfully}}
+              b:
+                <<: *a
+                command: [run, --password, x]
+                env_file: e
+                secrets:
+                - s
+            secrets: {s: {x-generate: "hex:8"}}
+            """, "services: {a: {environment: [TOKEN, API_KEY=é]}}", "TOKEN=t\nPASS='p w'",
+        ],
         ["\u{feff}services:\r\n  a: {image: !!str 1, labels: {? b : c, d: ~}}\r\n---\r\n", "", ""],
     ]
 }
@@ -80,9 +97,20 @@ private struct StackInput {
         } catch {
             throw Broken("the written stack is refused: \(error.problems)\n\(text)")
         }
+        try secure(files)
         try Broken.unless(again.services == definition.services, "other services:\n\(text)")
         try Broken.unless(again.networks == definition.networks, "other networks:\n\(text)")
         try Broken.unless(items(again) == items(definition), "other secrets or configs:\n\(text)")
+    }
+
+    /// Checks that the files which `stack secure` writes can be read, and have a secret for each value that it has moved.
+    private func secure(_ files: [StackReader.File]) throws(Broken) {
+        var reader = StackReader(context(folder: "/srv"))
+        try? reader.add(variablesOf: StackReader.File(name: ".env", text: variables))
+        guard let found = try? StackCredentials(files, reader) else { return }
+        let secured = SecuredStack(found, moving: found.credentials, reader)
+        let added = (try? reader.readStack(secured.files)).map { $0.secrets.count - found.definition.secrets.count }
+        try Broken.unless(added == secured.moved.count, "the secured stack lacks its secrets")
     }
 
     /// Checks that a written tree parses back to an equivalent tree.

@@ -1,3 +1,9 @@
+x-database: &database
+  RELEASE: ${RELEASE:-1}
+  PGHOST: db
+  PGDATABASE: site
+  PGUSER: '{{secret "login_name"}}'
+  PGPASSWORD: '{{secret "login"}}'
 services:
   nginx:
     image: nginx
@@ -19,28 +25,53 @@ services:
       placement: {constraints: [node.role == worker]}
   app:
     image: app
-    environment: {RELEASE: "${RELEASE:-1}"}
+    environment: *database
     networks: [front, back]
-    secrets: [password]
+    depends_on:
+      migrate: {condition: service_completed_successfully}
     healthcheck: *health
     deploy:
       replicas: 2
       update_config: {order: start-first, monitor: 1s}
+    secrets: [login_name, login]
+  migrate:
+    image: app
+    command: migrate
+    environment: *database
+    networks: [back]
+    depends_on:
+      db: {condition: service_healthy}
+    secrets: [login_name, login]
   db:
     image: postgres
-    user: postgres
+    environment:
+      POSTGRES_USER: site
+      POSTGRES_PASSWORD: '{{secret "db_password"}}'  # used only when the volume is empty
+    volumes: ["data:/var/lib/postgresql/data"]
     networks: [back]
-    secrets: [password]
-    stop_signal: SIGINT
+    healthcheck:
+      <<: *health
+      test: pg_isready -h localhost
     deploy:
       placement: {constraints: [node.role == manager]}
+    secrets:
+      - db_password
 networks:
   front:
   back: {internal: true}
+volumes:
+  data:
 configs:
   nginx.conf: {file: nginx.conf}
   index.html: {file: index.html}
 secrets:
   site.crt: {file: site.crt}
   site.key: {file: site.key}
-  password: {file: password}
+  db_password: {x-generate: password}
+  login:
+    driver: postgres
+    driver_opts: {host: db, database: site, role: site, admin: site}
+    x-seeds: {password: db_password}
+    x-rotate: {every: 30d, monitor: 1s}
+  login_name:
+    x-from: {secret: login, field: username}

@@ -14,6 +14,8 @@ final class ContainerExec: Execution {
     private let host: any Host
     private var events: ((ExecEvent) -> Void)?
     private var engine: Engine?
+    /// Gets the engine's ID of the program.
+    var created: ((String) -> Void)?
     private var id: String?
     private var call: EngineCall?
     private var isHandedOver = false
@@ -75,6 +77,7 @@ final class ContainerExec: Execution {
     private func startExec(_ id: String, _ engine: Engine) {
         guard events != nil else { return }
         self.id = id
+        created?(id)
         if launch.terminal == nil { parts = OutputDemultiplexer() }
         call = engine.startExec(id, terminal: launch.terminal != nil) { [weak self] event in
             self?.handleCallEvent(event)

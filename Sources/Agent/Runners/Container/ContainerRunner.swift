@@ -73,6 +73,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     package var showsStaged: Bool { options.showsStaged && engine?.sharesKernel != false }
 
+    package var showsOpeners: Bool { engine?.sharesKernel != false }
+
     /// The engine, once it has been found; requests fail while it is unavailable.
     var engine: Engine? { finder.contact?.engine }
     var limits: EngineLimits { finder.contact?.limits ?? EngineLimits(parsing: "") }
@@ -167,8 +169,17 @@ package final class ContainerRunner: Runner, TaskKeeper {
         var launch = launch
         launch.arguments = (tasks[task]?.layout.starter?.words(for: launch) ?? []) + launch.arguments
         let session = ContainerExec(launch, host: host, events: events)
+        session.created = { [weak self] in self?.tasks[task]?.noteOwnExec($0) }
         session.createExec(in: tasks[task]?.runningContainer, engine)
         return session
+    }
+
+    package func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void) {
+        guard let engine, let id = tasks[task]?.runningContainer else { return done(false) }
+        engine.send(.inspectContainer(id)) { [weak self] answer in
+            let running = ((try? answer.get())?["ExecIDs"]?.array ?? []).compactMap(\.string)
+            done(running.contains { self?.tasks[task]?.ownExecs.contains($0) == false })
+        }
     }
 
     package func logs(

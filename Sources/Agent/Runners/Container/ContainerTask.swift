@@ -16,6 +16,8 @@ final class ContainerTask: KeptTask {
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
     private var systemdForbidsSwap = false
+    /// The engine's IDs of the last programs that this daemon has run in the container.
+    private(set) var ownExecs: [String] = []
     /// Whether the engine did not answer when the program ended. An engine stops its containers when it stops or returns.
     private var hasEndedWithEngine = false
     private var watchdog: Watchdog?
@@ -42,6 +44,9 @@ final class ContainerTask: KeptTask {
             isForPodman: runner.engine?.isPodman ?? false, version: runner.engine?.version ?? APIVersion(1, 41),
             nanoCPUs: Self.nanoCPUs, hasChosenLogs: runner.finder.contact?.logDefaults.areChosen == true)
     }
+
+    /// Podman lists a program for five minutes after its end.
+    func noteOwnExec(_ id: String) { ownExecs = ownExecs.suffix(runner.engine?.isPodman == true ? 1023 : 15) + [id] }
 
     /// The engine's ID of the container, while the task runs.
     var runningContainer: String? { lifecycle.isRunning ? lifecycle.containerID : nil }

@@ -91,11 +91,15 @@ extension GatewayRunner {
     package var volumes: NodeVolumes? { base.volumes }
     package var attributes: [(name: String, value: String)] { base.attributes }
     package var showsStaged: Bool { base.showsStaged }
+    package var showsOpeners: Bool { base.showsOpeners }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
     package func stopTask(_ task: TaskID, grace: Duration) { base.stopTask(task, grace: grace) }
     package func killTask(_ task: TaskID) { base.killTask(task) }
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { base.signalTask(task, number) }
+    package func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void) {
+        base.findStrangers(in: task, done: done)
+    }
     package func programRuns(_ task: TaskID) -> Bool { base.programRuns(task) }
     package func folder(of tree: FileTree, in launch: TaskLaunch) -> String { base.folder(of: tree, in: launch) }
 

@@ -49,6 +49,7 @@ final class GrantedFiles: TaskFiles {
     // MARK: - TaskFiles
 
     var protection: Protection { memory.protection }
+    var opens: (any OpenWatch)? { memory.opens }
     func protection(of task: TaskID) -> Protection { memory.protection(of: key(of: task)) }
     func maySwap(process pid: Int32) -> Bool { memory.maySwap(process: pid) }
     func discardStagedFiles(_ task: TaskID) { memory.discardStagedFiles(key(of: task)) }

@@ -5,12 +5,14 @@
 //   file=SIZE:PATH       a file in it, whose content is the next SIZE bytes of standard input
 //   collect=LIMIT:PATH   a file that is sent to standard output at the end; the first is the program's standard output
 //   driver=PATH          a program of the host that is shown in the folder as conclave-driver
+//   names                the files of its subfolder `names` are shown in /etc, and no cache of names is asked
 
 // A ramfs has no size, so a driver that writes without end is stopped by the size of its files.
 enum { HOOK_FILE_BYTES = 64 << 20, LIMIT_OF_FILE_SIZE = 1 };
 
 static int is_hook_file_option(const char *option) {
-    return after(option, "folder=") || after(option, "file=") || after(option, "collect=") || after(option, "driver=");
+    return after(option, "folder=") || after(option, "file=") || after(option, "collect=") || after(option, "driver=") ||
+           same(option, "names");
 }
 
 static long hook_step(const struct drop *drop, long result) {
@@ -60,6 +62,17 @@ static void mount_hook_folder(const struct drop *drop, const char *path) {
     make_hook_subfolder(drop, "values");
     make_hook_subfolder(drop, "output");
     make_hook_subfolder(drop, "tmp");
+    make_hook_subfolder(drop, "valid");
+    make_hook_subfolder(drop, "names");
+}
+
+/// A host without nsswitch.conf asks its files first, and most hosts have no nscd.
+static void show_hook_names(const struct drop *drop) {
+    hook_step(drop, CALL5(mount, "names/hosts", "/etc/hosts", 0, MS_BIND, 0));
+    long result = CALL5(mount, "names/nsswitch.conf", "/etc/nsswitch.conf", 0, MS_BIND, 0);
+    if (result != -ENOENT) hook_step(drop, result);
+    result = CALL5(mount, "names", "/var/run/nscd", 0, MS_BIND, 0);
+    if (result != -ENOENT) hook_step(drop, result);
 }
 
 /// Carries the options out. Returns the file for the program's standard output; -1: it keeps the helper's.
@@ -73,6 +86,8 @@ static long prepare_hook_files(const struct drop *drop, char **options) {
             long file = create_hook_file(drop, value, 0);
             copy_hook_bytes(drop, 0, file, size);
             CALL1(close, file);
+        } else if (same(*options, "names")) {
+            show_hook_names(drop);
         } else if ((value = after(*options, "driver="))) {
             CALL1(close, create_hook_file(drop, "conclave-driver", 0));
             hook_step(drop, CALL5(mount, value, "conclave-driver", 0, MS_BIND, 0));

@@ -14,6 +14,7 @@ package final class LinuxNetworks: TaskNetworks {
     let host: any Host
     let containers: ContainerRunner
     let folder: String
+    let driverUser: UInt32
     let names: NetworkHelper
     let ports: NetworkHelper
     var reconciler: HostReconciler
@@ -29,6 +30,8 @@ package final class LinuxNetworks: TaskNetworks {
     /// `nil`: the view or the tasks have changed since it was made.
     private var plan: NetworkPlan?
     private var changes = 0
+    /// The tasks that drivers can connect to, by the last pass.
+    package private(set) var reached: Set<IPv4Address> = []
     private var changed: () -> Void = {}
     private var waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)] = []
     private var isPassing = false
@@ -47,7 +50,10 @@ package final class LinuxNetworks: TaskNetworks {
     private var viewPath: String { "\(folder)/view-\(node)" }
     private var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
 
-    package init(_ support: NetworkSupport, containers: ContainerRunner, version: String, host: any Host) {
+    package init(
+        _ support: NetworkSupport, containers: ContainerRunner, driverUser: UInt32, version: String, host: any Host
+    ) {
+        self.driverUser = driverUser
         self.host = host
         self.containers = containers
         description = support.description
@@ -196,6 +202,7 @@ package final class LinuxNetworks: TaskNetworks {
         isPassing = false
         guard !isShut else { return }
         faults = pass.faults
+        reached = pass.reached
         if !faults.contains(where: { $0.reason == .networkFailed }), let full = lackOfSpace { faults.append(full) }
         describe { $0.problems = faults.map(\.text) }
         for (task, done) in waiting {

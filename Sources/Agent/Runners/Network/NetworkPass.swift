@@ -34,9 +34,9 @@ final class NetworkPass {
 
     func applyPlan() {
         instructHelpers { [self] in
-            let (plan, held) = (plan, networks.heldPorts)
+            let (plan, held, user) = (plan, networks.heldPorts, networks.driverUser)
             host.work.job {
-                RuleSet(plan, held: held, upstreams: Self.hostResolvers).text
+                RuleSet(plan, held: held, upstreams: Self.hostResolvers, driverUser: user).text
             } done: { [self] rules in
                 look { [self] in makeLinks(rules, $0) }
             }
@@ -98,6 +98,11 @@ final class NetworkPass {
                 text: "\($0.subject) can't be set up: \($0.reason)")
         }
         return Array(failed.prefix(4)) + silentPeers.prefix(3).map { Fault(.peerSilent, text: $0) } + taken.prefix(9)
+    }
+
+    /// The tasks that drivers can connect to after this pass.
+    var reached: Set<IPv4Address> {
+        failures.contains { HostReconciler.routeSubjects.contains($0.subject) } ? [] : plan.reached
     }
 
     /// Why a task's program can't start; `nil`: it can.

@@ -6,6 +6,7 @@ import Platform
 /// The in-memory file systems of all tasks of a node, below one folder.
 package final class MemoryTaskFiles: TaskFiles {
     package let protection: Protection
+    package let opens: (any OpenWatch)?
     private let time: any Time
     private let folder: String
     private var systems: [TaskID: SecretsFileSystem] = [:]
@@ -27,7 +28,8 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     /// - Parameter folder: `<run>/tasks`, whose parent exists; created and marked unbindable if necessary.
-    package init(time: any Time, folder: String) throws(RunnerError) {
+    package init(time: any Time, folder: String, opens: (any OpenWatch)? = nil) throws(RunnerError) {
+        self.opens = opens
         try TasksFolder.open(folder)
         self.time = time
         self.folder = folder
@@ -88,17 +90,27 @@ package final class MemoryTaskFiles: TaskFiles {
             // A secret among the configs is not kept for comparison.
             if configs[task] != wanted || wanted.count < others.count {
                 do throws(RunnerError) {
-                    try system.replace(others, in: .configs, now: time.now)
+                    try show(system.stage(others, in: .configs, now: time.now), with: others, in: .configs, of: task)
                 } catch {
                     system.discard(staged, in: .secrets, now: time.now)
                     throw error
                 }
                 configs[task] = wanted
             }
-            try system.flip(to: staged, in: .secrets, now: time.now)
+            try show(staged, with: secrets, in: .secrets, of: task)
         } catch {
             throw Self.error(error, task)
         }
+    }
+
+    /// Makes a generation current. Its files are watched first, since a program may open them at once.
+    private func show(_ number: UInt64, with files: [TaskFile], in tree: FileTree, of task: TaskID) throws(RunnerError)
+    {
+        guard let system = systems[task] else { return }
+        let folder = "\(system.path(of: tree))/\(Generations.name(number))"
+        opens?.watchFiles(
+            files.filter { !$0.watched.isEmpty }.map { ("\(folder)/\($0.path)", $0.watched) }, of: task, in: tree)
+        try system.flip(to: number, in: tree, now: time.now)
     }
 
     package func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String] {
@@ -125,6 +137,7 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     package func wipeFiles(_ task: TaskID) {
+        opens?.forgetFiles(of: task)
         configs[task] = nil
         staged[task] = nil
         if let system = systems.removeValue(forKey: task) {

@@ -120,3 +120,17 @@ typedef struct {
 cl_work_item cl_exchange_work_item(cl_work_item work_item);
 // From now on a thread that traps, aborts or faults in a work item appends a record to the file at `path`. Once per process.
 int cl_record_crashes(const char *path);
+
+// Makes a fanotify group that only reports, and never holds a process up.
+int cl_opens_create(void);
+// Reports each open of the file at `path`.
+int cl_opens_watch(int group, const char *path);
+// Stops reporting the opens of an open file.
+void cl_opens_unwatch(int group, int file);
+// One open: the file, which the caller closes, and the process. A negative file means that opens were lost.
+typedef struct {
+    int file, pid;
+} cl_open;
+enum { CL_OPENS_BATCH = 32 };
+// Takes at most `CL_OPENS_BATCH` opens, and returns their number.
+int cl_opens_take(int group, cl_open *opens);

@@ -66,7 +66,7 @@ private struct YAMLReader {
     private enum Event {
         case start, end
         case alias(String)
-        case scalar(Scalar, anchor: String, tag: String)
+        case scalar(Scalar, anchor: String, tag: String, end: Mark)
         case sequence(anchor: String, tag: String)
         case mapping(anchor: String, tag: String)
         case close
@@ -92,7 +92,7 @@ private struct YAMLReader {
             return (
                 .scalar(
                     Scalar(text, isPlain: isPlain), anchor: unsafe Self.text(scalar.anchor),
-                    tag: unsafe Self.text(scalar.tag)), mark
+                    tag: unsafe Self.text(scalar.tag), end: unsafe self.mark(event.end_mark)), mark
             )
         case YAML_SEQUENCE_START_EVENT:
             let start = unsafe event.data.sequence_start
@@ -183,11 +183,13 @@ private struct YAMLReader {
             }
             try countAlias(extent, mark, depth: depth)
             return node
-        case .scalar(let scalar, let anchor, let tag):
+        case .scalar(let scalar, let anchor, let tag, let end):
             var scalar = scalar
             // `!!str 1` is a string, whatever it looks like.
             if tag == "tag:yaml.org,2002:str" { scalar.isPlain = false }
-            return recordAnchor(anchor, YAMLNode(.scalar(scalar), mark, tag: try composeTag(tag, mark)))
+            var node = YAMLNode(.scalar(scalar), mark, tag: try composeTag(tag, mark))
+            node.end = end
+            return recordAnchor(anchor, node)
         case .sequence(let anchor, let tag):
             let tag = try composeTag(tag, mark)
             var items: [YAMLNode] = []

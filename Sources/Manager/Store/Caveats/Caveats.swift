@@ -10,7 +10,9 @@ package struct Caveats {
 
     /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
     package func text(of changes: [Change]) -> String {
-        guard changes.contains(where: { $0.object.kind != .secret }) else { return "" }
+        guard changes.contains(where: { $0.object.kind != .secret }) || !store.indexes.secrets.byProgram.isEmpty else {
+            return ""
+        }
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {
@@ -19,7 +21,8 @@ package struct Caveats {
             case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
-            case .cluster, .secret, .task: []
+            case .secret(let id): store.secrets[id].flatMap { programCaveat($0, change) }.map { [$0] } ?? []
+            case .cluster, .task: []
             }
         }
         var said: Set<String> = []
@@ -31,7 +34,10 @@ package struct Caveats {
         case .grant: grantCaveats(service)
         case .service, .job:
             portCaveats(service) + loginCaveats(service) + volumeCaveats(service) + updateCaveats(service)
-                + [blindVerificationCaveat(service), crowdingCaveat(service), fatalSignalCaveat(service)].compactMap(
+                + [
+                    holdCaveat(service), blindVerificationCaveat(service), crowdingCaveat(service),
+                    fatalSignalCaveat(service),
+                ].compactMap(
                     \.self)
         }
     }
@@ -41,6 +47,15 @@ package struct Caveats {
         guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
         let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
         return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
+    }
+
+    /// An update outside a deploy takes the place of the change that is held back, and waits like it.
+    private func holdCaveat(_ service: Service) -> String? {
+        guard let hold = service.hold, hold.since != service.meta?.updated, hold.spec != nil,
+            service.replacesTasks(of: service.whileHeld), let first = service.spec?.dependencies.first
+        else { return nil }
+        return "\(service.workload) gets its new tasks only once \(first.conditionText); "
+            + "to go on without that: conclave service update --no-deps \(service.name)"
     }
 
     /// As in Swarm, a lower limit of replicas per node replaces no task.
@@ -86,16 +101,6 @@ package struct Caveats {
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
 
-    private func loginCaveats(_ service: Service) -> [String] {
-        let ids = (service.spec?.task).secretIDs
-        return ids.compactMap { id -> String? in
-            guard let head = store.secrets[id], let name = head.rotationSpec.members["username"],
-                let user = store.secret(named: name), !ids.contains(user.id)
-            else { return nil }
-            return "service \(service.name) has \(head.name) without \(name), the user's name that may change with it"
-        }
-    }
-
     /// The tasks that replace those of an updated service have no place to verify in before their programs run.
     private func jointCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state == .running else { return [] }
@@ -126,10 +131,14 @@ package struct Caveats {
             let fate =
                 if !secret.hasCredential(step.from) {
                     "a program that does not read its file again keeps the old value, which expires"
+                } else if let end = secret[version: step.from]?.obtained?.expires.unlessZero {
+                    "a program that does not read its file again loses its login on \(end.wholeSecondsText)"
                 } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
-                    "a program that does not read its file again loses its login when the old credential is retired"
+                    store.level >= FeatureLevel.logins
+                        ? "the old credential stays until each task has opened the new file, as far as its node can tell"
+                        : "a program that does not read its file again loses its login when the old credential is retired"
                 }
             return "no on-change tells \(noun) \(Self.list(names)) "
                 + "of the new \(step.name): \(fate)"

@@ -60,7 +60,9 @@ struct NetworkIndexes: Sendable {
 
     private mutating func count(_ service: Service, isAdded: Bool) {
         let mark = isAdded ? Present() : nil
-        for name in service.spec?.task?.networkNames ?? [] { users[CompositeKey(name, service.id)] = mark }
+        for name in [service.spec, service.hold?.spec].flatMap({ $0?.task?.networkNames ?? [] }) {
+            users[CompositeKey(name, service.id)] = mark
+        }
         for port in service.ports where port.published != 0 {
             publishers[CompositeKey(port.indexKey, service.id)] = mark
         }

@@ -23,6 +23,14 @@ struct PositionHistory {
         serves = tasks.contains { Self.serves($0, observed, at: time) }
     }
 
+    /// The histories of a service's positions, in order; without those that are being removed.
+    static func all(of tasks: [StoredTask], _ observed: ProblemFinder.Observations, at time: Timestamp)
+        -> [PositionHistory]
+    {
+        Dictionary(grouping: tasks.filter { $0.desired != .remove }, by: \.position).sorted { $0.key < $1.key }
+            .map { PositionHistory($0.value, observed, at: time) }
+    }
+
     static func serves(_ task: borrowing StoredTask, _ observed: ProblemFinder.Observations, at time: Timestamp) -> Bool
     {
         guard task.isActive, let status = observed.tasks[task.id], status.state == .running else { return false }
@@ -72,7 +80,7 @@ struct PositionHistory {
     private var isFinished: Bool { last.state == .complete && (last.spec.isMeantToEnd || last.kind == .job) }
 
     /// Whether the restart policy gives the last task no successor.
-    private var isGivenUp: Bool {
+    var isGivenUp: Bool {
         guard active == nil, hasFailedTask, last.hasEnded else { return false }
         let policy = last.spec?.restart ?? RestartPolicy()
         return policy.condition == .none || policy.maxAttempts > 0 && last.failures >= policy.maxAttempts

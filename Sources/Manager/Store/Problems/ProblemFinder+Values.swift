@@ -8,8 +8,7 @@ extension ProblemFinder {
         let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
         let parts = [
             store.expiringSources(at: time).compactMap(store.versioned).map { expiry(of: $0) }, rollouts.map(pause),
-            failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], store.dueHooks.compactMap(failedRetire),
-            store.releasableSources.compactMap(store.versioned).compactMap { keptVersions(of: $0) },
+            failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], credentialProblems,
         ]
         return Array(parts.joined())
     }
@@ -85,50 +84,8 @@ extension ProblemFinder {
         }
     }
 
-    private func lastChange(of object: some Versioned) -> Timestamp {
+    func lastChange(of object: some Versioned) -> Timestamp {
         (object.standing.flatMap { store.rollouts[$0.rolloutID] }?.meta ?? object.meta)?.updated ?? .zero
-    }
-
-    // MARK: Credentials
-
-    private func failedRetire(_ call: HookCall) -> Problem? {
-        guard let secret = store.secrets[call.secret], var fault = secret[version: call.version]?.hook?.fault else {
-            return nil
-        }
-        fault.output = fault.output.asOneSentence
-        return Problem(
-            .retireFailed, ProblemObject(secret), since: lastChange(of: secret),
-            fault.prefixed("the retire hook of \(secret.name)@\(call.version) failed "),
-            try: "conclave secret history \(secret.name)")
-    }
-
-    private func keptVersions(of object: some Versioned) -> Problem? {
-        if let user = store.keptCredentials(of: object).first?.task.workload {
-            let cure =
-                switch user.kind {
-                case .service, .job: "conclave service update --force \(user.name)"
-                case .grant: "restart the consumers that conclave grant ps \(user.name) lists"
-                }
-            return Problem(
-                .credentialKept, ProblemObject(object), since: lastChange(of: object),
-                "an old credential of \(object.name) stays valid, since \(user) is not told of changes and may still use it",
-                try: cure)
-        }
-        guard let due = store.nextRelease(of: object), due.adding(milliseconds: 60_000) < time,
-            max(lastChange(of: object), observed.begun).adding(milliseconds: PositionHistory.failureMilliseconds)
-                < time,
-            let task = store.taskBehind(on: object.source, observed: observed.tasks, ledger: observed.ledger)
-        else { return nil }
-        let (kept, since) = ("the old versions of \(object.name) are kept", max(due, lastChange(of: object)))
-        guard task.kind == .grant, let node = store.nodes[task.nodeID], node.status?.state == .down else {
-            return Problem(
-                .versionsKept, ProblemObject(object), since: since,
-                "\(kept) because task \(task.name) is behind, or has not reported",
-                try: "conclave \(object.source.kind) usage \(object.name)")
-        }
-        return Problem(
-            .versionsKept, ProblemObject(object), since: since, "\(kept) for \(task.workload) on a node that is down",
-            try: "if it is lost for good: conclave node rm \(store.shownName(node))")
     }
 }
 
@@ -145,9 +102,10 @@ extension ProblemFinder {
 
     private func scheduledSeed(_ seed: Secret) -> Problem {
         let users = Caveats.list(store.rotationRules.seededSecrets(of: seed).map(\.name).sorted())
+        let use = users.isEmpty ? "its stack has generated it once" : "\(users) logs in with it"
         return Problem(
             .seedScheduled, ProblemObject(seed),
-            "the schedule of secret \(seed.name) will generate a value that no server learns, and \(users) logs in with it",
+            "the schedule of secret \(seed.name) will generate a value that no server learns, and \(use)",
             try: "conclave secret update --rotate-every never \(seed.name), or give it a hook or a driver")
     }
 
@@ -181,7 +139,7 @@ extension ProblemFinder {
 
 extension ProgramOutput {
     /// A driver's lines as one sentence.
-    fileprivate var asOneSentence: ProgramOutput {
+    var asOneSentence: ProgramOutput {
         let (cause, advice) = causeAndAdvice
         return advice.isEmpty ? cause : ProgramOutput("\(cause.revealed); try: \(advice.revealed)")
     }

@@ -11,12 +11,24 @@ extension ProblemFinder {
             case .job: problems(ofJob: service)
             case .grant: problems(ofGrant: service)
             }
+        } + store.heldServices.compactMap(store.service).compactMap(heldDeploy)
+    }
+
+    private func heldDeploy(of service: Service) -> Problem? {
+        guard let reason = DeployOrder(store, observed, at: time).reason(toHold: service), reason.hasFailed else {
+            return nil
         }
+        let state = service.hold?.spec == nil ? "has not started" : "keeps its old version"
+        return Problem(
+            .deployHeld, ProblemObject(service), since: service.hold?.since ?? .zero,
+            (reason.fault ?? Fault()).prefixed("\(service.workload) \(state), since "), try: reason.advice(for: service)
+        )
     }
 
     // MARK: - Services
 
     private func missingReplicas(of service: Service) -> Problem? {
+        let service = service.whileHeld ?? service
         guard let spec = service.spec?.task else { return nil }
         let rows = store.sharedTasks(of: service.id)
         let replicas = service.spec?.global == nil ? Int(clamping: service.spec?.replicated?.replicas ?? 0) : nil
@@ -101,7 +113,6 @@ extension ProblemFinder {
     }
 
     private func histories(of tasks: [StoredTask]) -> [PositionHistory] {
-        Dictionary(grouping: tasks.filter { $0.desired != .remove }, by: \.position).sorted { $0.key < $1.key }
-            .map { PositionHistory($0.value, observed, at: time) }
+        PositionHistory.all(of: tasks, observed, at: time)
     }
 }

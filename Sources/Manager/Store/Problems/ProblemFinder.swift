@@ -17,6 +17,10 @@ package struct ProblemFinder {
         package var ofLinks: [Problem] = []
 
         package init() {}
+
+        package init(tasks: [TaskID: TaskStatus], begun: Timestamp = .zero) {
+            (self.tasks, self.begun) = (tasks, begun)
+        }
     }
 
     let store: ReplicatedStore
@@ -32,8 +36,7 @@ package struct ProblemFinder {
     package var problems: [Problem] {
         let parts = [
             observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, valueProblems,
-            rotationProblems,
-            clusterProblems,
+            rotationProblems, loginProblems, clusterProblems,
         ]
         return Array(parts.joined())
     }

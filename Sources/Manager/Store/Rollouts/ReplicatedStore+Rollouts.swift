@@ -24,7 +24,9 @@ extension ReplicatedStore {
     /// The services that restart their tasks for a change of some file, and name `source`.
     package func restartingServices(for source: Source) -> [ServiceID] {
         serviceIDs(using: source).filter { id in
-            [services[id]?.spec, services[id]?.previousSpec].contains { ($0?.task).restartsOnChange }
+            [services[id]?.spec, services[id]?.previousSpec, services[id]?.hold?.spec].contains {
+                ($0?.task).restartsOnChange
+            }
         }
     }
 

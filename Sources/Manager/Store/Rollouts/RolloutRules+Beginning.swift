@@ -164,7 +164,9 @@ extension RolloutRules {
         pace.parallelism = parallelism(of: rollout)
         rollout.spec?.pace = pace
         // The one batch begins with this entry: waiting for the planner would double the time to the tasks.
-        if pace.parallelism == 0, rollout.spec?.canary == 0, rollout.batches.isEmpty { addBatch(nil, to: &rollout, at) }
+        if pace.parallelism == 0, rollout.spec?.canary == 0, rollout.batches.isEmpty, !store.isHeldBack(rollout) {
+            addBatch(nil, to: &rollout, at)
+        }
     }
 
     /// The size of a rollout's batches: as asked; else 1 if any task reacts to the change; else 0, all at once.

@@ -17,14 +17,38 @@ extension RolloutRules {
         _ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, areReturning: Bool = false,
         _ at: ApplyContext
     ) {
-        guard var rollout = store.rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
+        guard let rollout = store.rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
         let joined = named.filter { id in
             guard let service = store.services[id], areReturning || service.replacesTasks(of: before.services[id])
             else { return false }
             return !(service.spec?.task).references(following: sources).isEmpty
         }
-        guard !joined.isEmpty else { return }
+        if !joined.isEmpty { join(rollout, to: joined, after: before, at) }
+    }
+
+    /// Joins a rollout to a service whose deploy was held back until this entry.
+    mutating func joinRollout(_ id: RolloutID, late service: ServiceID, _ at: ApplyContext) {
+        guard var rollout = store.rollouts[id], [.running, .monitoring, .paused].contains(rollout.state) else { return }
+        if rollout.state == .monitoring { rollout.state = .running }
+        join(rollout, to: [service], after: store, at)
+    }
+
+    /// Takes back the one batch of a rollout that this entry has begun, if it would reach a service that is held back.
+    mutating func spareHeldServices(in id: RolloutID, _ at: ApplyContext) {
+        guard var rollout = store.rollouts[id], rollout.attempt == at.index, rollout.reachesAll,
+            store.isHeldBack(rollout)
+        else { return }
+        rollout.forgetBatches()
+        rollout.reachesAll = false
+        putRollout(rollout, at)
+    }
+
+    private mutating func join(
+        _ running: Rollout, to joined: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext
+    ) {
+        var rollout = running
+        let sources = Set(rollout.steps.map(\.source))
         // An old task that has no node yet may still get one, and start before the update replaces it.
         for old in joined.flatMap(before.tasks(of:)) where old.isAlive {
             guard var task = store.tasks[old.id] else { continue }

@@ -25,7 +25,7 @@ extension ReplicatedStore {
         if reference.pin != 0, !pinnedVersions(of: secret.source).contains(reference.pin) {
             try rotationRules.checkNotEnded(SourceVersion(secret.source, reference.pin), at)
         }
-        guard !at.isPreview, !hasValidValue(secret) else { return }
+        guard !at.isPreview, !at.awaitsValues, !hasValidValue(secret) else { return }
         let head = head(of: secret)
         throw Failure(
             .conflict, "secret \(secret.name) has no valid value yet", why: head.rotation?.fault?.revealed ?? "",

@@ -56,7 +56,11 @@ extension RotationRules {
                     (named ?? $0.number) == $0.number
                         && (isObtained ? $0.obtained != nil && $0.number == target.version : $0.obtained == nil)
                 }
-                guard match != nil || named == nil && target.version == secret.completed else {
+                // A member that came with the driver has no earlier value, and nobody misses that unless it is in use.
+                let isSpared =
+                    named == nil
+                    && (target.version == secret.completed || !isObtained && store.users(of: other.source).isEmpty)
+                guard match != nil || isSpared else {
                     throw Failure(
                         .conflict, "secret \(secret.name) can't go back to version \(target.version)",
                         why: "\(other.name) belongs to its set, and would not have the value that goes with it",

@@ -88,7 +88,8 @@ extension RotationRules {
         where secret.rotation != nil && secret.hasCredential(secret.completed) {
             let advice = "conclave secret rotate \(secret.name)"
             secret.rotation?.storeRemark(
-                "its credential is from a backup, and may have been retired since; run: \(advice)", level: store.level)
+                "\(Self.restoredRemark); run: \(advice)", level: store.level)
+            secret.lastCheck = nil
             store.putSilently(secret)
         }
     }

@@ -74,6 +74,12 @@ extension RotationRules {
             return
         }
         for var user in seededSecrets(of: seed) {
+            if user.lastCheck?.outcome == .seedRefused {
+                user.lastCheck?.asked = at.index
+                user.lastCheck?.refusals = 0
+                store.put(user, at)
+                user.meta = store.secrets[user.id]?.meta
+            }
             guard var status = user.rotation else { continue }
             status.retry = .zero
             if hasOutdatedLease(user) { status.owed = status.owed.unlessZero ?? at.time }
@@ -95,10 +101,10 @@ extension RotationRules {
         }
     }
 
-    /// The seeds whose schedules generate values that no server learns.
+    /// The seeds, and the values that stacks have generated once, whose schedules generate values that no server learns.
     var scheduledPlainSeeds: [Secret] {
-        Set(store.indexes.secrets.bySeed.map(\.key.first)).sorted().compactMap { store.secret(named: $0) }.filter {
-            $0.tellsNoServer && $0.rotationSpec.isScheduled && !seededSecrets(of: $0).isEmpty
+        store.indexes.secrets.scheduledUntold.compactMap { store.secrets[$0.key] }.filter {
+            $0.spec?.isGeneratedOnce == true || !seededSecrets(of: $0).isEmpty
         }
     }
 

@@ -14,6 +14,8 @@ package struct HookCall: Hashable, Sendable {
         /// Makes a value; without a driver, the leader generates it.
         case obtain
         case prepare, retire
+        /// Tries the present credential again.
+        case check
     }
 
     package let secret: SecretID
@@ -23,6 +25,13 @@ package struct HookCall: Hashable, Sendable {
 
     /// The same for each repetition of this call, and for no other call.
     package var idempotencyKey: String { "\(secret)-\(version)-\(program.rawValue)-\(since)" }
+}
+
+extension HookCall {
+    package init(checking secret: Secret) {
+        self.init(
+            secret: secret.id, version: secret.completed, program: .check, since: secret.lastCheck?.asked ?? .zero)
+    }
 }
 
 extension ReplicatedStore {
@@ -44,17 +53,19 @@ extension ReplicatedStore {
     package func isReleasable(_ source: Source) -> Bool { indexes.sources.releasable[source] != nil }
 
     /// When old versions of an object can next be released, provided that no task is behind; `nil`: none can.
-    package func nextRelease(of object: some Versioned) -> Timestamp? {
+    ///
+    /// - Parameter opened: the versions that stay, since running tasks have opened them last.
+    package func nextRelease(of object: some Versioned, sparing opened: [UInt64] = []) -> Timestamp? {
         guard activeRollout(of: object).map({ $0.state == .staged }) != false else { return nil }
-        let times = unneededCredentials(of: object).map { $0.hook?.retireAfter ?? .zero }
+        let times = unneededCredentials(of: object, sparing: opened).map { $0.hook?.retireAfter ?? .zero }
         return (times + [object.overlapEnd].compactMap(\.self)).min()
     }
 
-    private func unneededCredentials(of object: some Versioned) -> [StoredVersion] {
+    private func unneededCredentials(of object: some Versioned, sparing opened: [UInt64]) -> [StoredVersion] {
         let old = object.oldCredentials
         guard !old.isEmpty else { return [] }
         let needed = pinnedVersions(of: object.source).union(keptCredentials(of: object).map(\.version))
-            .union(rotationRules.versionsInOthersUse(object.source))
+            .union(rotationRules.versionsInOthersUse(object.source)).union(opened)
         return old.filter { !needed.contains($0.number) }
     }
 
@@ -81,13 +92,39 @@ extension ReplicatedStore {
         return Self.successOutcome(id, at)
     }
 
+    /// Makes `retire` due for the old credentials of a set, whatever tasks have opened, and before any overlap has ended.
+    mutating func retireOldCredentials(of id: SecretID, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard let head = secrets[id].map(head(of:)) else { throw Self.notFound("secret", id) }
+        if let rollout = activeRollout(of: head) {
+            throw Failure(
+                .conflict, "the old credentials of \(head.name) can't be retired now",
+                why: "its rollout is \(rollout.state.word)",
+                try: "conclave secret rollout inspect --wait \(head.name)")
+        }
+        let set = members(of: head) + [head]
+        let pinned = set.reduce(into: Set<UInt64>()) { $0.formUnion(pinnedVersions(of: $1.source)) }
+        for var secret in set {
+            secret.standing?.overlapEnd = .zero
+            for version in secret.versions where version.number != secret.completed && !pinned.contains(version.number)
+            {
+                if version.mayHaveCredential || version.hasFailedRetire {
+                    secret.releaseCredential(of: version.number, at)
+                }
+            }
+            put(secret, at)
+        }
+        return Self.successOutcome(head.id, at)
+    }
+
     /// Ends the overlap and makes `retire` due, for the versions whose time is over.
     mutating func applyRelease(_ release: Release, _ at: ApplyContext) {
         guard var object = versioned(release.source), object.meta?.revision == release.revision,
-            object.standing?.rolloutID == release.rolloutID, nextRelease(of: object).map({ $0 <= at.time }) == true
+            object.standing?.rolloutID == release.rolloutID,
+            nextRelease(of: object, sparing: release.opened).map({ $0 <= at.time }) == true
         else { return }
         if object.overlapEnd.map({ $0 <= at.time }) == true { object.standing?.overlapEnd = .zero }
-        for version in unneededCredentials(of: object) where version.hook?.retireAfter ?? .zero <= at.time {
+        for version in unneededCredentials(of: object, sparing: release.opened)
+        where version.hook?.retireAfter ?? .zero <= at.time {
             object.releaseCredential(of: version.number, at)
         }
         pruneVersions(&object)
@@ -126,6 +163,10 @@ extension ReplicatedStore {
 
     mutating func recordHookResult(_ result: HookResult, _ at: ApplyContext) -> Outcome {
         let outcome = Self.successOutcome(result.secretID, at)
+        if result.credentialCheck != nil {
+            rotationRules.recordCheck(result, at)
+            return outcome
+        }
         guard var secret = secrets[result.secretID], let version = secret[version: result.version], version.hasDueHook,
             var status = version.hook, status.since == result.since
         else { return outcome }

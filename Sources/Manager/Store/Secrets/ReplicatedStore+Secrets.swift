@@ -24,6 +24,9 @@ extension ReplicatedStore {
         if mayRotate { try rotationRules.settleRotation(of: &secret, after: nil, command.change, at) }
         put(secret, at, spec: true)
         if mayRotate { arrangeMembers(of: secret, after: nil, at) }
+        if secret.hasPrograms, at.level >= FeatureLevel.logins, !at.awaitsValues {
+            rotationRules.bindServices(of: secret.id, after: nil)
+        }
         var outcome = Self.successOutcome(secret.id, at)
         outcome.version = secret.completed
         // The first credential is made like every later one.
@@ -36,6 +39,10 @@ extension ReplicatedStore {
     mutating func updateSecret(_ command: UpdateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
         if command.change?.retire == true, at.level >= FeatureLevel.sets {
             return try retireCredentials(of: command.id, at)
+        }
+        if at.level >= FeatureLevel.logins {
+            if command.change?.retiresOld == true { return try retireOldCredentials(of: command.id, at) }
+            if command.change?.checks == true { return try rotationRules.askForCheck(of: command.id, at) }
         }
         let update = try changeSecret(command, at, isAlone: true)
         return rolloutRules.rollOut(update, command.change, Self.successOutcome(command.id, at), at)
@@ -69,6 +76,10 @@ extension ReplicatedStore {
         {
             secret.workingSeedVersion = secret.completed
         }
+        // The value that a stack has generated is the one that its server knows.
+        if at.level >= FeatureLevel.order, secret.workingSeedVersion == 0, secret.spec?.isGeneratedOnce == true {
+            secret.workingSeedVersion = secret.completed
+        }
         var update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
         let number = update.target.version
         if isAlone, number > before.value.versions.lastNumber ?? .max, case .none = command.spec, !secret.mayRotate,
@@ -89,9 +100,12 @@ extension ReplicatedStore {
         _ secret: inout Secret, after before: Secret, by command: UpdateSecret, _ at: ApplyContext
     ) throws(Failure) {
         try rotationRules.settleRotation(of: &secret, after: before, command.change, at)
+        let isAlone = at.level >= FeatureLevel.logins && !at.awaitsValues && command.spec != nil
+        if isAlone { try checkUserName(of: secret, after: before, command.change) }
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
         arrangeMembers(of: secret, after: before, at)
+        if isAlone { rotationRules.bindServices(of: secret.id, after: before) }
         if secret.hook != before.hook || secret.driverName != before.driverName { noticeHookChange(of: secret.id, at) }
     }
 

@@ -15,7 +15,10 @@ extension ReplicatedStore {
 
     /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
     func untoldTasks(of source: Source) -> [StoredTask] {
-        tasks(using: source).filter { $0.nodeID != .none && $0.frozen[source] == nil && isUntold($0.spec, of: source) }
+        tasks(using: source).filter {
+            $0.nodeID != .none && $0.frozen[source] == nil && isUntold($0.spec, of: source)
+                && !isServed(source, by: $0.serviceName)
+        }
     }
 
     /// Whether a task that the store took for ended may use a credential that nobody has kept valid for it.
@@ -28,7 +31,9 @@ extension ReplicatedStore {
 
     /// The old versions whose credentials stay valid, each with a task that may still use it.
     package func keptCredentials(of object: some Versioned) -> [(version: UInt64, task: StoredTask)] {
-        let kept = object.oldCredentials.filter { $0.hook?.keptUntil ?? .zero != .zero }
+        let kept = object.oldCredentials.filter {
+            $0.hook?.keptUntil ?? .zero != .zero && !($0.exposed && level >= FeatureLevel.logins)
+        }
         guard !kept.isEmpty else { return [] }
         let untold = untoldTasks(of: object.source)
         let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)

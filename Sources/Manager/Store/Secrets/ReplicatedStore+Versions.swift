@@ -133,7 +133,8 @@ extension ReplicatedStore {
     /// - Parameter set: sources whose rollout is about to begin.
     func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
         let followed = reactingFiles(of: task.spec).filter { $0.pin == 0 }
-        var fixed = Set(followed.filter { $0.reaction?.restart == true }.map(\.source))
+        var fixed = Set(
+            followed.filter { $0.reaction?.restart == true && !isToldByDriver(task, of: $0.source) }.map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
             fixed.formUnion(versioned(source).flatMap { activeRollout(of: $0) }?.steps.map(\.source) ?? [])
@@ -318,6 +319,7 @@ extension ReplicatedStore {
         }
         for service in serviceIDs(using: source).compactMap(services.shared) {
             collect(service.value.spec?.task)
+            collect(service.value.hold?.spec?.task)
             if service.value.updateStatus?.state == .updating { collect(service.value.previousSpec?.task) }
         }
         pinned.formUnion(indexes.tasks.heldVersions[source, default: [:]].keys)

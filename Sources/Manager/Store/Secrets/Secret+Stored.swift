@@ -54,6 +54,16 @@ struct SecretIndexes: Sendable {
     var withRotationTrouble = OrderedMap<SecretID, Present>()
     /// By the folded name of each seed.
     var bySeed = OrderedMap<CompositeKey<String, SecretID>, Present>()
+    /// By the name of each driver and hook.
+    var byProgram: [String: OrderedMap<SecretID, Present>] = [:]
+    /// By the folded name of each service that a driver or a hook connects to.
+    var byBoundService: [String: Set<SecretID>] = [:]
+    /// Those whose last check has something to say, or is yet to be answered.
+    var withCheck = OrderedMap<SecretID, Present>()
+    /// Those with a schedule, and without a driver or hooks.
+    var scheduledUntold = OrderedMap<SecretID, Present>()
+    /// Those whose user's name changes with the password.
+    var withUserName = OrderedMap<SecretID, Present>()
 
     /// Most updates replace a version with one of the same epoch, and change no count.
     fileprivate mutating func countEpochs(of new: [StoredVersion], replacing old: [StoredVersion]) {
@@ -70,8 +80,22 @@ struct SecretIndexes: Sendable {
         if run.count != 0 { payloadEpochs.addCount(run.count, of: run.epoch) }
     }
 
+    fileprivate mutating func markPrograms(of secret: Secret, _ mark: Present?) {
+        let program = secret.hook.isEmpty ? secret.driverName : secret.hook
+        byProgram[program, default: OrderedMap()][secret.id] = mark
+        if byProgram[program]?.isEmpty == true { byProgram[program] = nil }
+        for name in secret.boundServices.map(\.service.folded) {
+            var ids = byBoundService.removeValue(forKey: name) ?? []
+            if mark == nil { ids.remove(secret.id) } else { ids.insert(secret.id) }
+            if !ids.isEmpty { byBoundService[name] = ids }
+        }
+        if secret.lastCheck != nil { withCheck[secret.id] = mark }
+        if secret.changingUserName != nil { withUserName[secret.id] = mark }
+    }
+
     fileprivate mutating func markRotation(of secret: Secret, _ mark: Present?) {
         for name in secret.spec?.rotation?.seedNames ?? [] { bySeed[CompositeKey(name.folded, secret.id)] = mark }
+        if secret.tellsNoServer, secret.rotationSpec.isScheduled { scheduledUntold[secret.id] = mark }
         guard let status = secret.rotation else { return }
         if let time = secret.nextRotationRun { byRotationRun[CompositeKey(time, secret.id)] = mark }
         if !status.error.isEmpty || !status.warning.isEmpty || status.retry != .zero {
@@ -97,6 +121,7 @@ extension Indexes {
         footprint.countSpec(secret.spec, sign)
         markVersioned(secret, mark)
         if secret.mayRotate { secrets.markRotation(of: secret, mark) }
+        if secret.hasPrograms { secrets.markPrograms(of: secret, mark) }
         if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
     }
 }

@@ -77,9 +77,13 @@ struct Footprint: Sendable {
             let positions = min(spec?.replicated?.replicas ?? 1, StoreLimits.replicas)
             return Int(positions) * tasksPerPosition * bytes(ofTask: spec?.task)
         }
-        let row = 2 * max(service.spec?.encodedSize ?? 0, service.previousSpec?.encodedSize ?? 0)
+        let row =
+            (service.hold?.spec?.encodedSize ?? 0) + 2
+            * max(service.spec?.encodedSize ?? 0, service.previousSpec?.encodedSize ?? 0)
         // A failed update rolls back without another footprint check.
-        let most = max(tasks(service.spec), service.isBeingUpdated ? tasks(service.previousSpec) : 0)
+        let most = max(
+            tasks(service.spec), service.isBeingUpdated ? tasks(service.previousSpec) : 0,
+            service.hold?.spec.map(tasks) ?? 0)
         return service.spec?.global == nil ? Claim(fixed: row + most) : Claim(fixed: row, perNode: most)
     }
 }

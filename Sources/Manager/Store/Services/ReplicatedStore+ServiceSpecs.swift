@@ -90,7 +90,7 @@ extension ReplicatedStore {
             }
             if at.isOfFirstLevel { continue }
             // A task is given each secret and config once.
-            if reference.pin == 0, let object = versioned(reference.source),
+            if reference.pin == 0, let object = versioned(reference.source), !at.awaitsValues || !object.hook.isEmpty,
                 [.retiring, .retired].contains(object[version: object.completed]?.credential)
             {
                 throw Failure(

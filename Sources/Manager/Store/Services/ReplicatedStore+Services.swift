@@ -39,6 +39,8 @@ extension ReplicatedStore {
             command.expected, service.meta?.specRevision ?? .zero, service.workload.noun,
             service.spec?.name ?? "")
         if command.rollback, service.kind != .grant { return try rollBack(service, at) }
+        var at = at
+        if service.hold != nil { at.awaitsValues = true }
         var spec = command.spec ?? ServiceSpec()
         spec.labels.followStack(of: service.meta, at)
         // Swift may treat strings with different bytes as equal; the index compares bytes.
@@ -65,6 +67,10 @@ extension ReplicatedStore {
                 (service.isUnproven, service.previousIsUnproven) = (false, false)
             }
             if !staysPaused { service.updateStatus = nil }
+            // Outside a deploy, a change of the replicas means the tasks that run now.
+            if !at.defersCrossChecks, spec.replicated != services[service.id]?.spec?.replicated {
+                service.hold?.spec?.replicated = spec.replicated
+            }
             updateJobStatus(of: &service, at)
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
@@ -119,6 +125,11 @@ extension ReplicatedStore {
     mutating func putReturned(_ returned: Service, _ at: ApplyContext) throws(Failure) {
         var service = returned
         service.previousUnusable = false
+        // The way back waits for nothing; only new files may stay held back.
+        if service.hold?.spec != nil {
+            service.hold?.spec = returned.spec
+            service.hold?.imageDigest = returned.imageDigest
+        }
         service.updateStatus = UpdateStatus {
             $0.state = .rollbackStarted
             $0.started = at.time

@@ -71,6 +71,7 @@ extension ReplicatedStore {
         let before = self
         var at = at
         at.defersCrossChecks = true
+        at.awaitsValues = at.level >= FeatureLevel.order && !command.set
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
         // Secrets, configs and networks first: the services name them.
@@ -103,7 +104,15 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
-        rolloutRules.joinRollout(rollout, to: named.sorted(), after: before, at)
+        if at.awaitsValues {
+            let secretIDs = deployment.pieces.compactMap {
+                if case .secret(let secret) = $0.content { secret.id } else { nil }
+            }
+            for id in secretIDs { rotationRules.bindServices(of: id, after: before.secrets[id]) }
+            try holdServices(named.sorted(), changing: targets.map(\.source), secretIDs, after: before, at)
+            rolloutRules.spareHeldServices(in: rollout, at)
+        }
+        rolloutRules.joinRollout(rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in
@@ -112,6 +121,10 @@ extension ReplicatedStore {
         }
         for target in targets {
             try checkFollowers(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
+        }
+        for piece in deployment.pieces where at.awaitsValues {
+            guard case .secret(let staged) = piece.content, let secret = secrets[staged.id] else { continue }
+            try checkUserName(of: secret, after: before.secrets[staged.id], staged.change)
         }
         if at.level >= FeatureLevel.provenSpecs, !command.set {
             recordDeploy(of: command.stack, named.sorted(), targets, after: before)
@@ -176,7 +189,9 @@ extension ReplicatedStore {
             $0.change = publish.rollout.map { _ in staged.change ?? VersionChange() }
         }
         if !publish.set, spec != held.spec { command.spec = spec }
-        guard command.spec != nil || !sealed.isEmpty else { return nil }
+        guard command.spec != nil || !sealed.isEmpty || at.awaitsValues && command.change?.rotate == true else {
+            return nil
+        }
         return try changeSecret(command, at)
     }
 

@@ -45,8 +45,9 @@ extension ReplicatedStore {
         if task.spec == nil {
             // The common case keeps a copy of the spec out of the log; the service's spec must still be the planned
             // one.
-            guard task.serviceRevision == service.meta?.specRevision else { return }
-            task.spec = service.spec?.task
+            let running = service.hold == nil ? service : service.whileHeld
+            guard task.serviceRevision == running?.meta?.specRevision else { return }
+            task.spec = running?.spec?.task
         }
         // A late batch must not bring a removed secret back into use.
         for secret in task.spec.secretIDs where secrets[secret] == nil { return }
@@ -78,7 +79,9 @@ extension ReplicatedStore {
         guard at.level < FeatureLevel.networks || addressRules.connectTask(&task, on: node) else { return }
         task.nodeID = node
         freezeVersions(of: &task)
-        if let service = services[task.serviceID], task.spec?.isOfSameImage(as: service.spec?.task) == true {
+        if let service = services[task.serviceID].map({ $0.whileHeld ?? $0 }),
+            task.spec?.isOfSameImage(as: service.spec?.task) == true
+        {
             task.imageDigest = service.imageDigest
         }
         var status = TaskStatus()
@@ -111,6 +114,11 @@ extension ReplicatedStore {
     /// Stores the planner's report on an update; ignored once the spec has changed.
     private mutating func applyUpdateProgress(_ progress: UpdateProgress, _ at: ApplyContext) {
         guard var service = services[progress.serviceID], service.meta?.specRevision == progress.specRevision else {
+            return
+        }
+        if progress.endsHold { return endHold(of: service, at) }
+        if progress.removes, service.spec?.job?.isOneOff == true {
+            _ = try? removeService(RemoveService { $0.id = service.id }, at)
             return
         }
         if progress.isProven, service.isUnproven {

@@ -11,7 +11,7 @@ extension Service {
     }
     /// A running update may fail and then needs the previous spec, unless that spec names a removed object.
     private var specsInUse: [ServiceSpec?] {
-        updateStatus?.state == .updating && canRollBack ? [spec, previousSpec] : [spec]
+        [spec, hold?.spec] + (updateStatus?.state == .updating && canRollBack ? [previousSpec] : [])
     }
     /// Whether the image's digest is still unknown: it is known only once a node has fetched the image.
     package var awaitsDigest: Bool {

@@ -40,9 +40,10 @@ struct ServiceIndexes: Sendable {
     var byName: [String: ServiceID] = [:]
     var grants = OrderedMap<ServiceID, Present>()
     var global = OrderedMap<ServiceID, Present>()
+    var held = OrderedMap<ServiceID, Present>()
     /// Covers previous specs.
     var byPreviousSource = OrderedMap<CompositeKey<Source, ServiceID>, Present>()
-    /// Covers current specs, and the specs that a running update may roll back to.
+    /// Covers current specs, and those that a running update may roll back to, and those that run while a deploy is held.
     var bySecret = OrderedMap<CompositeKey<SecretID, ServiceID>, Present>()
     var byConfig = OrderedMap<CompositeKey<ConfigID, ServiceID>, Present>()
 }
@@ -56,6 +57,7 @@ extension Indexes {
             for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
             for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
             services.global[old.id] = nil
+            services.held[old.id] = nil
             for source in old.previousSources { services.byPreviousSource[CompositeKey(source, old.id)] = nil }
             ordinals.addCount(-1, of: old.userOrdinal)
         }
@@ -65,6 +67,7 @@ extension Indexes {
             for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
             for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
             if new.spec?.global != nil { services.global[new.id] = Present() }
+            if new.hold != nil { services.held[new.id] = Present() }
             for source in new.previousSources { services.byPreviousSource[CompositeKey(source, new.id)] = Present() }
             ordinals.addCount(1, of: new.userOrdinal)
         }

@@ -1,3 +1,5 @@
+import DriverContract
+
 /// How a rotator reaches its server, and as whom.
 struct DatabaseAccess {
     enum TLS {
@@ -9,46 +11,79 @@ struct DatabaseAccess {
     }
 
     var host: String
-    let port: String
-    let admin: Login
+    var port: String
+    var admin: Login
     let tls: TLS
+    let clientCertificate: (certificate: String, key: String)?
 
     static let loginAdvice = "check --driver-opt admin=USER and --seed password=SECRET"
-    static let reachAdvice = "check host, port and tls; every manager's host must reach the server"
     static let trialAdvice = "if only the managers may not log in, add --driver-opt try-login=false"
 
     /// For the rotators that make a user for each version.
     static let userSettings: [Setting] = [
-        .truth("try-login", "whether a new login is tried before any task gets it"),
+        .truth("try-login", "whether a login is tried before any task gets it, and every few minutes"),
+        Setting("try-hosts", "replicas and poolers at which it must work too, as HOST[:PORT],…", standard: ""),
         .truth("end-connections", "whether the connections of a retired login are ended"),
+        .truth("remake", "whether a login that has stopped working is made again", standard: false),
     ]
 
     static func settings(port: String, admin: String) -> [Setting] {
         [
-            Setting("host", "the server's name or address, or the path of its socket"),
+            Setting("host", "the server's service, name or address, or the path of its socket"),
             Setting("port", "the server's port", .port, standard: port),
             Setting("admin", "the administrator's name", standard: admin),
             Setting("password", "the administrator's password", .secret, standard: ""),
             Setting("tls", "true demands a valid certificate, as ca does", .choice(["true", "false"]), standard: ""),
-        ] + Setting.authority
+        ] + Setting.authority + Setting.clientCertificate
     }
 
-    init(_ run: DriverRun) throws(Failure) {
+    /// - Parameter takesPorts: whether `host` is a list for `servers(in:)`.
+    init(_ run: DriverRun, takesPorts: Bool = false) throws(Failure) {
         host = run["host"]
         port = run["port"]
         admin = Login(name: run["admin"], password: run["password"])
+        clientCertificate = try run.clientCertificate()
         switch (run["tls"], try run.authorityPath()) {
-        case ("false", nil): tls = .off
-        case ("false", _): throw Failure("tls=false excludes ca and ca-file")
+        case ("false", nil) where clientCertificate == nil: tls = .off
+        case ("false", _): throw Failure("tls=false excludes ca, ca-file and cert")
         case (_, let path?): tls = .verified(authority: path)
-        case ("true", nil): tls = .verified(authority: "/etc/ssl/certs/ca-certificates.crt")
-        case (_, nil): tls = .standard
+        case ("", nil) where clientCertificate == nil: tls = .standard
+        case (_, nil): tls = .verified(authority: "/etc/ssl/certs/ca-certificates.crt")
         }
-        let hasPort = host.split(separator: ",").contains { $0.count { $0 == ":" } == 1 }
+        let hasPort = !takesPorts && host.split(separator: ",").contains { $0.count { $0 == ":" } == 1 }
         guard isSocket || !(hasPort || host.contains("/")) else {
             throw Failure("host has a port, or is a URL", try: "--driver-opt host=NAME --driver-opt port=NUMBER")
         }
     }
 
     var isSocket: Bool { host.hasPrefix("/") }
+
+    /// The same access to each server of a list such as `replica, pooler:6432`.
+    func servers(in list: String) throws(Failure) -> [DatabaseAccess] {
+        try list.split(separator: ",").map { (item) throws(Failure) in
+            var access = self
+            access.host = String(item.trimmingPrefix(" "))
+            let parts = access.host.split(separator: ":", omittingEmptySubsequences: false)
+            guard parts.count == 2, !access.isSocket else { return access }
+            guard !parts[0].isEmpty, UInt16(parts[1]) ?? 0 > 0 else {
+                throw Failure("a server of a list is not HOST or HOST:PORT")
+            }
+            (access.host, access.port) = (String(parts[0]), String(parts[1]))
+            return access
+        }
+    }
+
+    /// The failure of a connection that no server has answered.
+    func unreachable(_ product: String, why: String) -> Failure {
+        let isPlainName = !host.contains { "./:".contains($0) } && host != "localhost"
+        let advice =
+            if DriverRun.addresses(ofService: host) != nil {
+                "check port, and that the service listens on all of its addresses"
+            } else if isPlainName {
+                "check host, port and tls; outside its stack, a service needs its full name, as in conclave service ls"
+            } else {
+                "check host, port and tls; every manager's host must reach the server"
+            }
+        return Failure("\(product) can't be reached", why: why, try: advice, exit: .away)
+    }
 }

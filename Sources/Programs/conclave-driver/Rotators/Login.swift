@@ -20,20 +20,29 @@ struct Login {
         return String((0..<count).compactMap { _ in characters.randomElement(using: &generator) })
     }
 
-    /// A name that begins like `stem`, and fits into MySQL's 32 characters.
-    static func newName(after stem: String) -> String {
-        let start = stem.lowercased().filter { smallCharacters.contains($0) || $0 == "_" }.prefix(19)
+    /// The start of the names that are invented after `word`; `nil`: that word is secret.
+    static func stem(after word: String?) -> String {
+        let start = (word ?? "").lowercased().filter { smallCharacters.contains($0) || $0 == "_" }.prefix(19)
         // PostgreSQL reserves the names that begin with pg_.
         let isUsable = start.first?.isLetter == true && !"\(start)_".hasPrefix("pg_")
-        return (isUsable ? start : "login") + "_" + randomText(suffixLength, of: smallCharacters)
+        return (isUsable ? start : "login") + "_"
     }
 
+    /// A name that fits into MySQL's 32 characters.
+    static func newName(after word: String?) -> String {
+        stem(after: word) + randomText(suffixLength, of: smallCharacters)
+    }
+
+    /// Matches the names of `newName`, as a regular expression of SQL.
+    static func pattern(after word: String?) -> String { "^\(stem(after: word))[a-z0-9]{\(suffixLength)}$" }
+
     /// The name in a run's handle. A rotator changes no user whose name it could not have invented.
-    static func inventedName(in run: DriverRun) throws(Failure) -> String {
-        let parts = run.handle.split(separator: "_")
+    static func inventedName(in run: DriverRun, handle: String? = nil) throws(Failure) -> String {
+        let handle = handle ?? run.handle
+        let parts = handle.split(separator: "_")
         guard parts.count > 1, parts.last?.count == suffixLength, parts.joined().allSatisfy(smallCharacters.contains)
         else { throw Failure("this version's login was not made by the driver \(run.driver)") }
-        return run.handle
+        return handle
     }
 
     /// The main value that `prepare` is given.

@@ -2,15 +2,17 @@
 struct MariaDBClient {
     let product: String
     private let program: ClientProgram
-    private let admin: Login
+    private let access: DatabaseAccess
     /// Lines of an option file.
     private var options: [String]
 
+    /// Too many connections, in all and of one user; the server shuts down.
+    private static let busyErrors = [1040, 1203, 1226, 1053]
+
     init(_ access: DatabaseAccess, prefersMySQL: Bool) throws(Failure) {
         product = prefersMySQL ? "MySQL" : "MariaDB"
-        program = try ClientProgram(
-            prefersMySQL ? ["mysql", "mariadb"] : ["mariadb", "mysql"], package: "mariadb-client")
-        admin = access.admin
+        program = try ClientProgram(of: prefersMySQL ? "mysql" : "mariadb")
+        self.access = access
         let host = access.host.doubleQuoted
         options = access.isSocket ? ["socket=\(host)"] : ["protocol=tcp", "host=\(host)", "port=\(access.port)"]
         // Without local-infile=0, a server can ask for any file that the client can read.
@@ -26,6 +28,9 @@ struct MariaDBClient {
                 "ssl-ca=\(authority.doubleQuoted)", isMariaDB ? "ssl-verify-server-cert" : "ssl-mode=VERIFY_IDENTITY",
             ]
         }
+        if let own = access.clientCertificate {
+            options += ["ssl-cert=\(own.certificate.doubleQuoted)", "ssl-key=\(own.key.doubleQuoted)"]
+        }
     }
 
     /// Also right for the two parts of an account. A backslash means nothing here, in any SQL mode.
@@ -37,7 +42,7 @@ struct MariaDBClient {
     @discardableResult
     func runScript(_ script: String, as other: Login? = nil, ignoring harmless: Int? = nil) throws(Failure) -> [String]
     {
-        let login = other ?? admin
+        let login = other ?? access.admin
         let path = DriverRun.temporaryPath("client.cnf")
         let lines =
             ["[client]", "user=\(login.name.doubleQuoted)", "password=\(login.password.doubleQuoted)"] + options
@@ -53,9 +58,10 @@ struct MariaDBClient {
             throw Failure("the client of \(product) failed", why: result.errors)
         }
         if error.contains(" at line ") { throw Failure("\(product) refused a statement", why: error) }
-        guard number(error) / 1000 != 2 else {
-            throw Failure("\(product) can't be reached", why: error, try: DatabaseAccess.reachAdvice)
+        guard number(error) / 1000 != 2, !Self.busyErrors.contains(number(error)) else {
+            throw access.unreachable(product, why: error)
         }
         throw Failure("\(product) refused the administrator's login", why: error, try: DatabaseAccess.loginAdvice)
+            .ofOwnLogin
     }
 }

@@ -1,10 +1,11 @@
 import Bytes
 import Cryptography
+import DriverContract
 
 /// A user of MariaDB or MySQL for each version, with privileges on one database.
 ///
 /// MySQL's second password would not do: a repeated `prepare` would push out the password that is in use.
-struct MariaDBRotator: Driver {
+struct MariaDBRotator: UserRotator {
     static let settings =
         [
             Setting("database", "the application's database"),
@@ -22,25 +23,30 @@ struct MariaDBRotator: Driver {
     /// MySQL's answer to `CREATE USER IF NOT EXISTS` for a user that exists, and has made a view.
     private static let definerError = 4006
 
-    private let run: DriverRun
+    let run: DriverRun
+    let access: DatabaseAccess
     private let client: MariaDBClient
     private let privileges: String
+
+    var product: String { client.product }
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
         let listed = run["privileges"].uppercased().split(separator: ",", omittingEmptySubsequences: false)
             .map { $0.split(separator: " ").joined(separator: " ") }
         if let unknown = listed.first(where: { !Self.knownPrivileges.contains($0) }) {
-            throw Failure("\"\(unknown)\" is no privilege on a database", try: "--driver-opt privileges=SELECT,INSERT")
+            let word = run.quotable("privileges") == nil ? "a word of the seed privileges" : "\"\(unknown)\""
+            throw Failure("\(word) is no privilege on a database", try: "--driver-opt privileges=SELECT,INSERT")
         }
         privileges = listed.joined(separator: ", ")
-        client = try MariaDBClient(DatabaseAccess(run), prefersMySQL: run.driver == "mysql")
+        access = try DatabaseAccess(run)
+        client = try MariaDBClient(access, prefersMySQL: run.driver == "mysql")
     }
 
     func obtain() throws(Failure) -> String {
         try run.checkFields(offered: ["username"], needed: "username")
-        try checkRights()
-        let login = Login(name: Login.newName(after: run["database"]), password: Login.randomText(32))
+        if !run.precedesServer { try checkRights() }
+        let login = Login(name: Login.newName(after: run.quotable("database")), password: Login.randomText(32))
         return try login.offer(to: run, handle: login.name)
     }
 
@@ -51,7 +57,9 @@ struct MariaDBRotator: Driver {
             SELECT version();
             SELECT 'found' FROM information_schema.schemata WHERE hex(schema_name) = upper('\(Hex.text(run["database"].utf8))');
             SHOW GRANTS;
+            \(Self.readOnlyQuery)
             """)
+        try checkWritable(rows)
         let held = rows.flatMap { row in
             row.firstRange(of: " ON *.* TO ").map {
                 row[..<$0.lowerBound].trimmingPrefix("GRANT").split(separator: ",")
@@ -70,6 +78,16 @@ struct MariaDBRotator: Driver {
         }
     }
 
+    private static let readOnlyQuery = "SHOW GLOBAL VARIABLES LIKE 'read_only';"
+
+    /// An administrator may write to a replica, and the user would then exist only there.
+    private func checkWritable(_ rows: [String]) throws(Failure) {
+        guard rows.contains(where: { $0.hasPrefix("read_only\t") && $0 != "read_only\tOFF" }) else { return }
+        throw Failure(
+            "\(product) at \(access.host) is read-only, as a replica is",
+            try: "name the primary as host, and replicas in try-hosts")
+    }
+
     private var grantAdvice: String {
         let (database, admin) = (MariaDBClient.identifier(run["database"]), MariaDBClient.identifier(run["admin"]))
         return "GRANT ALL ON \(database).* TO \(admin) WITH GRANT OPTION"
@@ -77,8 +95,18 @@ struct MariaDBRotator: Driver {
 
     func prepare() throws(Failure) {
         let login = Login(name: try Login.inventedName(in: run), password: try Login.readPassword())
-        let server = try client.runScript("SELECT version(); SHOW VARIABLES LIKE 'partial_revokes';")
-        let method = Self.authentication(login.password, isMariaDB: server.first?.contains("MariaDB") == true)
+        try makeLogin(login)
+        try tryNewLogin(login)
+    }
+
+    func makeLogin(_ login: Login) throws(Failure) {
+        let server = try client.runScript(
+            """
+            SELECT version(); \(Self.readOnlyQuery)
+            SHOW VARIABLES WHERE variable_name IN ('partial_revokes', 'authentication_policy', 'default_authentication_plugin');
+            """)
+        try checkWritable(server)
+        let method = Self.authentication(login.password, server)
         let user = account(login.name)
         try client.runScript(
             "CREATE USER IF NOT EXISTS \(user) \(method);\nALTER USER \(user) \(method) ACCOUNT UNLOCK;",
@@ -88,17 +116,41 @@ struct MariaDBRotator: Driver {
         do { try client.runScript("GRANT \(privileges) ON \(MariaDBClient.identifier(pattern)).* TO \(user);") } catch {
             throw Failure("the new user did not get its privileges", why: error.why, try: grantAdvice)
         }
-        guard run.isOn("try-login") else { return }
-        do { try client.runScript("SELECT 1;", as: login) } catch {
-            throw Failure("\(client.product) refused the new login", why: error.why, try: DatabaseAccess.trialAdvice)
+    }
+
+    func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure) {
+        let other =
+            server.host == access.host && server.port == access.port
+            ? client : try MariaDBClient(server, prefersMySQL: run.driver == "mysql")
+        // A replica may have the user, and not yet its privileges.
+        do { try other.runScript("USE \(MariaDBClient.identifier(run["database"]));", as: login) } catch {
+            throw error.exit == .away ? error : Failure(error.what, why: error.why, try: DatabaseAccess.trialAdvice)
         }
     }
 
-    /// Each server's default method, with the hash made here: a statement with the password would reach the general log.
-    private static func authentication(_ password: String, isMariaDB: Bool) -> String {
-        if isMariaDB {
-            let hash = Hex.text(ForeignHashes.sha1(ForeignHashes.sha1(Array(password.utf8))))
-            return "IDENTIFIED BY PASSWORD '*\(hash.uppercased())'"
+    func listLogins(with present: String) throws(Failure) -> [String] {
+        let pattern = Login.pattern(after: run.quotable("database"))
+        let filter = "WHERE (user REGEXP '\(pattern)' OR user = '\(present)')"
+        let isMariaDB = try client.runScript("SELECT version();").first?.contains("MariaDB") == true
+        let query =
+            isMariaDB
+            ? "SELECT user FROM mysql.global_priv \(filter) AND coalesce(json_value(priv, '$.account_locked'), 0) IN (0, 'false');"
+            : "SELECT user FROM mysql.user \(filter) AND account_locked = 'N';"
+        // An administrator need not see the table of users. Then only the login itself tells.
+        return (try? client.runScript(query)) ?? [present]
+    }
+
+    /// The method that the server gives new users, with the hash made here: a statement with the password would reach the
+    /// general log.
+    ///
+    /// - Parameter server: its version, and its variables.
+    private static func authentication(_ password: String, _ server: [String]) -> String {
+        let native = "'*\(Hex.text(ForeignHashes.sha1(ForeignHashes.sha1(Array(password.utf8)))).uppercased())'"
+        if server.first?.contains("MariaDB") == true { return "IDENTIFIED BY PASSWORD \(native)" }
+        let policy = server.first { $0.hasPrefix("authentication_policy\t") }?.prefix { $0 != "," } ?? "*"
+        let isOpen = policy.hasSuffix("*") && server.contains("default_authentication_plugin\tmysql_native_password")
+        if isOpen || policy.hasSuffix("mysql_native_password") {
+            return "IDENTIFIED WITH mysql_native_password AS \(native)"
         }
         let salt = Login.randomText(20)
         let hash = ForeignHashes.sha256Crypt(Array(password.utf8), salt: Array(salt.utf8))
@@ -107,6 +159,7 @@ struct MariaDBRotator: Driver {
 
     func retire() throws(Failure) {
         let name = try Login.inventedName(in: run)
+        try checkWritable(client.runScript(Self.readOnlyQuery))
         let connections = try client.runScript(
             """
             ALTER USER IF EXISTS \(account(name)) ACCOUNT LOCK;

@@ -1,11 +1,20 @@
+import DriverContract
+
 /// Statements for PostgreSQL, through psql.
 struct PostgresClient {
     private let program: ClientProgram
     private let access: DatabaseAccess
     private let database: String
 
+    /// What a server or a pooler says while it can take nobody's login.
+    private static let absences = [
+        "the database system is", "too many clients", "connection slots", "no more connections",
+        "server login has been failing",
+        "cannot connect to server", "client_login_timeout", "query_wait_timeout",
+    ]
+
     init(_ access: DatabaseAccess, database: String) throws(Failure) {
-        program = try ClientProgram(["psql"], package: "postgresql-client")
+        program = try ClientProgram(of: "postgres")
         self.access = access
         self.database = database
     }
@@ -15,29 +24,39 @@ struct PostgresClient {
     /// Means the same whatever `standard_conforming_strings` is.
     static func literal(_ text: String) -> String { "E" + text.escaping().enclosed(in: "'") }
 
-    /// Runs a script up to its first error, and returns the rows.
+    /// Runs a script as the administrator, in one transaction, and returns the rows.
     ///
     /// - Parameter answers: what is typed at the prompts of `\password`.
     @discardableResult
-    func runScript(_ script: String, as login: Login? = nil, in other: String? = nil, answers: String = "")
-        throws(Failure) -> [String]
-    {
-        // The application owns its schemas, and its functions must not run as the administrator.
+    func runScript(_ script: String, in other: String? = nil, answers: String = "") throws(Failure) -> [String] {
+        // The application owns its schemas, and its functions must not run as the administrator. A pooler hands the
+        // session to others afterwards, so nothing is set beyond the transaction.
+        let settings = "SET LOCAL search_path = pg_catalog; SET LOCAL client_min_messages = error;"
+        let target = "PGTARGETSESSIONATTRS=read-write"
+        return try run(
+            "BEGIN; \(settings)\n\(script)\nCOMMIT;", variables(access.admin, other ?? database) + [target], answers)
+    }
+
+    /// Logs in, and runs a statement: a pooler connects to its server only for that.
+    func tryLogin(_ login: Login) throws(Failure) { _ = try run("SELECT 1;", variables(login, database), "") }
+
+    private func run(_ script: String, _ variables: [String], _ answers: String) throws(Failure) -> [String] {
         let path = DriverRun.temporaryPath("script")
-        try Files.writeText("SET search_path = pg_catalog; SET client_min_messages = error;\n\(script)\n", at: path)
+        try Files.writeText(script + "\n", at: path)
         let result = try program.runClient(
-            ["-XqAtw", "--set=ON_ERROR_STOP=1", "--file=\(path)"],
-            variables: variables(login ?? access.admin, other ?? database), input: answers)
+            ["-XqAtw", "--set=ON_ERROR_STOP=1", "--file=\(path)"], variables: variables, input: answers)
         guard result.exitCode != 0 else { return result.output.lines }
         let why = result.errors.firstRange(of: "ERROR:") ?? result.errors.firstRange(of: "FATAL:")
         let reason = why.map { String(result.errors[$0.upperBound...]) } ?? result.errors
         guard result.exitCode == 2 else { throw Failure("PostgreSQL refused a statement", why: reason) }
-        guard why != nil || reason.contains("no password supplied") else {
-            throw Failure("PostgreSQL can't be reached", why: reason, try: DatabaseAccess.reachAdvice)
+        guard why != nil || reason.contains("no password supplied"), !Self.absences.contains(where: reason.contains)
+        else {
+            throw access.unreachable("PostgreSQL", why: reason)
         }
-        throw Failure(
+        let failure = Failure(
             "PostgreSQL refused the administrator's login", why: reason.lines.first ?? "",
             try: reason.contains("password") ? DatabaseAccess.loginAdvice : "check admin, database and pg_hba.conf")
+        throw failure.ofOwnLogin
     }
 
     private func variables(_ login: Login, _ database: String) -> [String] {
@@ -47,10 +66,11 @@ struct PostgresClient {
             case .off: ["PGSSLMODE=disable"]
             case .verified(let authority): ["PGSSLMODE=verify-full", "PGSSLROOTCERT=\(authority)"]
             }
-        return tls + [
+        let certificate = access.clientCertificate.map { ["PGSSLCERT=\($0.certificate)", "PGSSLKEY=\($0.key)"] } ?? []
+        return tls + certificate + [
             "PGHOST=\(access.host)", "PGPORT=\(access.port)", "PGDATABASE=\(database)", "PGUSER=\(login.name)",
             "PGPASSWORD=\(login.password)", "PGCLIENTENCODING=UTF8", "PGAPPNAME=conclave",
-            "PGCONNECT_TIMEOUT=\(ClientProgram.connectSeconds)", "PGTARGETSESSIONATTRS=read-write",
+            "PGCONNECT_TIMEOUT=\(ClientProgram.connectSeconds)",
         ]
     }
 }

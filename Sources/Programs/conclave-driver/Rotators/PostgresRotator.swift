@@ -1,13 +1,23 @@
 import Bytes
+import DriverContract
+import Glibc
 
 /// A login for each version, since a role of PostgreSQL has one password. Every login acts as one lasting role, which
 /// therefore owns whatever the logins create.
-struct PostgresRotator: Driver {
+struct PostgresRotator: UserRotator {
     static let settings =
         [Setting("database", "the application's database"), Setting("role", "the role as which every login acts")]
         + DatabaseAccess.settings(port: "5432", admin: "postgres") + DatabaseAccess.userSettings
 
-    private let run: DriverRun
+    /// How long `prepare` waits for the replicas, within the 30 seconds of a run.
+    private static let replicaSeconds = 24
+    /// The settings whose values are lists of names, which no literal can give.
+    private static let listSettings =
+        "'search_path', 'temp_tablespaces', 'local_preload_libraries', 'session_preload_libraries'"
+
+    let product = "PostgreSQL"
+    let run: DriverRun
+    let access: DatabaseAccess
     private let client: PostgresClient
     /// The lasting role, as an identifier and as a literal.
     private let role: String
@@ -15,15 +25,19 @@ struct PostgresRotator: Driver {
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
-        client = try PostgresClient(DatabaseAccess(run), database: run["database"])
+        access = try DatabaseAccess(run)
+        client = try PostgresClient(access, database: run["database"])
         role = PostgresClient.identifier(run["role"])
         roleText = PostgresClient.literal(run["role"])
     }
 
     func obtain() throws(Failure) -> String {
         try run.checkFields(offered: ["username"], needed: "username")
-        try checkRights()
-        let login = Login(name: Login.newName(after: run["role"]), password: Login.randomText(32))
+        if !run.precedesServer {
+            try checkRights()
+            try reportDoubts()
+        }
+        let login = Login(name: Login.newName(after: run.quotable("role")), password: Login.randomText(32))
         return try login.offer(to: run, handle: login.name)
     }
 
@@ -31,7 +45,7 @@ struct PostgresRotator: Driver {
         let lacks = try client.runScript(
             """
             SELECT CASE WHEN app.oid IS NULL THEN 'role' WHEN me.rolsuper THEN ''
-                WHEN app.rolsuper OR app.oid = me.oid THEN 'superuser' WHEN NOT me.rolcreaterole THEN 'createrole'
+                WHEN app.oid = me.oid THEN 'self' WHEN app.rolsuper THEN 'superuser' WHEN NOT me.rolcreaterole THEN 'createrole'
                 WHEN NOT me.rolinherit THEN 'inherit'
                 WHEN current_setting('server_version_num')::int >= 160000
                     AND NOT pg_has_role(app.oid, 'MEMBER WITH ADMIN OPTION') THEN 'admin' END
@@ -44,52 +58,109 @@ struct PostgresRotator: Driver {
         case "role":
             throw Failure("PostgreSQL has no role \(role)", try: "CREATE ROLE \(role), and grant it its rights")
         case "superuser":
+            throw Failure(what, why: "that role is a superuser", try: "name a superuser as admin")
+        case "self":
             throw Failure(
-                what, why: "that role is a superuser, or is the administrator", try: "name a superuser as admin")
+                what, why: "that role is the administrator, and one administrator with a fixed login must remain",
+                try: "make a second role with CREATEROLE for the rotated logins, and keep \(admin) for the driver")
         case "admin": throw Failure(what, try: "GRANT \(role) TO \(admin) WITH ADMIN OPTION")
         default: throw Failure(what, try: "ALTER ROLE \(admin) CREATEROLE INHERIT")
         }
     }
 
+    /// The role's settings, as `name` and `value`, with the clause for their database and whether they can be copied.
+    private var roleSettings: String {
+        """
+        (SELECT name, substr(setting, length(name) + 2) AS value, ' IN DATABASE ' || quote_ident(datname) AS place,
+            (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
+                OR EXISTS (SELECT FROM pg_settings known WHERE lower(known.name) = lower(given.name) AND context = 'user') AS may
+        FROM pg_db_role_setting JOIN pg_roles ON pg_roles.oid = setrole
+            LEFT JOIN pg_database ON pg_database.oid = setdatabase, unnest(setconfig) setting, split_part(setting, '=', 1) given(name)
+        WHERE rolname = \(roleText) AND name <> 'role') settings
+        """
+    }
+
+    /// Says what the new login will lack, or get late.
+    private func reportDoubts() throws(Failure) {
+        let doubts = try client.runScript(
+            """
+            SELECT 'logins lack the role''s ' || string_agg(DISTINCT name, ', ') || ', which only a superuser can copy'
+            FROM \(roleSettings) WHERE NOT may HAVING count(*) > 0;
+            SELECT 'a replica lags by over \(Self.replicaSeconds) s; if services read from it, name it in try-hosts'
+            FROM pg_stat_replication WHERE replay_lag > '\(Self.replicaSeconds) s' AND \(run["try-hosts"].isEmpty) LIMIT 1;
+            SELECT format('rotations can''t wait for the replicas; GRANT pg_read_all_stats TO %I, or name them in try-hosts', current_user)
+            FROM pg_stat_replication WHERE state IS NULL AND \(run["try-hosts"].isEmpty) LIMIT 1;
+            """)
+        if !doubts.isEmpty { try run.report(.warning, doubts.joined(separator: "; ")) }
+    }
+
     func prepare() throws(Failure) {
         let login = Login(name: try Login.inventedName(in: run), password: try Login.readPassword())
+        try makeLogin(login)
+        if run["try-hosts"].isEmpty { try awaitReplicas() }
+        try tryNewLogin(login)
+    }
+
+    func makeLogin(_ login: Login) throws(Failure) {
         let name = PostgresClient.identifier(login.name)
         // \password sends only a verifier, so no statement that the server may log has the password. A role's settings
-        // are not inherited, and without its search path a login would not find the tables.
+        // are not inherited. A list is copied through this transaction's own setting, and so comes last.
         try client.runScript(
             """
-            BEGIN;
             SELECT 'CREATE ROLE \(name)' WHERE to_regrole('\(name)') IS NULL \\gexec
-            ALTER ROLE \(name) LOGIN;
+            ALTER ROLE \(name) LOGIN VALID UNTIL 'infinity';
             GRANT \(role) TO \(name);
             ALTER ROLE \(name) SET role = \(roleText);
             \\password \(name)
-            SELECT format('SELECT pg_catalog.set_config(''search_path'', %L, true)', substr(setting, 13)),
-                concat('ALTER ROLE \(name)', ' IN DATABASE ' || quote_ident(datname), ' SET search_path FROM CURRENT')
-            FROM pg_db_role_setting JOIN pg_roles ON pg_roles.oid = setrole
-                LEFT JOIN pg_database ON pg_database.oid = setdatabase, unnest(setconfig) setting
-            WHERE rolname = \(roleText) AND setting LIKE 'search_path=%' \\gexec
-            COMMIT;
+            SELECT CASE WHEN is_list THEN format('SELECT pg_catalog.set_config(%L, %L, true)', name, value) END,
+                format('ALTER ROLE \(name)%s SET %I ', place, name)
+                    || CASE WHEN is_list THEN 'FROM CURRENT' ELSE format('TO %L', value) END
+            FROM \(roleSettings), LATERAL (SELECT name IN (\(Self.listSettings))) kind(is_list)
+            WHERE may ORDER BY is_list \\gexec
             """, answers: "\(login.password)\n\(login.password)\n")
-        guard run.isOn("try-login") else { return }
-        do { try client.runScript("", as: login) } catch {
+    }
+
+    /// Waits until the replicas have the new login. One that is delayed on purpose must not stop rotations, so the wait ends.
+    private func awaitReplicas() throws(Failure) {
+        let query = "SELECT pg_current_wal_lsn() FROM pg_stat_replication WHERE replay_lsn IS NOT NULL LIMIT 1;"
+        guard let position = (try? client.runScript(query))?.first else { return }
+        let end = ContinuousClock.now + .seconds(Self.replicaSeconds)
+        let behind = "SELECT 1 FROM pg_stat_replication WHERE replay_lsn < \(PostgresClient.literal(position)) LIMIT 1;"
+        while ContinuousClock.now < end, try !client.runScript(behind).isEmpty { usleep(250_000) }
+    }
+
+    func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure) {
+        do { try PostgresClient(server, database: run["database"]).tryLogin(login) } catch {
+            guard error.exit != .away else { throw error }
             throw Failure(
-                "PostgreSQL refused the new login", why: error.why,
+                error.what, why: error.why,
                 try: error.why.contains("permission denied for database")
                     ? "GRANT CONNECT ON DATABASE \(PostgresClient.identifier(run["database"])) TO \(role)"
                     : "allow +\(run["role"]) in pg_hba.conf; \(DatabaseAccess.trialAdvice)")
         }
     }
 
+    func listLogins(with present: String) throws(Failure) -> [String] {
+        try client.runScript(
+            """
+            SELECT login.rolname FROM pg_roles login JOIN pg_auth_members ON member = login.oid JOIN pg_roles app ON app.oid = roleid
+            WHERE app.rolname = \(roleText) AND login.rolcanlogin
+                AND (login.rolname ~ '\(Login.pattern(after: run.quotable("role")))' OR login.rolname = '\(present)');
+            """)
+    }
+
     func retire() throws(Failure) {
         let login = try Login.inventedName(in: run)
         let name = PostgresClient.identifier(login)
         // Only a member of a role may end its connections, and give its objects away. A query would outlive DROP ROLE.
-        let databases = try client.runScript(
+        try client.runScript(
             """
             SELECT 'ALTER ROLE \(name) NOLOGIN',
                 CASE WHEN NOT pg_has_role(oid, 'USAGE') THEN 'GRANT \(name) TO CURRENT_USER' END
             FROM pg_roles WHERE rolname = '\(login)' \\gexec
+            """)
+        let databases = try client.runScript(
+            """
             SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
             WHERE usename = '\(login)' AND \(run.isOn("end-connections")) \\gset
             SELECT DISTINCT encode(convert_to(coalesce(datname, current_database()), 'UTF8'), 'hex')
@@ -99,7 +170,7 @@ struct PostgresRotator: Driver {
         // A login owns something only if it has left its role. After the REASSIGN, DROP OWNED takes only its rights.
         for database in databases.compactMap(Hex.bytes) {
             try client.runScript(
-                "BEGIN; REASSIGN OWNED BY \(name) TO \(role); DROP OWNED BY \(name); COMMIT;",
+                "REASSIGN OWNED BY \(name) TO \(role); DROP OWNED BY \(name);",
                 in: String(decoding: database, as: UTF8.self))
         }
         try client.runScript("DROP ROLE IF EXISTS \(name);")

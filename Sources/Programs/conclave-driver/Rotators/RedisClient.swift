@@ -1,49 +1,88 @@
+import DriverContract
+
 /// Commands for one server of Redis, through redis-cli, as the administrator.
 struct RedisClient {
     let host: String
+    /// Whether the server is a task of the cluster.
+    let isTask: Bool
+    private let access: DatabaseAccess
     private let program: ClientProgram
-    private var arguments = ["--csv"]
-    private var variables: [String] = []
+    private var arguments: [String]
+    private var login = Login(name: "default", password: "")
 
     /// Logs in.
-    init(_ access: DatabaseAccess) throws(Failure) {
-        host = access.host
-        program = try ClientProgram(["redis-cli", "valkey-cli"], package: "redis-tools")
-        arguments += access.isSocket ? ["-s", host] : ["-h", host, "-p", access.port]
+    ///
+    /// - Parameters:
+    ///   - address: that of one task of the service that the host's name means.
+    ///   - passwords: those to try for the administrator, who has no seed and shares the rotated ones.
+    init(_ access: DatabaseAccess, address: String?, passwords: [String]) throws(Failure) {
+        self.access = access
+        (host, isTask) = (access.host, address != nil)
+        program = try ClientProgram(of: "redis")
+        arguments = access.isSocket ? ["-s", host] : ["-h", address ?? host, "-p", access.port]
         if case .verified(let authority) = access.tls { arguments += ["--tls", "--sni", host, "--cacert", authority] }
-        if !access.admin.password.isEmpty || access.admin.name != "default" {
-            arguments += ["--user", access.admin.name]
-            variables = ["REDISCLI_AUTH=\(access.admin.password)"]
+        if let own = access.clientCertificate { arguments += ["--cert", own.certificate, "--key", own.key] }
+        for password in passwords.dropLast() {
+            do throws(Failure) {
+                try logIn(with: password)
+                return
+            } catch  where error.isOfOwnLogin {
+                continue
+            }
         }
-        // After a refused login, redis-cli goes on as the user `default`. So the first command changes nothing.
+        try logIn(with: passwords.last ?? access.admin.password)
+    }
+
+    /// After a refused login, redis-cli goes on as the user `default`. So the first command changes nothing.
+    private mutating func logIn(with password: String) throws(Failure) {
+        login = Login(name: access.admin.name, password: password)
         try send("ACL", "WHOAMI")
     }
 
     /// Returns the words of the answer, each still in its quotes.
     @discardableResult
     func send(_ words: String...) throws(Failure) -> [String] {
+        try answer(to: words).split(separator: ",").map(String.init)
+    }
+
+    /// The path of the server's configuration file, which is empty if it has none; `nil`: the administrator may not ask.
+    var configurationPath: String? {
+        // redis-cli prints this answer as it is.
+        (try? answerLines(to: ["INFO", "server"]))?.first { $0.hasPrefix("config_file:") }.map {
+            String($0.drop { $0 != ":" }.dropFirst())
+        }
+    }
+
+    /// Returns the answer as one line of CSV.
+    func answer(to words: [String]) throws(Failure) -> String { try answerLines(to: words)[0] }
+
+    private func answerLines(to words: [String]) throws(Failure) -> [String] {
         let line = words.map(\.doubleQuoted).joined(separator: " ") + "\n"
-        let result = try program.runClient(arguments, variables: variables, input: line)
-        let answer = result.output.lines.first ?? ""
+        let isAnonymous = login.password.isEmpty && login.name == "default"
+        let result = try program.runClient(
+            arguments + ["--csv"] + (isAnonymous ? [] : ["--user", login.name]),
+            variables: isAnonymous ? [] : ["REDISCLI_AUTH=\(login.password)"], input: line)
+        let lines = result.output.lines
+        let answer = lines.first ?? ""
         let error = answer.hasPrefix("ERROR,") ? String(answer.dropFirst(7).dropLast()) : nil
         if result.errors.contains("AUTH failed") || error?.hasPrefix("NOAUTH") == true {
+            let why = result.errors.lines.first ?? error ?? ""
             throw Failure(
-                "Redis at \(host) refused the administrator's login", why: result.errors.lines.first ?? error ?? "",
-                try: DatabaseAccess.loginAdvice)
+                "Redis at \(host) refused the administrator's login", why: why, try: DatabaseAccess.loginAdvice
+            ).ofOwnLogin
         }
         // With its commands on standard input, redis-cli exits with 0 whatever happens.
-        guard !answer.isEmpty, result.exitCode == 0 else {
-            throw Failure(
-                "Redis at \(host) can't be reached", why: result.errors.lines.first ?? "",
-                try: DatabaseAccess.reachAdvice)
+        guard !answer.isEmpty, result.exitCode == 0, error?.hasPrefix("LOADING") != true else {
+            throw access.unreachable("Redis at \(host)", why: error ?? result.errors.lines.first ?? "")
         }
-        if let error {
-            let command = words.prefix(2)
-            throw Failure(
-                "Redis at \(host) refused \(command.joined(separator: " "))", why: error,
-                try: error.hasPrefix("NOPERM")
-                    ? "give the administrator +\(command.joined(separator: "|").lowercased())" : "")
-        }
-        return answer.split(separator: ",").map(String.init)
+        guard let error else { return lines }
+        let command = words.prefix(2)
+        throw Failure(
+            "Redis at \(host) refused \(command.joined(separator: " "))", why: error,
+            try: error.hasPrefix("NOPERM")
+                ? "give the administrator +\(command.joined(separator: "|").lowercased())" : "")
     }
+
+    /// Whether the server is on this host, so that the paths which it names are this host's.
+    var isLocal: Bool { !isTask && (access.isSocket || host.hasPrefix("127.") || ["localhost", "::1"].contains(host)) }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import Cryptography
+import DriverContract
 
 /// A password for each version, all of one user of Redis. The server is told only their hashes.
 ///
@@ -8,25 +9,38 @@ struct RedisRotator: Driver {
     static let settings =
         [
             Setting("user", "the user who gets the passwords", standard: "default"),
-            .truth("save", "whether the server must save its users, for its next start"),
+            Setting(
+                "save", "whether the server must save its users; rewrite allows its configuration file for that",
+                .choice(["true", "false", "rewrite"]), standard: ""),
+            Setting(
+                "remake", "whether passwords that the server has lost are added again; by default if it saves none",
+                .choice(["true", "false"]), standard: ""),
         ] + DatabaseAccess.settings(port: "6379", admin: "default")
 
     private static let handleDigits = 16
+    /// Redis knows nothing of a password but its hash, so the driver chooses passwords whose hashes begin alike.
+    private static let hashMark = "c1a"
 
     private let run: DriverRun
     private let user: String
-    /// Redis does not replicate its users, so `host` may list several servers.
+    /// Redis does not replicate its users, so `host` may list several servers, and a service stands for all its tasks.
     private var servers: [RedisClient] = []
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
         user = run["user"]
-        var access = try DatabaseAccess(run)
-        for host in access.host.split(separator: ",") {
-            access.host = String(host.trimmingPrefix(" "))
-            servers.append(try RedisClient(access))
+        let access = try DatabaseAccess(run, takesPorts: true)
+        let listed = try access.servers(in: access.host)
+        guard !listed.isEmpty else { throw Failure("host names no server") }
+        // A server that starts with the secret as its --requirepass has no other password.
+        let passwords =
+            access.admin.password.isEmpty && access.admin.name == user ? try run.validVersions().map(\.value) : []
+        for server in listed where !run.precedesServer {
+            let addresses: [String?] = DriverRun.addresses(ofService: server.host)?.map { $0 } ?? [nil]
+            for address in addresses {
+                servers.append(try RedisClient(server, address: address, passwords: passwords))
+            }
         }
-        guard !servers.isEmpty else { throw Failure("host names no server") }
     }
 
     func obtain() throws(Failure) -> String {
@@ -35,14 +49,21 @@ struct RedisRotator: Driver {
             try checkUser(at: server)
             // Neither changes a user; both show that `prepare` and `retire` will be able to.
             try server.send("ACL", "SETUSER", user)
-            try saveUsers(at: server)
+            try saveUsers(at: server, isFirst: run.handle.isEmpty)
         }
-        let login = Login(name: user, password: Login.randomText(32))
-        return try login.offer(to: run, handle: String(Self.hash(login.password).prefix(Self.handleDigits)))
+        var password = Array(Login.randomText(32).utf8)
+        // Counting through the last letters leaves over 160 bits.
+        while !Self.hash(password).hasPrefix(Self.hashMark) {
+            guard let place = password.lastIndex(where: { $0 != UInt8(ascii: "z") }) else { break }
+            password[place] = password[place] < UInt8(ascii: "a") ? UInt8(ascii: "a") : password[place] + 1
+            for later in password.indices.dropFirst(place + 1) { password[later] = UInt8(ascii: "a") }
+        }
+        let login = Login(name: user, password: String(decoding: password, as: UTF8.self))
+        return try login.offer(to: run, handle: String(Self.hash(password).prefix(Self.handleDigits)))
     }
 
     func prepare() throws(Failure) {
-        let hash = Self.hash(try Login.readPassword())
+        let hash = Self.hash(try Login.readPassword().utf8)
         for server in servers {
             try checkUser(at: server)
             try server.send("ACL", "SETUSER", user, "#" + hash)
@@ -56,21 +77,53 @@ struct RedisRotator: Driver {
         }
         for server in servers {
             // Removing a password that is gone would be an error.
-            for word in try server.send("ACL", "GETUSER", user) where word.hasPrefix("\"" + run.handle) {
-                try server.send("ACL", "SETUSER", user, "!" + word.filter(\.isHexDigit))
-            }
+            let hashes = try findUser(at: server).hashes.filter { $0.hasPrefix(run.handle) }
+            for hash in hashes { try server.send("ACL", "SETUSER", user, "!" + hash) }
             try saveUsers(at: server)
         }
     }
 
+    /// Compares hashes, and so tries no login that could be wrong.
+    func check() throws(Failure) {
+        guard !run.handle.isEmpty else { return }
+        let present = Self.hash(try Login.readPassword().utf8)
+        let valid = try run.validVersions().filter { !$0.handle.isEmpty }.map { Self.hash($0.value.utf8) }
+        var handles: Set<String> = []
+        for server in servers {
+            let (flags, hashes) = try findUser(at: server)
+            handles.formUnion(
+                hashes.filter { $0.hasPrefix(Self.hashMark) }.map { String($0.prefix(Self.handleDigits)) })
+            guard flags.contains("on") else {
+                throw Failure("Redis at \(server.host) has no user \(user) that is switched on", exit: .gone)
+            }
+            let missing = Set(valid + [present]).subtracting(hashes).sorted()
+            guard !missing.isEmpty, !flags.contains("nopass") else { continue }
+            if run["remake"].isEmpty ? !mustSave(server) : run.isOn("remake") {
+                for hash in missing { try server.send("ACL", "SETUSER", user, "#" + hash) }
+                try saveUsers(at: server)
+            } else if missing.contains(present) {
+                throw Failure("the user \(user) of Redis at \(server.host) has lost the password", exit: .gone)
+            }
+        }
+        try run.report(.handles, handles.sorted().joined(separator: "\n"))
+    }
+
+    // MARK: - The user
+
+    private func findUser(at server: RedisClient) throws(Failure) -> (flags: [String], hashes: [String]) {
+        let words = try server.send("ACL", "GETUSER", user).map { $0.filter { $0 != "\"" } }
+        let flags = words.prefix { $0 != "passwords" }
+        return (Array(flags), Array(words.dropFirst(flags.count + 1).prefix { $0.count == 64 }))
+    }
+
     private func checkUser(at server: RedisClient) throws(Failure) {
-        let flags = try server.send("ACL", "GETUSER", user).prefix { $0 != "\"passwords\"" }
-        guard flags.contains("\"on\"") else {
+        let flags = try findUser(at: server).flags
+        guard flags.contains("on") else {
             throw Failure(
                 "Redis at \(server.host) has no user \(user) that is switched on",
                 try: "ACL SETUSER \(user.doubleQuoted) on, with its rights, such as ~* +@all -@admin")
         }
-        guard !flags.contains("\"nopass\"") else {
+        guard !flags.contains("nopass") else {
             throw Failure(
                 "the user \(user) of Redis at \(server.host) needs no password",
                 why: "its first password would lock out all of its present clients",
@@ -78,15 +131,33 @@ struct RedisRotator: Driver {
         }
     }
 
+    private static func hash(_ password: some Sequence<UInt8>) -> String {
+        Hex.text(ForeignHashes.sha256(Array(password)))
+    }
+
+    // MARK: - Saving
+
+    /// A task's files may go with it. The leader sees each of its restarts, and has the passwords added again.
+    private func mustSave(_ server: RedisClient) -> Bool {
+        run["save"].isEmpty ? !server.isTask : run["save"] != "false"
+    }
+
     /// A server that has an ACL file leaves its users out of its configuration.
-    private func saveUsers(at server: RedisClient) throws(Failure) {
-        guard run.isOn("save") else { return }
+    ///
+    /// - Parameter isFirst: whether no run of this secret has rewritten the server's configuration yet.
+    private func saveUsers(at server: RedisClient, isFirst: Bool = false) throws(Failure) {
+        guard mustSave(server) else {
+            // An ACL file that is there must not bring a retired password back.
+            if run["save"].isEmpty { _ = try? server.send("ACL", "SAVE") }
+            return
+        }
         do throws(Failure) {
             do { try server.send("ACL", "SAVE") } catch {
                 guard error.why.contains("not configured to use an ACL file") else { throw error }
+                if run["save"] != "rewrite" { try checkRewrite(at: server, isFirst: isFirst) }
                 try server.send("CONFIG", "REWRITE")
             }
-        } catch {
+        } catch  where error.exit != .away {
             throw Failure(
                 "Redis at \(server.host) can't save its users, so a restart would bring old passwords back",
                 why: error.why,
@@ -95,5 +166,18 @@ struct RedisRotator: Driver {
         }
     }
 
-    private static func hash(_ password: String) -> String { Hex.text(ForeignHashes.sha256(Array(password.utf8))) }
+    private func checkRewrite(at server: RedisClient, isFirst: Bool) throws(Failure) {
+        let harm = "a rewrite could keep it from starting, or put a password on its disk"
+        guard let configuration = RedisConfiguration(of: server) else {
+            guard isFirst, server.configurationPath != "" else { return }
+            throw Failure(
+                "", why: "it has no ACL file, and the driver can't read its configuration file; \(harm)",
+                try:
+                    "give it an aclfile; or, if that one file has all its users, modules and passwords, add --driver-opt save=rewrite"
+            )
+        }
+        if let part = try configuration.foreignPart(of: server) {
+            throw Failure("", why: "it has no ACL file, and \(part); \(harm)")
+        }
+    }
 }

@@ -1,3 +1,4 @@
+import DriverContract
 import Glibc
 
 /// A server's own client, or curl. Its input and output are files in the run's memory; no argument is secret.
@@ -15,12 +16,12 @@ struct ClientProgram {
 
     private let path: String
 
-    /// Finds the first of `names` that is installed.
-    init(_ names: [String], package: String) throws(Failure) {
-        let folders = DriverRun.variable("PATH").split(separator: ":")
-        let paths = names.flatMap { name in folders.map { "\($0)/\(name)" } }
-        guard let path = paths.first(where: { unsafe access($0, X_OK) == 0 }) else {
-            throw Failure("\(names[0]) is not installed", try: "on every manager: apt install \(package)")
+    /// Finds the client of a driver.
+    init(of driver: String) throws(Failure) {
+        guard let client = ClientPackage.ofDrivers[driver] else { preconditionFailure("\(driver) has no client") }
+        guard let path = client.paths(in: DriverRun.variable("PATH")).first(where: { unsafe access($0, X_OK) == 0 })
+        else {
+            throw Failure("\(client.programs[0]) is not installed", try: "on every manager: apt install \(client.name)")
         }
         self.path = path
     }

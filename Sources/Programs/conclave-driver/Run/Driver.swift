@@ -1,4 +1,4 @@
-/// The three steps of a driver, of which one process carries out one. `WriteSource.md` has the contract.
+/// The steps of a driver, of which one process carries out one. `WriteSource.md` has the contract.
 protocol Driver: SendableMetatype {
     static var settings: [Setting] { get }
 
@@ -7,4 +7,6 @@ protocol Driver: SendableMetatype {
     func obtain() throws(Failure) -> String
     func prepare() throws(Failure)
     func retire() throws(Failure)
+    /// Tries the present credential, and lists those that the driver has made.
+    func check() throws(Failure)
 }

@@ -4,7 +4,7 @@ import Text
 /// What the leader gives to one run, and the files in which it takes the results. All of its folders are in memory.
 struct DriverRun {
     /// The files of `$CONCLAVE_OUTPUT`.
-    enum Detail: String { case handle, kind, expires, refresh, warning }
+    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew }
 
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
@@ -12,6 +12,7 @@ struct DriverRun {
     /// The fields that are wanted beside the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     private var values: [String: String] = [:]
+    private var seeded: Set<String> = []
 
     init(driver: String, settings: [Setting]) throws(Failure) {
         self.driver = driver
@@ -33,6 +34,7 @@ struct DriverRun {
             let path = "\(seeds)/\(name)"
             let value = if case .file = setting.form { path } else { try Self.readSeed(name, at: path) }
             try take(value, for: setting)
+            seeded.insert(setting.name)
         }
         for setting in settings where values[setting.name] == nil { values[setting.name] = setting.standard }
         let missing = settings.filter { values[$0.name] == nil }
@@ -59,6 +61,17 @@ extension DriverRun {
     }
 
     func isOn(_ name: String) -> Bool { self[name] == "true" }
+
+    /// A setting as it may stand in a handle or a message; `nil`: it has come from a seed.
+    func quotable(_ name: String) -> String? { seeded.contains(name) ? nil : self[name] }
+
+    /// The files of the client certificate and its key, if they were given.
+    func clientCertificate() throws(Failure) -> (certificate: String, key: String)? {
+        guard self["cert"].isEmpty == self["key"].isEmpty else {
+            throw Failure("cert and key go together", try: "--seed cert=SECRET --seed key=SECRET")
+        }
+        return self["cert"].isEmpty ? nil : (self["cert"], self["key"])
+    }
 
     /// The file with the authority of the server's certificate, if one was given.
     func authorityPath() throws(Failure) -> String? {
@@ -97,6 +110,30 @@ extension DriverRun {
             throw Failure("the seed \(name) is not text in UTF-8", try: "save it as UTF-8, and update its secret")
         }
         return text
+    }
+}
+
+// MARK: - The cluster
+
+extension DriverRun {
+    /// The addresses of the tasks of the service that a name is bound to; `nil`: it is a name of the host.
+    static func addresses(ofService host: String) -> [String]? {
+        let pairs = variable("CONCLAVE_SERVICES").split(separator: " ").map {
+            $0.split(separator: "=", omittingEmptySubsequences: false)
+        }
+        return pairs.first { $0[0] == host.lowercased() }?.last?.split(separator: ",").map(String.init)
+    }
+
+    /// Whether the server is a service that starts with the first value, and so can't be asked yet.
+    var precedesServer: Bool { Self.variable("CONCLAVE_SERVICES").split(separator: " ").contains { $0.hasSuffix("=") } }
+
+    /// The values that the server should take now, the newest first.
+    func validVersions() throws(Failure) -> [(handle: String, value: String)] {
+        try Self.variable("CONCLAVE_HANDLES").lines.reversed().map { (line) throws(Failure) in
+            let number = line.prefix { $0 != " " }
+            let value = try Self.readSeed("of version \(number)", at: "\(Self.variable("CONCLAVE_VALID"))/\(number)")
+            return (String(line.dropFirst(number.count + 1)), value)
+        }
     }
 }
 

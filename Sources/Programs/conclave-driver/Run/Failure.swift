@@ -1,20 +1,28 @@
+import DriverContract
 import Text
 
 /// What went wrong, why, and what to do. Its text fits into the 512 bytes that the leader keeps.
 struct Failure: Error, CustomStringConvertible {
-    /// Tells the leader that a login was refused, and that repeating it soon would lock the account.
-    static let refusedLoginCode: Int32 = 77
-
     var what: String
     var why: String
     var advice: String
-    var exitCode: Int32
+    /// `nil`: the exit code is 1.
+    var exit: DriverExit?
+    /// Whether the server has refused the login with which the driver itself works.
+    var isOfOwnLogin = false
 
-    init(_ what: String, why: String = "", try advice: String = "", exitCode: Int32 = 1) {
+    init(_ what: String, why: String = "", try advice: String = "", exit: DriverExit? = nil) {
         self.what = what
         self.why = why
         self.advice = advice
-        self.exitCode = exitCode
+        self.exit = exit
+    }
+
+    /// The same failure, as one of the driver's own login.
+    var ofOwnLogin: Failure {
+        var failure = self
+        failure.isOfOwnLogin = true
+        return failure
     }
 
     var description: String {

@@ -24,10 +24,15 @@ struct Setting {
         self.standard = standard
     }
 
-    /// A setting that is on unless it is `false`.
-    static func truth(_ name: String, _ meaning: String) -> Setting {
-        Setting(name, meaning, .choice(["true", "false"]), standard: "true")
+    static func truth(_ name: String, _ meaning: String, standard: Bool = true) -> Setting {
+        Setting(name, meaning, .choice(["true", "false"]), standard: "\(standard)")
     }
+
+    /// The driver's own certificate, for a server that demands one; see `DriverRun.clientCertificate`.
+    static let clientCertificate = [
+        Setting("cert", "a client certificate, in PEM", .file, standard: ""),
+        Setting("key", "its private key, in PEM and without a passphrase", .file, standard: ""),
+    ]
 
     /// The two ways to name the authority of a server's certificate; see `DriverRun.authorityPath`.
     static let authority = [

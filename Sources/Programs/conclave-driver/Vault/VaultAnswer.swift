@@ -1,3 +1,4 @@
+import DriverContract
 import Text
 
 /// An answer of Vault, and what it means for a person. Of a body, only `errors` and `warnings` are ever quoted.
@@ -34,10 +35,11 @@ struct VaultAnswer {
                 "the answer is not Vault's", why: "status \(status), without JSON",
                 try: "check address, and http or https")
         case 503 where errors.contains("sealed"):
-            Failure("Vault is sealed", try: "vault operator unseal")
+            Failure("Vault is sealed", try: "vault operator unseal", exit: .away)
         case 403 where errors.contains("invalid token"):
             Failure(
-                "Vault refused the token", why: "it is wrong, revoked or expired", try: "put a new one into the seed")
+                "Vault refused the token", why: "it is wrong, revoked or expired", try: "put a new one into the seed"
+            ).ofOwnLogin
         case 403:
             Failure(
                 "Vault denies access to \(path)", why: "no policy of the login allows it; the path may also not exist",

@@ -1,4 +1,5 @@
 import Bytes
+import DriverContract
 import Text
 
 /// Requests to the HTTP API of Vault or OpenBao, through curl.
@@ -10,7 +11,7 @@ struct VaultClient {
     private var options: [(name: String, value: String)]
 
     init(_ run: DriverRun) throws(Failure) {
-        program = try ClientProgram(["curl"], package: "curl")
+        program = try ClientProgram(of: run.driver)
         var address = run["address"]
         while address.hasSuffix("/") { address.removeLast() }
         guard ["https://", "http://"].contains(where: address.hasPrefix), !address.contains(where: "@?# ".contains)
@@ -23,6 +24,11 @@ struct VaultClient {
             ("write-out", "%{http_code}"), ("header", "X-Vault-Request: true"),
         ]
         if !run["namespace"].isEmpty { options.append(("header", "X-Vault-Namespace: \(run["namespace"])")) }
+        if !run["proxy"].isEmpty { options.append(("proxy", run["proxy"])) }
+        if let own = try run.clientCertificate() {
+            guard address.hasPrefix("https") else { throw Failure("cert needs an address with https") }
+            options += [("cert", own.certificate), ("key", own.key)]
+        }
         if let authority = try run.authorityPath() {
             guard address.hasPrefix("https") else { throw Failure("ca and ca-file need an address with https") }
             // Without the second, curl would trust the system's authorities too.
@@ -46,7 +52,8 @@ struct VaultClient {
                     "the certificate of \(address) is not trusted", why: why,
                     try: "check the host's name, and give its authority in PEM with --seed ca=SECRET")
             }
-            throw Failure("\(address) can't be reached", why: why, try: "check address; every manager must reach it")
+            throw Failure(
+                "\(address) can't be reached", why: why, try: "check address; every manager must reach it", exit: .away)
         }
         return VaultAnswer(path: path, status: status, body: try? JSON.read(Array(result.output.utf8.dropLast(3))))
     }

@@ -1,3 +1,4 @@
+import DriverContract
 import Text
 
 /// Values from Vault or OpenBao: KV version 2, dynamic and static database credentials, and certificates.
@@ -6,7 +7,11 @@ struct VaultDriver: Driver {
         [
             Setting("address", "the server's URL"), Setting("path", "a path of the API, such as secret/data/shop"),
             Setting("namespace", "the namespace of the login and the path", standard: ""),
-        ] + VaultSession.settings + Setting.authority + keyValueSettings + certificateSettings
+            Setting("proxy", "the URL of a proxy on the way to the server", standard: ""),
+            .truth("try-login", "whether the login, and a lease, are tried between two rotations"),
+            .truth("remake", "whether a lease that was revoked is replaced at once", standard: false),
+        ] + VaultSession.settings + Setting.authority + Setting.clientCertificate + keyValueSettings
+        + certificateSettings
 
     private static let keyValueSettings = [
         Setting("field", "for KV, the field that is the secret's value", standard: ""),
@@ -55,6 +60,26 @@ struct VaultDriver: Driver {
         defer { session.logOut() }
         try session.client.request(Self.revokePath, body: ["lease_id": JSON(run.handle), "sync": true]).accepted()
     }
+
+    /// Logs in, which also renews a token, and looks the lease up.
+    func check() throws(Failure) {
+        guard run.isOn("try-login") else { return }
+        let session = try VaultSession(run)
+        defer { session.logOut() }
+        if let failure = session.lookupFailure, failure.isOfOwnLogin { throw failure }
+        if let end = session.comingEnd { try run.report(.warning, end) }
+        guard !run.handle.isEmpty else {
+            // A secret ID or a token may allow only so many uses.
+            if session.ownsToken || session.hasLimitedUses { try run.report(.refresh, "86400") }
+            return
+        }
+        let answer = try session.client.request("sys/leases/lookup", body: ["lease_id": JSON(run.handle)])
+        // Vault's default policy allows the lookup; without that, only the login is known to work.
+        guard answer.status != 403 else { return }
+        guard answer.status == 400, answer.errors.contains("invalid lease") else { return _ = try answer.accepted() }
+        if run.isOn("remake") { try run.report(.renew, "yes") }
+        throw Failure("Vault has revoked the lease", exit: .gone)
+    }
 }
 
 // MARK: - The engines
@@ -92,7 +117,7 @@ extension VaultDriver {
 
     private func leaseLogin() throws(Failure) -> String {
         try run.checkFields(offered: ["username"], needed: "username")
-        let session = try VaultSession(run)
+        let session = try openSession()
         do {
             try checkLeasing(session)
             let body = try session.client.request(path.text).accepted()
@@ -111,7 +136,7 @@ extension VaultDriver {
         for name in Self.certificateSettings.map(\.name) where !run[name].isEmpty {
             request[name.replacing("-", with: "_")] = JSON(run[name])
         }
-        let session = try VaultSession(run)
+        let session = try openSession()
         var isLeased = false
         defer { if !isLeased { session.logOut() } }
         let answer = try session.client.request(path.text, body: .object(request))
@@ -137,8 +162,15 @@ extension VaultDriver {
 // MARK: - Helpers
 
 extension VaultDriver {
-    private func readData(query: String = "") throws(Failure) -> JSON {
+    /// Logs in for `obtain`, and says ahead if that will stop working.
+    private func openSession() throws(Failure) -> VaultSession {
         let session = try VaultSession(run)
+        if let end = session.comingEnd { try run.report(.warning, end) }
+        return session
+    }
+
+    private func readData(query: String = "") throws(Failure) -> JSON {
+        let session = try openSession()
         defer { session.logOut() }
         return try session.client.request(path.text, query: query).accepted()["data"] ?? .null
     }

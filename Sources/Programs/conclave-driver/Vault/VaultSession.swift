@@ -1,3 +1,4 @@
+import DriverContract
 import Text
 
 /// A login to Vault, by a token or by AppRole, for one run.
@@ -13,6 +14,8 @@ struct VaultSession {
     /// The token's remaining life; `nil`: it has no end.
     private(set) var tokenSeconds: Int64?
     private(set) var hasLimitedUses = false
+    /// Why a given token will stop working, in words; `nil`: renewing it keeps it alive.
+    private(set) var comingEnd: String?
     /// Whether the token was made for this run.
     let ownsToken: Bool
     /// Why a given token's life is unknown.
@@ -31,6 +34,9 @@ struct VaultSession {
         }
     }
 
+    /// The leader renews a token with each check, every five minutes.
+    private static let shortestPeriodSeconds: Int64 = 900
+
     /// Renews the token, so that a periodic one lives for as long as it is used.
     private mutating func adoptToken(_ token: String) throws(Failure) {
         client.token = token
@@ -44,12 +50,29 @@ struct VaultSession {
         }
         tokenSeconds = facts.limitField("ttl")
         hasLimitedUses = facts.limitField("num_uses") != nil
-        guard facts["renewable"] == true else { return }
-        let renewed = try client.request("auth/token/renew-self", body: [:])
-        tokenSeconds = renewed.body?["auth"]?.limitField("lease_duration") ?? tokenSeconds
+        if facts["renewable"] == true {
+            let renewed = try client.request("auth/token/renew-self", body: [:])
+            tokenSeconds = renewed.body?["auth"]?.limitField("lease_duration") ?? tokenSeconds
+        }
+        let cure = "give the seed a token with -period=24h, or use AppRole"
+        let isPeriodic =
+            facts.limitField("period") != nil && facts.limitField("explicit_max_ttl") == nil
+            && facts["renewable"] == true
+        if let uses = facts.limitField("num_uses") {
+            comingEnd = "the token has about \(uses) uses left; \(cure)"
+        } else if let seconds = tokenSeconds, !isPeriodic {
+            let time = Moments.humanDuration(min(seconds, 9_000_000_000) * 1_000_000_000).lowercased()
+            comingEnd =
+                facts["renewable"] == true
+                ? "the token has no period, so it ends at its maximum life; \(cure)"
+                : "the token ends in \(time); \(cure)"
+        } else if let seconds = tokenSeconds, seconds < Self.shortestPeriodSeconds {
+            comingEnd = "the token's period of \(seconds) s may pass between two renewals; \(cure)"
+        }
     }
 
     private mutating func logIn(_ run: DriverRun) throws(Failure) {
+        guard !run["auth-mount"].pathParts.contains("..") else { throw Failure("auth-mount can't have ..") }
         let answer = try client.request(
             (["auth"] + run["auth-mount"].pathParts + ["login"]).joined(separator: "/"),
             body: ["role_id": JSON(run["role-id"]), "secret_id": JSON(run["secret-id"])])
@@ -57,9 +80,10 @@ struct VaultSession {
             throw Failure(
                 "Vault refused the AppRole's login", why: answer.errors,
                 try: answer.status == 400
-                    ? "check role-id and secret-id; five wrong logins lock the role"
+                    ? "check role-id and secret-id, which must allow many uses; five wrong logins lock the role"
                     : "check auth-mount and namespace; after five wrong logins the role is locked for 15 minutes",
-                exitCode: Failure.refusedLoginCode)
+                exit: .refused
+            ).ofOwnLogin
         }
         let login = try answer.accepted()["auth"] ?? .null
         client.token = try login.textField("client_token")

@@ -48,7 +48,9 @@ struct RolloutWatch {
             session.printWarning("\(describe(lost)); it may still run, with either version")
         }
         switch last.state {
-        case .completed: return 0
+        case .completed:
+            warnOfOldReaders(of: last, session)
+            return 0
         case .rolledBack where isAsked:
             guard last.hasFailedBack else { return 0 }
             let why = "a task has not taken the earlier version"
@@ -74,6 +76,57 @@ struct RolloutWatch {
                     .unspecified, "the rollout of \(last.name) is \(last.state.word)", why: last.message, try: advice))
             return Session.changesPending
         }
+    }
+
+    /// Names the tasks that may go on using an old credential, although they have the new file.
+    private static func warnOfOldReaders(of rollout: Rollout, _ session: Session) {
+        for step in rollout.steps.prefix(8) where step.secretID != .none && step.from != step.to {
+            guard let secret = try? SecretCommands.findSecret(step.secretID.description, session).secret,
+                secret.head.isEmpty,
+                secret.hasCredential(step.from) || secret.newest?.obtained?.sole == true
+            else { continue }
+            var behind: [(task: StoredTask, line: HeldVersion)] = []
+            // A program that was just told may need a moment.
+            _ = try? session.poll(for: .seconds(2)) { (ask) throws(Failure) in
+                guard case .tasks(let list)? = try ask(.listTasks(ListTasks { $0.secret = secret.name })).result else {
+                    throw .unexpected
+                }
+                behind = list.tasks.compactMap { shown in
+                    guard let task = shown.task, task.isActive, let line = shown.held[secret.source],
+                        line.shown == step.to, !secret.boundServices.contains(where: { $0.service == task.serviceName })
+                    else { return nil }
+                    let isUntold =
+                        shown.reactingReference(to: secret.source)?.reaction.map { $0.notifies || $0.restart } != true
+                    return line.hasOpenedOther || isUntold && !line.isWatched && !line.atStart ? (task, line) : nil
+                }
+                return behind.contains(where: \.line.isWatched) ? "" : nil
+            }
+            for (workload, all) in Dictionary(grouping: behind, by: \.task.workload).sorted(by: { $0.key < $1.key })
+                .prefix(10)
+            {
+                session.printWarning(
+                    oldReaderText(all[0].task, all[0].line, others: all.count - 1, secret) + "; "
+                        + workload.restartAdvice + ", or give it an on-change")
+            }
+        }
+    }
+
+    private static func oldReaderText(_ task: StoredTask, _ line: HeldVersion, others: Int, _ secret: Secret) -> String
+    {
+        let subject = "task \(task.name)" + (others > 0 ? " (and \(others) more)" : "")
+        guard line.hasOpenedOther else {
+            return "\(subject) is not told of the new \(secret.name), and its node can't tell whether it has opened it"
+        }
+        let old = secret[version: line.opened]
+        let fate =
+            if old?.isGivenUp != false || old?.obtained?.revoked == true {
+                "does not work any more"
+            } else if let end = old?.obtained?.expires.unlessZero {
+                "ends on \(Moments.timestamp(Int64(clamping: end.rawValue - end.rawValue % 1_000_000_000)))"
+            } else {
+                "stays valid until it has, or until conclave secret retire \(secret.name)"
+            }
+        return "\(subject) has not opened \(secret.name)@\(line.shown); the credential of v\(line.opened) \(fate)"
     }
 
     static func describe(_ failure: TaskTrouble) -> String {

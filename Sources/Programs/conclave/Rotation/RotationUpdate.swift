@@ -47,7 +47,7 @@ struct RotationUpdate {
             return try session.showPreview(PreviewChange { $0.secret = replace })
         }
         var replace = replace
-        replace.change = VersionChange { $0.rotate = old.versions.isEmpty }
+        replace.change = VersionChange { ($0.rotate, $0.force) = (old.versions.isEmpty, session.parsed.has("force")) }
         _ = try session.askDaemon(.replaceSecret(replace))
         let watch = RotationWatch(session: session)
         let waits = (new.hasOtherInputs(than: old) || old.versions.isEmpty) && !session.parsed.has("detach")

@@ -88,7 +88,7 @@ struct RotationWatch {
     }
 
     /// A program's message as a failure; what follows `try: ` in it is the advice.
-    private static func failure(_ message: String, saying fault: Fault?) -> Failure {
+    static func failure(_ message: String, saying fault: Fault?) -> Failure {
         var cause = fault ?? Fault()
         let advice = cause.output.causeAndAdvice.advice
         cause.output = cause.output.causeAndAdvice.cause

@@ -2,9 +2,12 @@ import CommandLine
 import Model
 import Text
 
-/// Guards the secrets with which drivers and hooks log in: their servers would never learn a generated value.
+/// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers would
+/// never learn a generated value.
 extension ShownSecret {
-    var isPlainSeed: Bool { !seedOf.isEmpty && secret?.tellsNoServer == true }
+    var isPlainSeed: Bool {
+        (!seedOf.isEmpty || secret?.spec?.isGeneratedOnce == true) && secret?.tellsNoServer == true
+    }
 
     /// Asks on a terminal, and warns in a script, before a value is generated for a seed without a hook or a driver.
     func confirmGeneration(_ session: Session) throws(Failure) {
@@ -12,8 +15,10 @@ extension ShownSecret {
         let (name, working) = (
             secret.name, secret.workingSeedVersion == 0 ? secret.completed : secret.workingSeedVersion
         )
+        let role =
+            seedOf.isEmpty ? "was generated once for its stack" : "is the login of \(seedOf.joined(separator: ", "))"
         session.printWarning(
-            "\(name) is the login of \(seedOf.joined(separator: ", ")), and no server learns a generated value; "
+            "\(name) \(role), and no server learns a generated value; "
                 + "\"conclave secret rollback \(name)@\(working)\" returns to the last one that has worked")
         guard !session.parsed.has("force"), !session.parsed.has("dry-run"), session.ask("Generate it anyway?") == false
         else { return }

@@ -87,7 +87,7 @@ struct VersionCommands: Sendable {
                 Show which task has which version of a \(kind).
                 STAGE is how far the task has come with VERSION: delivered to its node, verified, swapped into its file, or \
                 notified by on-change; "started" means that its program started with the version. SHOWN is the version in \
-                its file.
+                its file, and READ the one that its own processes opened last; "unknown" means that its node can't tell.
                 """,
             flags: [Flags.listFormat, Flags.full]
                 + (kind == "secret" ? [.truth("nodes", nil, "List the nodes that ever held a version instead")] : []),
@@ -104,7 +104,8 @@ struct VersionCommands: Sendable {
             }
             var listing = Listing([
                 .name("Service", "SERVICE"), .name("Task", "TASK"), .init("Node", "NODE"), .init("Version", "VERSION"),
-                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
+                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Read", "READ"),
+                .init("Since", "SINCE"),
                 .init("OnChange", "ON CHANGE"),
                 .init("Report", "REPORT", .below),
             ])
@@ -124,6 +125,7 @@ struct VersionCommands: Sendable {
         row["Service"] = .string(task.serviceName)
         row["Task"] = .string(task.name)
         row["Node"] = .string(shown.nodeName)
+        row["Read"] = .string(line.openedText)
         row["Pinned"] = .bool(reference?.pin ?? 0 != 0)
         row["OnChange"] = .string(
             reference == nil ? "" : reference?.pin != 0 ? "pinned" : reference?.reaction?.onChangeText ?? "none")
@@ -148,11 +150,14 @@ struct VersionCommands: Sendable {
                 Wait until every task that follows a \(kind) has its current version or, with NAME@3, version 3; for at most \
                 --timeout.
                 Without --level, a task counts once it has done all that its reference asks for. A task without on-change is \
-                never notified; one whose program started with the version has every level. The exit code is 8 when the \
+                never notified; one whose program started with the version has those four levels. "read" waits until \
+                the task's own processes have opened the version. The exit code is 8 when the \
                 time is over, and 11 when the version was rolled back; without a version, when the latest rollout was.
                 """,
             examples: [Example("conclave \(kind) wait app --level notified --timeout 30s", "Wait for the signals")],
-            flags: [.choice("level", nil, Self.levels.map(\.word), "How far each task must have come")],
+            flags: [
+                .choice("level", nil, Self.levels.map(\.word) + [Self.readLevel], "How far each task must have come")
+            ],
             arguments: [argument]
         ) { session throws(Failure) in
             let reference = try VersionReference(session.parsed.arguments[0])
@@ -169,7 +174,11 @@ struct VersionCommands: Sendable {
                 found = try self.found(in: try ask(listRequest(reference.name, session)))
                 if found.current != number, isTakenBack() { return nil }
                 if found.rollout == .preparing { return "the prepare hook has not ended" }
-                return list.tasks.lazy.compactMap { Self.shortfall(of: $0, found.object.source, number, level) }.first
+                guard session.parsed.text("level") == Self.readLevel else {
+                    return list.tasks.lazy.compactMap { Self.shortfall(of: $0, found.object.source, number, level) }
+                        .first
+                }
+                return list.tasks.lazy.compactMap { Self.lackOfOpen(by: $0, found.object.source, number) }.first
             }
             let (name, advice) = ("\(kind) \(found.object.name)", "conclave \(kind) usage \(found.object.name)")
             if let missing {
@@ -183,6 +192,19 @@ struct VersionCommands: Sendable {
     }
 
     private static let levels: [DeliveryStage] = [.delivered, .verified, .swapped, .notified]
+
+    private static let readLevel = "read"
+
+    /// Why a task is not known to have opened a version; `nil`: it is, or it does not follow the source.
+    static func lackOfOpen(by shown: ShownTask, _ source: Source, _ number: UInt64) -> String? {
+        if let lack = shortfall(of: shown, source, number, .swapped) { return lack }
+        guard let task = shown.task, let line = shown.held[source], line.version == number, line.opened != number else {
+            return nil
+        }
+        return line.isWatched
+            ? "task \(task.name) has not opened it"
+            : "the node of task \(task.name) can't tell whether it has opened it"
+    }
 
     /// What a task lacks; `nil`: nothing, or it does not follow the source.
     static func shortfall(of shown: ShownTask, _ source: Source, _ number: UInt64, _ level: DeliveryStage?) -> String? {

@@ -16,7 +16,10 @@ enum SecretCommands {
             A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
             only in memory. No command takes a value as an argument or prints one.
             """,
-        commands: ([create, inspect, list, SecretRemoval.command, RotateCommand.command, update]
+        commands: ([
+            CredentialCommands.check, CredentialCommands.retire, create, inspect, list, SecretRemoval.command,
+            RotateCommand.command, update,
+        ]
             + VersionCommands(kind: "secret").all).sorted {
                 $0.name < $1.name
             }, refusedCommands: DockerHabits.secret)
@@ -302,10 +305,18 @@ enum SecretCommands {
     private static func rotationLines(_ object: JSON) -> [(String, String)] {
         let (spec, status) = (object["Spec"] ?? .null, object["Rotation"] ?? .null)
         let seeded = (object["SeedOf"]?.array ?? []).compactMap(\.string).joined(separator: ", ")
+        let reached = (object["Reaches"]?.object?.keys ?? []).map {
+            "\($0) is service \(object["Reaches"]?[$0]?.string ?? "")"
+        }.joined(separator: ", ")
+        let valid = (object["Versions"]?.array ?? []).filter { $0["Credential"]?.string == "prepared" }
+        let handles = valid.compactMap { version in
+            version["Handle"]?.string.flatMap { $0.isEmpty ? nil : "\($0) (v\(version["Number"]?.integer ?? 0))" }
+        }.joined(separator: ", ")
         let lines: [(String, JSON?)] = [
             ("Hook", spec["Hook"]), ("Member of", object["MemberOf"]), ("Seed of", .string(seeded)),
             ("Schedule", spec["Rotation"]?["Schedule"]), ("Rotated at", status["LastAt"]),
             ("Next at", status["NextAt"]),
+            ("Reaches", .string(reached)), ("Logins", .string(handles)), ("Last check", object["Check"]?["Err"]),
             ("Failure", status["Err"]), ("Warning", status["Warning"]),
         ]
         return lines.map { ($0, $1?.string ?? "") }.filter { !$0.1.isEmpty }

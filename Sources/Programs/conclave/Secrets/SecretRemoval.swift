@@ -87,20 +87,6 @@ enum SecretRemoval {
         }
     }
 
-    /// Secrets in an order in which each goes before its seeds; without the members, which go with their heads.
-    static func removalOrder(_ secrets: [Secret]) -> [Secret] {
-        var (order, left) = ([Secret](), secrets.filter(\.head.isEmpty))
-        while true {
-            let seeds = Set(left.flatMap(\.rotationSpec.seedNames))
-            func isFree(_ secret: Secret) -> Bool {
-                seeds.isDisjoint(with: [secret.name] + secret.rotationSpec.memberNames)
-            }
-            guard left.contains(where: isFree) else { return order + left }
-            order += left.filter(isFree)
-            left.removeAll(where: isFree)
-        }
-    }
-
     /// The services that use a secret or its members.
     static func users(of reference: String, _ session: Session) throws(Failure) -> [String] {
         let shown = try SecretCommands.findSecret(reference, session)

@@ -54,6 +54,8 @@ struct Convergence {
     static func awaitConvergence(
         for references: [String], isRollback: Bool = false, isForced: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
+        let held = try HoldWatch.awaitOrder(of: references, session)
+        guard held == 0 else { return held }
         Output.leaveOnInterrupt(
             saying:
                 "\nOperation continuing in background.\nUse `conclave service ps` or `conclave stack ps` to check progress.\n"
@@ -109,7 +111,7 @@ struct Convergence {
         imageWarnings = Dictionary(warnings.filter { !$0.0.isEmpty }) { first, _ in first }
         if !progress.rollback.isEmpty { reason = progress.rollback }
         note = ""
-        switch progress.outcome {
+        switch shown.service?.hold == nil ? progress.outcome : .underWay {
         case .underWay:
             wholeSince = nil
             // The leader watches the new tasks of an update.

@@ -16,7 +16,7 @@ enum ServiceCommands {
             """,
         commands: [
             ServiceCreate.verb, inspect, LogsCommand.command, list, tasks, remove, ServiceUpdate.rollback,
-            ServiceUpdate.scale,
+            OneOffRun.command, ServiceUpdate.scale,
             ServiceUpdate.update,
         ], refusedCommands: DockerHabits.service)
 
@@ -64,6 +64,7 @@ enum ServiceCommands {
             shown.service?.spec?.job == nil ? "" : " (\(shown.completed)/\(shown.totalCompletions) completed)"
         return "\(shown.running)/\(shown.desired)\(progress)"
             + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
+            + (shown.service?.hold == nil ? "" : " (held back)")
     }
 
     private static let tasks: Verb = Verb(

@@ -59,6 +59,7 @@ enum ServiceUpdate {
             .list("host-add", nil, "list", "Add a line of /etc/hosts, as HOST:ADDRESS"),
             .list("host-rm", nil, "list", "Remove a line of /etc/hosts"),
             .truth("force", nil, "Replace the tasks even if nothing changes; run a job again"),
+            .truth("no-deps", nil, "Drop the depends_on of its stack file, so that a deploy that is held back goes on"),
             .truth("rollback", nil, "Go back to the previous spec"), Flags.revision, Flags.detach,
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
         ] + PortFlags.update + RuntimeFlags.update + SpecFlags.all, refused: RefusedFlags.update,

@@ -21,6 +21,7 @@ enum SpecChange {
         try SpecFlags.apply(&task, session)
         try RegistryAuth.attachLogin(&task, session)
         if parsed.has("force") { task.forceUpdate &+= 1 }
+        if parsed.has("no-deps") { spec.dependencies = [] }
         spec.task = task
         try PortFlags.applyPortFlags(&spec, session)
         try UpdateFlags.applyUpdateFlags(&spec, session)

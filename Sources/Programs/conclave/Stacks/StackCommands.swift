@@ -14,11 +14,14 @@ enum StackCommands {
             A stack consists of the services, networks, secrets and configs of one or more compose files. A stack is \
             deployed as one transaction: either every change is made, or none.
             """,
-        commands: [config, deploy, LogsCommand.ofStack, list, tasks, remove, rollback, services])
+        commands: [
+            config, deploy, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback, SecureCommand.command,
+            services,
+        ])
 
-    private static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(
+    static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(
         [.files])
-    private static let ignore = Flag.truth(
+    static let ignore = Flag.truth(
         "ignore-unsupported", nil, "Skip compose keys that Conclave does not support, instead of failing")
 
     // MARK: - Deploy
@@ -31,6 +34,9 @@ enum StackCommands {
             Several compose files are merged, and later files override earlier ones. Variables come from the environment, \
             then from a .env file beside the first compose file. Secrets and configs whose files changed get new versions, which \
             reach the running tasks together, in one rollout. If any part of the stack is refused, nothing is changed.
+
+            A service gets its new tasks and files once its drivers have given their values, and once the services in its \
+            depends_on are healthy or have completed. The cluster keeps that order, whether or not this command waits.
 
             A service whose image name is unchanged keeps its image. --resolve-image always updates the services whose \
             tags have moved, changed looks up only new names, and never leaves new names unpinned.
@@ -63,14 +69,18 @@ enum StackCommands {
             }
             return 0
         }
-        var code: Int32 = 0
+        let names = definition.services.map(\.name)
+        var code = try HoldWatch.awaitOrder(of: names, session)
+        guard code == 0 else { return code }
         for rollout in rollouts where code == 0 { code = try RolloutWatch.followRollout(rollout, session) }
         guard code == 0 else {
             session.printNote(
                 "services follow their own update policies; see: conclave stack services \(stack.printable)")
             return code
         }
-        return try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
+        code = try Convergence.awaitConvergence(for: names, session)
+        if code == 0 { try StackDrivers.awaitOrderedValues(of: stack, definition, session) }
+        return code
     }
 
     private static let rollback: Verb = Verb(
@@ -165,96 +175,6 @@ enum StackCommands {
         request.filters.append(namespaceFilter(stack))
         try ServiceCommands.showServices(request, session)
         return 0
-    }
-
-    // MARK: - Remove
-
-    private static let remove: Verb = Verb(
-        "rm", aliases: ["remove", "down"], "Remove stacks",
-        discussion: """
-            Remove stacks. A stack's services are removed first; its secrets, configs and networks follow once no task \
-            uses them. A network that another service uses stays, and so do volumes, and secrets that the last deploy called external.
-            """,
-        flags: [.truth("detach", "d", "Do not wait for tasks to end; what they still use is not removed")],
-        arguments: [Argument("STACK", .several, offering: [.stacks])]
-    ) { session throws(Failure) in
-        var code: Int32 = 0
-        var secretRemoved = Index.zero
-        defer { session.awaitPurge(through: secretRemoved) }
-        for stack in session.parsed.arguments { try checkStackName(stack) }
-        for stack in session.parsed.arguments {
-            let ended = try removeStack(stack, &secretRemoved, session)
-            if code == 0 { code = ended }
-        }
-        return code
-    }
-
-    /// Removes a stack's objects. An object that can't be removed does not stop the removal of the others.
-    ///
-    /// - Parameter secretRemoved: raised to the last entry that removed a secret.
-    /// - Returns: the exit code; failures have already been reported.
-    private static func removeStack(
-        _ stack: String, _ secretRemoved: inout Index, _ session: Session
-    ) throws(Failure) -> Int32 {
-        var list = ListObjects()
-        list.filters = [namespaceFilter(stack)]
-        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
-            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
-        else { throw .unexpected }
-        var objects: [Removable] = []
-        for service in try stackServices(stack, session) {
-            let operation = Operation.deleteService(.named(service.id.description))
-            objects.append(Removable(kind: "service", name: service.spec?.name ?? "", operation: operation))
-        }
-        for secret in SecretRemoval.removalOrder(secrets.secrets.compactMap(\.secret)) {
-            if let reason = secret.reasonToKeep {
-                session.printNote("Keeping secret \(secret.name): \(reason); conclave secret rm removes it")
-                continue
-            }
-            let operation = Operation.deleteSecret(.named(secret.id.description))
-            objects.append(Removable(kind: "secret", name: secret.name, operation: operation, secret: secret))
-        }
-        for config in configs.configs.compactMap(\.config) {
-            let operation = Operation.deleteConfig(.named(config.id.description))
-            objects.append(Removable(kind: "config", name: config.spec?.name ?? "", operation: operation))
-        }
-        let networks = try StackNetworks(session)
-        let own = try networks.list(of: stack).compactMap(\.network)
-        if objects.isEmpty, own.isEmpty, secrets.secrets.isEmpty {
-            session.printNote("Nothing found in stack: \(stack.printable)")
-        }
-        let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
-        let code = session.tryEach(objects) { (object) throws(Failure) in
-            let index = try object.remove(until: limit, session)
-            if case .deleteSecret = object.operation { secretRemoved = max(secretRemoved, index) }
-        }
-        let last = session.tryEach(own) { (network) throws(Failure) in try networks.remove(network, until: limit) }
-        return code == 0 ? last : code
-    }
-
-    /// An object of a stack that is being removed.
-    private struct Removable {
-        let kind: String
-        let name: String
-        let operation: Operation
-        var secret: Secret?
-
-        /// Removes the object, waiting until its last task has ended, or until `limit`.
-        ///
-        /// - Returns: the entry that removed the object; zero: it stays.
-        func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) -> Index {
-            session.printNote("Removing \(kind) \(name)")
-            do throws(Failure) {
-                if let secret, secret.spec?.driver != nil {
-                    try SecretRemoval.retireCredentials(of: secret, until: limit, session)
-                }
-                return try session.removeWhenUnused(operation, until: limit)
-            } catch {
-                guard error.code == .conflict, session.parsed.has("detach") else { throw error }
-                session.printNote("\(kind) \(name) is in use and stays: \(error.message)")
-                return .zero
-            }
-        }
     }
 
     // MARK: - Helpers

@@ -10,12 +10,14 @@ import Wire
 /// One deployment of a stack: reads its values, stages its pieces, and publishes them all at once.
 struct StackDeployment {
     private let stack: String
-    private let definition: StackDefinition
+    private var definition: StackDefinition
     private let variables: [String: String]
     private let session: Session
     private let networks: StackNetworks
     private var upload: PieceUpload
     private var keepsImage = false
+    /// The secrets whose drivers are asked to run again.
+    private var repeated: Set<String> = []
     private var outputs = CommandValues()
     /// A dry run takes the objects that exist and have a command to be unchanged.
     private var uncompared = Names()
@@ -30,6 +32,11 @@ struct StackDeployment {
         guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
         upload = try PieceUpload(stack: stack, session)
         networks = try StackNetworks(session)
+        guard definition.services.contains(where: { !$0.dependencies.isEmpty }),
+            try !session.hasLevel(FeatureLevel.order)
+        else { return }
+        session.printWarning("depends_on is ignored until every manager is upgraded")
+        for place in definition.services.indices { self.definition.services[place].dependencies = [] }
     }
 
     /// Returns the rollouts of the secrets and configs that have changed.
@@ -54,6 +61,14 @@ struct StackDeployment {
         let changed = Set(after.services.filter { !before.services.contains($0) }.map(\.name))
         if let advice = Self.socketAdvice(for: definition.services.filter { changed.contains($0.name) }) {
             session.printNote(advice)
+        }
+        if let advice = secureAdvice(for: definition.services.filter { changed.contains($0.name) }) {
+            session.printNote(advice)
+        }
+        let held = after.services.filter(\.isHeld).map(\.name)
+        if !held.isEmpty, !session.parsed.has("wait") {
+            session.printNote(
+                "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait follows that")
         }
         if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.configs == after.configs {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
@@ -81,6 +96,16 @@ struct StackDeployment {
         guard !names.isEmpty else { return nil }
         return "Docker's socket gives \(names.joined(separator: ", ")) root on the node; "
             + "to only read the cluster, set x-conclave-docker-api: discover"
+    }
+
+    /// One line about the variables that seem to have credentials in plain text.
+    private func secureAdvice(for services: [ServiceSpec]) -> String? {
+        let (names, paths) = (StackCredentials.plainVariables(of: services), session.parsed.list("compose-file"))
+        guard let first = names.first else { return nil }
+        let files = paths.map { "-c \($0 == "-" ? "FILE" : $0)" }.joined(separator: " ")
+        return
+            "\(first)\(names.count > 1 ? " and \(names.count - 1) more" : "") may be in plain text for all who inspect the service; "
+            + "to move that into secrets: conclave stack secure \(files) \(stack)"
     }
 
     /// Shows what deploying would do; returns the exit code.
@@ -140,8 +165,13 @@ struct StackDeployment {
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
             put.spec = spec
             put.change = change
+            if repeated.contains(item.name) { put.change = VersionChange { $0.rotate = true } }
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
-                if item.source != .driver { put.value = try value(item) }
+                switch item.source {
+                case .driver: break
+                case .generated(let recipe): put.change = VersionChange { $0.recipe = recipe }
+                default: put.value = try value(item)
+                }
                 if let value = put.value { session.noteStrayBytes(in: value, of: item.name) }
                 try upload.stagePiece(.secret(put))
             }
@@ -149,8 +179,9 @@ struct StackDeployment {
     }
 
     /// Deploys the secrets of new and changed drivers with their seeds, and waits for their values.
-    private func deployDrivers() throws(Failure) -> [RolloutID] {
+    private mutating func deployDrivers() throws(Failure) -> [RolloutID] {
         let drivers = try StackDrivers(stack, definition, session)
+        repeated = drivers.repeated
         guard !drivers.items.isEmpty else { return [] }
         var step = self
         step.upload = try PieceUpload(stack: stack, isWhole: false, session)
@@ -227,7 +258,7 @@ struct StackDeployment {
             switch item.source {
             case .file(let path): try ValueInput.checkReadable(path)
             case .environment(let name): _ = try variable(name, item)
-            case .external, .content, .command, .driver, .member: break
+            case .external, .content, .command, .generated, .driver, .member: break
             }
         }
         try outputs.runCommands(of: commands, session)
@@ -247,7 +278,7 @@ struct StackDeployment {
         case .command: return outputs.secret(item.name)
         case .content(let content): text = content
         case .environment(let name): text = try variable(name, item)
-        case .external, .driver, .member: preconditionFailure("the file gives this secret no value")
+        case .external, .generated, .driver, .member: preconditionFailure("the file gives this secret no value")
         }
         guard (1..<StoreLimits.secretBytes).contains(text.utf8.count) else {
             throw Failure(
@@ -265,7 +296,7 @@ struct StackDeployment {
         case .command: return outputs.config(item.name)
         case .content(let content): return Bytes(utf8: content)
         case .environment(let name): return Bytes(utf8: try variable(name, item))
-        case .external, .driver, .member: preconditionFailure("the file gives this config no data")
+        case .external, .generated, .driver, .member: preconditionFailure("the file gives this config no data")
         }
     }
 
@@ -284,6 +315,9 @@ struct StackDeployment {
             var name: String
             var id: ServiceID
             var revision: Index
+            var isHeld: Bool
+
+            static func == (left: Self, right: Self) -> Bool { (left.id, left.revision) == (right.id, right.revision) }
         }
 
         var services: [OneService] = []
@@ -309,7 +343,8 @@ struct StackDeployment {
         for service in try StackCommands.stackServices(stack, session) {
             names.services.append(
                 Names.OneService(
-                    name: service.spec?.name ?? "", id: service.id, revision: service.meta?.specRevision ?? .zero))
+                    name: service.spec?.name ?? "", id: service.id, revision: service.meta?.specRevision ?? .zero,
+                    isHeld: service.hold != nil))
         }
         return names
     }

@@ -5,11 +5,15 @@ import Wire
 
 /// The first step of deploying a stack whose drivers are new or changed: their secrets get values before any service is
 /// touched. If a driver fails, the new secrets are removed, and drivers without a new value get their settings again.
+///
+/// A driver that needs a service of the same deploy can't be tried first. The cluster runs it in the deploy's order.
 struct StackDrivers {
     /// The secrets of this step, each after its seeds.
     private(set) var items: [StackDefinition.Item] = []
     private var held: [String: Secret] = [:]
     private var awaited: Set<String> = []
+    /// The secrets that are left to the cluster's order, and whose run must be asked for although their settings stay.
+    private(set) var repeated: Set<String> = []
     private let session: Session
 
     init(_ stack: String, _ definition: StackDefinition, _ session: Session) throws(Failure) {
@@ -18,11 +22,55 @@ struct StackDrivers {
         let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
         guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
         for secret in answer.secrets.compactMap(\.secret) { held[secret.name.lowercased()] = secret }
+        let ordered =
+            try session.hasLevel(FeatureLevel.order) ? Self.orderedSecrets(of: stack, definition, held: held) : []
         var seeds: Set<String> = []
         for item in definition.secrets.reversed() where item.isSent {
+            guard !ordered.contains(item.name) else {
+                if let old = held[item.name.lowercased()], needsRun(item), !Self.differs(item, from: old) {
+                    repeated.insert(item.name)
+                }
+                continue
+            }
             if needsRun(item) { awaited.insert(item.name) } else if !seeds.contains(item.name) { continue }
             seeds.formUnion(item.rotation?.seedNames ?? [])
             items.insert(item, at: 0)
+        }
+    }
+
+    /// The drivers' secrets that need a service of the stack, themselves or through a seed; and passwords that get a
+    /// driver, whose new values must reach only the tasks of the new specs.
+    private static func orderedSecrets(of stack: String, _ definition: StackDefinition, held: [String: Secret] = [:])
+        -> Set<String>
+    {
+        let services = Set(definition.services.map { $0.name.lowercased() })
+        var ordered: Set<String> = []
+        for item in definition.secrets where item.source == .driver {
+            let names = item.driver?.options.hostNames ?? []
+            let isAdopted =
+                held[item.name.lowercased()].map { $0.spec?.driver == nil && item.rotation?.members["username"] != nil }
+                ?? false
+            if isAdopted
+                || names.contains(where: { services.contains($0) || services.contains("\(stack.lowercased())_\($0)") })
+                || !ordered.isDisjoint(with: item.rotation?.seedNames ?? [])
+            {
+                ordered.formUnion([item.name] + (item.rotation?.memberNames ?? []))
+            }
+        }
+        return ordered
+    }
+
+    /// Waits for the values that the cluster has fetched in its order, and that no service has waited for.
+    static func awaitOrderedValues(of stack: String, _ definition: StackDefinition, _ session: Session) throws(Failure)
+    {
+        let ordered = orderedSecrets(of: stack, definition)
+        for item in definition.secrets where item.source == .driver && ordered.contains(item.name) {
+            let secret = try SecretCommands.findSecret(item.name, session).secret ?? Secret()
+            let state = secret[version: secret.completed].map {
+                secret.hasCredential($0.number) ? $0.credential : .prepared
+            }
+            guard state != .prepared || secret.rotation?.asked != .zero else { continue }
+            _ = try RotationWatch(session: session).awaitRun(of: item.name, failed: "secret \(item.name) got no value")
         }
     }
 

@@ -6,8 +6,10 @@ import Text
 
 /// Reads the compose files that the command line names.
 struct StackFiles {
-    private let files: [StackReader.File]
+    let files: [StackReader.File]
     private(set) var reader: StackReader
+    /// The `.env` and the stack files are in it.
+    let folder: String
 
     /// - Parameter ignoresUnsupported: whether an unsupported key is a warning instead of a failure.
     init(_ stack: String, ignoresUnsupported: Bool, _ session: Session) throws(Failure) {
@@ -24,7 +26,7 @@ struct StackFiles {
             files.append(StackReader.File(name: path == "-" ? "standard input" : path, text: text))
         }
         self.files = files
-        let folder = try Self.folder(of: first)
+        folder = try Self.folder(of: first)
         reader = StackReader(
             StackContext(
                 stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported, folder: folder,
@@ -111,7 +113,7 @@ struct StackFiles {
     }
 
     /// All problems in one failure, one per line.
-    private static func failure(_ problems: StackProblems, _ message: String) -> Failure {
+    static func failure(_ problems: StackProblems, _ message: String) -> Failure {
         let lines = problems.problems.map { "\($0.mark): \($0.message)" }
         return Failure(
             .invalid, message, why: lines.joined(separator: "\n     "),

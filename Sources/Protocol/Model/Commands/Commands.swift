@@ -157,6 +157,10 @@ public struct UpdateProgress: Message {
     public var rollback = false
     /// The spec has converged; `status` may then be absent. Level 11.
     public var isProven = false
+    /// The deploy that is held back may go on. Level 11.
+    public var endsHold = false
+    /// The service is a one-off job whose time is over. Level 11.
+    public var removes = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -169,6 +173,8 @@ public struct UpdateProgress: Message {
         try coder.message(3, "status", &status)
         try coder.bool(4, "rollback", &rollback)
         try coder.bool(5, "is_proven", &isProven)
+        try coder.bool(6, "ends_hold", &endsHold)
+        try coder.bool(7, "removes", &removes)
         try coder.unknown(&unknown)
     }
 }

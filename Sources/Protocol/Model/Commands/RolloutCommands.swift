@@ -50,6 +50,8 @@ public struct Release: Message {
     public var revision = Index.zero
     /// Its latest rollout.
     public var rolloutID = RolloutID.none
+    /// The versions that running tasks have opened last, whose credentials stay. Level 11.
+    public var opened: [UInt64] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -61,6 +63,7 @@ public struct Release: Message {
         try coder.bytes(2, "config_id", &configID)
         try coder.uint64(3, "revision", &revision)
         try coder.bytes(4, "rollout_id", &rolloutID)
+        try coder.uint64s(5, "opened", &opened)
         try coder.unknown(&unknown)
     }
 }
@@ -78,6 +81,8 @@ public struct HookResult: Message {
     public var refused = false
     /// `error` in its parts; absent below level 11.
     public var recordedFault: Fault?
+    /// Present: the program was `check`, and `since` is the `asked` that it answers. Level 11.
+    public var credentialCheck: CredentialCheck?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -91,6 +96,7 @@ public struct HookResult: Message {
         try coder.string(4, "error", &error)
         try coder.bool(5, "refused", &refused)
         try coder.message(6, "fault", &recordedFault)
+        try coder.message(7, "credential_check", &credentialCheck)
         try coder.unknown(&unknown)
     }
 }

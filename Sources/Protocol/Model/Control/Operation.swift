@@ -285,12 +285,15 @@ extension Driver {
 }
 
 extension VersionChange {
-    fileprivate var level: UInt32? { along.isEmpty && !retire ? nil : FeatureLevel.sets }
+    fileprivate var level: UInt32? {
+        checks || retiresOld ? FeatureLevel.logins : along.isEmpty && !retire ? nil : FeatureLevel.sets
+    }
 }
 
 extension ServiceSpec {
     fileprivate var level: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
         if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
         if self.task.nodeLevel > 0 { return self.task.nodeLevel }
         if task.container?.unpinned == true { return FeatureLevel.returns }
@@ -305,6 +308,7 @@ extension ServiceSpec {
 extension PutPiece {
     fileprivate var level: UInt32? {
         switch piece {
+        case .secret(let put) where put.spec?.isGeneratedOnce == true: FeatureLevel.order
         case .secret(let put) where put.concernsRotation: FeatureLevel.drivers
         case .service(let put) where put.spec?.task?.container?.lookup ?? 0 > 0:
             max(FeatureLevel.returns, put.spec?.level ?? 0)

@@ -486,6 +486,8 @@ public struct ShownService: Message {
     public var consumers: UInt64 = 0
     /// The number of a grant's nodes.
     public var nodes: UInt64 = 0
+    /// Absent: no deploy is held back, or it is about to go on.
+    public var holdReason: HoldReason?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -500,6 +502,7 @@ public struct ShownService: Message {
         try coder.uint64(5, "next_run", &nextRun)
         try coder.uint64(6, "consumers", &consumers)
         try coder.uint64(7, "nodes", &nodes)
+        try coder.message(8, "hold_reason", &holdReason)
         try coder.unknown(&unknown)
     }
 }

@@ -100,6 +100,8 @@ public struct PlannedObject: Message {
     public var name = ""
     /// In words, such as `v3 → v4`.
     public var action = ""
+    /// What a deploy waits for before it reaches the object, such as `shop_db is healthy`.
+    public var after: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -110,6 +112,7 @@ public struct PlannedObject: Message {
         try coder.string(1, "kind", &kind)
         try coder.string(2, "name", &name)
         try coder.string(3, "action", &action)
+        try coder.strings(4, "after", &after)
         try coder.unknown(&unknown)
     }
 }

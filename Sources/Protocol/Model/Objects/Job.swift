@@ -14,6 +14,8 @@ public struct JobSpec: Message {
     public var skipsWhileRunning = false
     /// Set by the manager: the labels `swarm.cronjob.*` made the service a job, and decide its settings.
     public var isFromLabels = false
+    /// Its task is never replaced, and the managers remove the job some time after its end. Level 11.
+    public var isOneOff = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -26,6 +28,7 @@ public struct JobSpec: Message {
         try coder.string(3, "time_zone", &timeZone)
         try coder.bool(4, "skip_running", &skipsWhileRunning)
         try coder.bool(5, "from_labels", &isFromLabels)
+        try coder.bool(6, "is_one_off", &isOneOff)
         try coder.unknown(&unknown)
     }
 }

@@ -56,6 +56,8 @@ public struct NodeDescription: Message {
     public var recordedFaults: [Fault] = []
     /// Absent: its engine has not listed them since the daemon started.
     public var volumes: NodeVolumes?
+    /// Absent: its version does not say.
+    public var hooks: HookSupport?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -80,6 +82,7 @@ public struct NodeDescription: Message {
         try coder.uint32(15, "level", &level)
         try coder.messages(16, "faults", &recordedFaults)
         try coder.message(17, "volumes", &volumes)
+        try coder.message(18, "hooks", &hooks)
         try coder.unknown(&unknown)
     }
 }

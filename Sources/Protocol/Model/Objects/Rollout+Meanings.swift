@@ -127,6 +127,15 @@ extension HeldVersion {
     public func hasReached(_ level: DeliveryStage) -> Bool {
         stage != .failed && (stage.rawValue >= level.rawValue || atStart)
     }
+
+    /// Whether the task's program may still use an earlier version than the one in its file.
+    package var hasOpenedOther: Bool { opened != 0 && shown != 0 && opened != shown }
+
+    /// The version that the task's processes opened last, as far as its node knows: `v2`, `none` or `unknown`.
+    package var openedText: String {
+        if opened == 0 { return isWatched ? "none" : "unknown" }
+        return isWatched ? "v\(opened)" : "v\(opened), then unknown"
+    }
 }
 
 extension Rollout {

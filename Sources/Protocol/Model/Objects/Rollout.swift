@@ -97,6 +97,10 @@ public struct VersionChange: Message {
     public var rotate = false
     /// Set by the leader: the first time of the schedule that comes with the change. Level 9.
     public var nextRotation = Timestamp.zero
+    /// The leader tries the present credential as soon as it can. Level 11.
+    public var checks = false
+    /// Retires the old credentials now, whatever tasks have opened. Level 11.
+    public var retiresOld = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -115,6 +119,8 @@ public struct VersionChange: Message {
         try coder.bool(9, "retire", &retire)
         try coder.bool(10, "rotate", &rotate)
         try coder.uint64(11, "next_rotation", &nextRotation)
+        try coder.bool(12, "checks", &checks)
+        try coder.bool(13, "retires_old", &retiresOld)
         try coder.unknown(&unknown)
     }
 }

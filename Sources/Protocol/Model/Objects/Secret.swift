@@ -128,6 +128,10 @@ public struct Secret: Message {
     public var head = ""
     /// For a seed: the last version with which a driver or a hook has succeeded, which is never pruned. Level 11.
     public var workingSeedVersion: UInt64 = 0
+    /// The names in its options, present and past, that are services. Level 11.
+    public var boundServices: [BoundService] = []
+    /// Absent: no check has found anything wrong, and none was asked for. Level 11.
+    public var lastCheck: CredentialCheck?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -143,6 +147,8 @@ public struct Secret: Message {
         try coder.message(6, "rotation", &rotation)
         try coder.string(7, "head", &head)
         try coder.uint64(8, "working_seed_version", &workingSeedVersion)
+        try coder.messages(9, "bound_services", &boundServices)
+        try coder.message(10, "last_check", &lastCheck)
         try coder.unknown(&unknown)
     }
 }

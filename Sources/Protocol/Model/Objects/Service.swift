@@ -83,6 +83,8 @@ public struct ServiceSpec: Message {
     public var job: JobSpec?
     /// Its names answer with its tasks' addresses, and it has no virtual address. Level 7.
     public var usesDNSRoundRobin = false
+    /// They order a deploy, and are no part of the tasks. Level 11.
+    public var dependencies: [Dependency] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -99,6 +101,7 @@ public struct ServiceSpec: Message {
         try coder.message(9, "rollback", &rollback)
         try coder.message(10, "job", &job)
         try coder.bool(11, "dns_round_robin", &usesDNSRoundRobin)
+        try coder.messages(12, "dependencies", &dependencies)
         try coder.unknown(&unknown)
     }
 }
@@ -159,6 +162,8 @@ public struct Service: Message {
     public var isUnproven = false
     /// `previous_spec` never worked. Level 11.
     public var previousIsUnproven = false
+    /// Absent: no deploy is held back. Level 11.
+    public var hold: Hold?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -182,6 +187,7 @@ public struct Service: Message {
         try coder.uint32(14, "first_level", &firstLevel)
         try coder.bool(15, "is_unproven", &isUnproven)
         try coder.bool(16, "previous_is_unproven", &previousIsUnproven)
+        try coder.message(17, "hold", &hold)
         try coder.unknown(&unknown)
     }
 }

@@ -8,13 +8,28 @@ public enum StackLabel {
     public static let dockerNamespace = "com.docker.stack.namespace"
 }
 
-extension Secret {
-    private static let keptLabel = "conclave.kept"
+/// Why the removal of its stack leaves a secret; the value of a label.
+package enum KeptSecret: String {
+    /// A deploy has called it external, or `stack secure` has stored it.
+    case external
+    /// `x-generate` has made it.
+    case generated
 
+    package static let label = "conclave.kept"
+}
+
+extension SecretSpec {
+    /// Whether a stack generates the value when it has none, and never again.
+    package var isGeneratedOnce: Bool { labels[KeptSecret.label] == KeptSecret.generated.rawValue }
+}
+
+extension Secret {
     /// Why the removal of its stack leaves the secret; `nil`: it does not.
     package var reasonToKeep: String? {
-        spec?.labels[Self.keptLabel] == nil
-            ? nil : "the stack's last deploy called it external, and it may be the only copy"
+        guard spec?.labels[KeptSecret.label] != nil else { return nil }
+        return spec?.isGeneratedOnce == true
+            ? "it was generated once, and may open what a volume holds"
+            : "the stack's last deploy called it external, and it may be the only copy"
     }
 
     /// The request that lets a secret outlive the stack that has made it; `nil`: none is needed.
@@ -22,6 +37,8 @@ extension Secret {
     /// A deploy that gives the secret a value again replaces its labels, and so ends this.
     package func keepAsExternal(of stack: String) -> ReplaceSecret? {
         guard spec?.labels[StackLabel.namespace] == stack, reasonToKeep == nil else { return nil }
-        return ReplaceSecret { ($0.reference, $0.labelsAdded[Self.keptLabel]) = (id.description, "external") }
+        return ReplaceSecret {
+            ($0.reference, $0.labelsAdded[KeptSecret.label]) = (id.description, KeptSecret.external.rawValue)
+        }
     }
 }

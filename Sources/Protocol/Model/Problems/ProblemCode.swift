@@ -25,6 +25,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case serviceBelowReplicas = "service-below-replicas"
     case updatePaused = "update-paused"
     case jobFailed = "job-failed"
+    case deployHeld = "deploy-held"
     case volumePolicyUnset = "volume-policy-unset"
     case volumeLeftBehind = "volume-left-behind"
     case seedScheduled = "seed-scheduled"
@@ -41,6 +42,14 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case rotationFailed = "rotation-failed"
     case rotationOverdue = "rotation-overdue"
     case rotationRemark = "rotation-remark"
+    case credentialLost = "credential-lost"
+    case loginRefused = "login-refused"
+    case loginServerAway = "login-server-away"
+    case loginUnchecked = "login-unchecked"
+    case loginUnknown = "login-unknown"
+    case seedRefused = "seed-refused"
+    case setIncomplete = "set-incomplete"
+    case driverMissing = "driver-missing"
     case auditFull = "audit-full"
     case backupOutdated = "backup-outdated"
     case unlockKeyUnseen = "unlock-key-unseen"
@@ -50,13 +59,14 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         switch self {
         case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
-            .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired:
+            .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .updatePaused, .jobFailed, .grantNeedsUpgrade,
             .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
-            .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .unclassified:
+            .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
+            .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .unclassified:
             .warning
         }
     }

@@ -232,6 +232,12 @@ public struct HeldVersion: Message {
     public var isTemplate = false
     /// `error` in its parts. Beside a stage other than failed: why the node can't go on for now.
     public var recordedFault: Fault?
+    /// The version that the task's own processes are known to have opened last; 0: none.
+    public var opened: UInt64 = 0
+    /// When they first opened it, by the node's clock.
+    public var openedAt = Timestamp.zero
+    /// The node would know if they had opened `shown`.
+    public var isWatched = false
 
     @inlinable
     public init() {}
@@ -256,6 +262,9 @@ public struct HeldVersion: Message {
         try coder.uint64(16, "notified", &notified)
         try coder.bool(20, "is_template", &isTemplate)
         try coder.message(21, "fault", &recordedFault)
+        try coder.uint64(22, "opened", &opened)
+        try coder.uint64(23, "opened_at", &openedAt)
+        try coder.bool(24, "is_watched", &isWatched)
         coder.dropUnknown()
     }
 }

@@ -60,6 +60,8 @@ public struct ServiceEndpoint: Message {
     public var networks: [ServiceNames] = []
     /// Those that every node answers.
     public var ports: [PortConfig] = []
+    /// Only for a manager: its drivers must reach the service's tasks.
+    public var isReached = false
 
     @inlinable
     public init() {}
@@ -70,6 +72,7 @@ public struct ServiceEndpoint: Message {
         try coder.string(2, "name", &name)
         try coder.messages(3, "networks", &networks)
         try coder.messages(4, "ports", &ports)
+        try coder.bool(5, "is_reached", &isReached)
         coder.dropUnknown()
     }
 }

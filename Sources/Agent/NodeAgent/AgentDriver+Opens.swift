@@ -1,0 +1,83 @@
+import Model
+import Platform
+import Worker
+
+// MARK: - Which versions the tasks have opened
+
+extension AgentDriver: OpenEvents {
+    package func fileOpened(_ versions: [SourceVersion], in id: TaskID, by opener: Opener) -> Bool {
+        guard let held = agent.task(id), !versions.allSatisfy(held.files.hasOpened) else { return true }
+        // Until its program runs, nobody can enter a task.
+        var judge = judges[id] ?? OpenJudge()
+        let verdict = judge.judgeOpen(of: versions, by: held.phase == .running || opener == .visitor ? opener : .own)
+        judges[id] = judge.isIdle ? nil : judge
+        switch verdict {
+        case .ignored: return false
+        case .counts:
+            stepAgent(.runner(id, .opened(versions)))
+            return true
+        case .countsWithoutStrangers:
+            countUnlessEntered(versions, in: id)
+            return false
+        }
+    }
+
+    package func opensMissed(in task: TaskID?) {
+        for id in task.map({ [$0] }) ?? agent.liveTasks { stepAgent(.runner(id, .opensMissed(isLasting: task != nil))) }
+    }
+
+    private func countUnlessEntered(_ versions: [SourceVersion], in id: TaskID) {
+        let isAsking = unjudged[id] != nil
+        for version in versions { unjudged[id, default: []][version.source] = version }
+        guard !isAsking else { return }
+        runner(of: id).findStrangers(in: id) { [weak self] hasStrangers in
+            guard let self, let opened = unjudged.removeValue(forKey: id), !hasStrangers else { return }
+            stepAgent(.runner(id, .opened(opened)))
+        }
+    }
+
+    /// Runs a program in a task, and keeps what it opens apart from what the task does.
+    func visitTask(_ id: TaskID, _ launch: ExecLaunch, as visit: OpenJudge.Visit, events: @escaping (ExecEvent) -> Void)
+        -> any Execution
+    {
+        guard let opens = taskFiles.opens else { return runner(of: id).exec(id, launch, events: events) }
+        opens.takeOpens()
+        judges[id, default: OpenJudge()].beginVisit(visit)
+        return runner(of: id).exec(id, launch) { [weak self] event in
+            switch event {
+            case .ended(let code): self?.endVisit(visit, in: id, hasPassed: code == 0)
+            case .failed, .unreachable: self?.endVisit(visit, in: id, hasPassed: false)
+            case .started, .inputDrained, .output, .errorOutput: break
+            }
+            events(event)
+        }
+    }
+
+    private func endVisit(_ visit: OpenJudge.Visit, in id: TaskID, hasPassed: Bool) {
+        taskFiles.opens?.takeOpens()
+        guard var judge = judges[id] else { return }
+        let cleared = judge.endVisit(visit, hasPassed: hasPassed)
+        judges[id] = judge.isIdle ? nil : judge
+        if !cleared.isEmpty { stepAgent(.runner(id, .opened(cleared))) }
+    }
+
+    /// Watches the files of an earlier agent's task that it is not known to have opened.
+    func watchAdopted(_ task: StoredTask, _ shown: [HeldVersion], _ launch: TaskLaunch) {
+        guard let opens = taskFiles.opens, task.kind != .grant else { return }
+        var files: [FileTree: [(path: String, versions: [SourceVersion])]] = [:]
+        for reference in task.spec.files {
+            guard let line = shown[reference.source], line.opened != line.version, var target = reference.target,
+                !target.isVariable
+            else { continue }
+            if target.name.isEmpty { target.name = reference.name }
+            for place in target.locations(in: line.configID == .none ? .secrets : .configs) {
+                guard let folder = place.tree == .secrets ? launch.secretsDirectory : launch.configsDirectory else {
+                    continue
+                }
+                files[place.tree, default: []].append(
+                    ("\(folder)/..data/\(place.path)", [SourceVersion(line.source, line.version)]))
+            }
+        }
+        for tree in FileTree.allCases { opens.watchFiles(files[tree] ?? [], of: task.id, in: tree) }
+    }
+}

@@ -1,0 +1,32 @@
+import Model
+
+/// Which version of each file a task's own processes have opened last, and where the node may have missed an open.
+struct OpenedVersions: Sendable {
+    private(set) var last: [Source: (version: UInt64, at: Timestamp)] = [:]
+    /// The version of each file that has been watched since it was shown.
+    private var watched: [Source: UInt64] = [:]
+    /// Whether the next file that is shown may have no watch.
+    private var isBlind = false
+
+    func stamp(_ line: inout HeldVersion, showing version: UInt64) {
+        (line.opened, line.openedAt) = last[line.source] ?? (0, .zero)
+        line.isWatched = version != 0 && (line.opened == version || watched[line.source] == version)
+    }
+
+    /// Takes over an earlier agent's line. What was opened while no agent ran is not known.
+    mutating func recall(_ line: HeldVersion) {
+        if line.opened != 0 { last[line.source] = (line.opened, line.openedAt) }
+    }
+
+    mutating func noteShown(_ version: SourceVersion) { if !isBlind { watched[version.source] = version.version } }
+
+    mutating func noteOpen(of version: SourceVersion, at time: Timestamp) {
+        last[version.source] = (version.version, time)
+    }
+
+    /// - Parameter isLasting: the task's files can't be watched at all.
+    mutating func noteMissedOpens(isLasting: Bool) {
+        watched = [:]
+        isBlind = isBlind || isLasting
+    }
+}

@@ -1,0 +1,93 @@
+import Model
+import Text
+import Wire
+
+/// Reads `depends_on`. Only two conditions of its long form order a deploy: Swarm refuses that form, so no file of Swarm
+/// changes its meaning.
+struct DependencyReader {
+    private struct Wish {
+        var service: String
+        var dependency: Dependency
+        var mark: Mark
+        /// The key's path in the file.
+        var path: String
+    }
+
+    private var wishes: [Wish] = []
+
+    mutating func readKey(of service: String, _ section: inout Section, stack: String) {
+        guard let node = section.node("depends_on"), !node.asksNothing else { return }
+        let advice =
+            "tasks start in any order; to wait for another, write condition: service_healthy or service_completed_successfully"
+        guard case .mapping = node.content else { return section.noteIgnoredKeys(["depends_on": advice]) }
+        for (name, mark, given) in section.sections("depends_on") {
+            var inner = given
+            let conditions: KeyValuePairs<String, Bool?> = [
+                "service_started": nil, "service_healthy": false, "service_completed_successfully": true,
+            ]
+            let awaitsCompletion = inner.choice("condition", conditions) ?? nil
+            inner.noteIgnoredKeys(["restart": "a service is not restarted for another"])
+            let isRequired = inner.boolean("required") ?? true
+            inner.reportUnknownKeys()
+            guard let awaitsCompletion else {
+                section.noteIgnoredKeys(["depends_on": advice])
+                continue
+            }
+            guard isRequired else {
+                inner.report.warning(mark, "\(inner.path) is ignored, since it is not required")
+                continue
+            }
+            let dependency = Dependency { ($0.service, $0.awaitsCompletion) = ("\(stack)_\(name)", awaitsCompletion) }
+            wishes.append(Wish(service: service, dependency: dependency, mark: mark, path: inner.path))
+        }
+    }
+
+    /// Gives the services their dependencies, except those that could never be met.
+    func link(_ services: inout [ServiceSpec], _ report: Report) {
+        guard !wishes.isEmpty else { return }
+        let places = Dictionary(zip(services.map(\.name), services.indices)) { first, _ in first }
+        for wish in wishes {
+            guard let own = places[wish.service] else { continue }
+            guard let other = places[wish.dependency.service] else {
+                report.warning(wish.mark, "\(wish.path) is ignored: the stack has no such service")
+                continue
+            }
+            // Compose never restarts a service unless it is told to, so its migrations need not say so.
+            if wish.dependency.awaitsCompletion, services[other].job == nil, services[other].task?.restart == nil {
+                services[other].task?.restart = RestartPolicy { $0.condition = .none }
+            }
+            let isCycle = Self.leads(from: other, to: own, services, places)
+            if let why = isCycle
+                ? "the services would wait for each other" : Self.obstacle(to: wish.dependency, services[other])
+            {
+                report.warning(wish.mark, "\(wish.path) is ignored: \(why)")
+            } else {
+                services[own].dependencies.append(wish.dependency)
+            }
+        }
+    }
+
+    private static func obstacle(to dependency: Dependency, _ other: ServiceSpec) -> String? {
+        if other.job?.schedule.isEmpty == false { return "that job runs only by its schedule" }
+        if other.replicated?.replicas == 0 { return "that service has no replicas" }
+        guard !dependency.awaitsCompletion else {
+            let ends =
+                other.job != nil || [.none, .onFailure].contains((other.task?.restart ?? RestartPolicy()).condition)
+            return ends ? nil : "that service is restarted when it ends; give it restart: \"no\""
+        }
+        if other.job != nil { return "a job ends, and so is never healthy; write service_completed_successfully" }
+        // An image may bring its own check.
+        let test = other.task?.program?.health?.test.first
+        return test == "NONE" || test == nil && other.task?.container == nil ? "that service has no health check" : nil
+    }
+
+    private static func leads(from start: Int, to goal: Int, _ services: [ServiceSpec], _ places: [String: Int]) -> Bool
+    {
+        var (ahead, seen) = ([start], Set([start]))
+        while let place = ahead.popLast() {
+            if place == goal { return true }
+            ahead += services[place].dependencies.compactMap { places[$0.service] }.filter { seen.insert($0).inserted }
+        }
+        return false
+    }
+}

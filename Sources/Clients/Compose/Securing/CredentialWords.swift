@@ -1,0 +1,163 @@
+/// Guesses which names stand for credentials, and which parts of a text are credentials. All places are offsets in UTF-8.
+enum CredentialWords {
+    /// A credential inside a text.
+    struct Part: Equatable {
+        var range: Range<Int>
+        /// Whether it is the password of a URL, and so may be encoded.
+        var isInURL = false
+    }
+
+    private static let credentials: Set = [
+        "password", "passwords", "passwd", "pass", "pw", "pwd", "passphrase", "secret", "secrets", "token", "apikey",
+        "salt", "credentials", "psk", "pepper", "requirepass", "masterauth",
+    ]
+    /// Words that mean a credential even at the end of another, as in `PGPASSWORD`.
+    private static let endings = [
+        "password", "passwd", "secret", "token", "apikey", "secretkey", "privatekey", "authkey",
+    ]
+    /// The words that make a following `key` public, or no credential at all.
+    private static let harmlessKeys: Set = [
+        "public", "pub", "publishable", "site", "partition", "routing", "sort", "primary", "cache", "index", "row",
+        "host", "ssh", "tls", "ssl",
+    ]
+    /// Words that, behind the credential's, make it a setting about one.
+    private static let settings: Set = [
+        "file", "path", "dir", "folder", "location", "id", "name", "user", "username", "length", "len", "size",
+        "enabled", "enable", "disabled", "required", "type", "algorithm", "algo", "url", "uri", "endpoint", "host",
+        "port", "ttl", "timeout", "lifetime", "expiry", "expiration", "expires", "expire", "age", "policy", "header",
+        "prefix", "mode", "method", "format", "provider", "backend", "rounds", "min", "max", "reset", "encryption",
+        "converter", "serializer", "deserializer", "issuer", "audience", "authentication", "auth", "login", "access",
+        "interval", "days", "minutes", "seconds", "source", "class",
+    ]
+    private static let switches: Set = [
+        "allow", "random", "use", "enable", "disable", "require", "no", "skip", "generate", "empty",
+    ]
+
+    static func isCredential(name: String) -> Bool {
+        let words = words(of: name)
+        guard words != ["pwd"], switches.isDisjoint(with: words) else { return false }
+        let place = words.indices.last { place in
+            let word = words[place]
+            if word == "key" {
+                return place > 0 && harmlessKeys.isDisjoint(with: words[..<place]) || words.contains("private")
+            }
+            if word == "cookie" { return words.contains("erlang") }
+            if word == "auth" { return words.starts(with: ["rediscli"]) }
+            return credentials.contains(word) || endings.contains(where: word.hasSuffix)
+        }
+        guard let place, words[place] != "pass" || !words.contains("proxy") || place + 1 < words.count else {
+            return false
+        }
+        return settings.isDisjoint(with: words[(place + 1)...])
+    }
+
+    /// Whether a value is no switch, no path and no reference to something else.
+    static func mayBeCredential(_ value: String) -> Bool {
+        let isPath = [
+            "/run/", "/etc/", "/var/", "/opt/", "/home/", "/usr/", "/data/", "/certs/", "/config/", "./", "file:",
+        ].contains(where: value.hasPrefix)
+        return !value.allSatisfy(\.isWhitespace) && !isPath && !value.contains("{{") && !value.hasPrefix("$(")
+            && !["true", "false", "yes", "no", "on", "off", "0", "1", "none", "null"].contains(value.lowercased())
+    }
+
+    /// The credentials in a variable: all of it, or parts.
+    static func parts(ofVariable name: String, _ value: String) -> [Part] {
+        let inner = parts(in: value)
+        guard isCredential(name: name), !inner.contains(where: \.isInURL) else { return inner }
+        return whole(value)
+    }
+
+    /// A template drops a value's last newline, so the newlines stay in the text.
+    static func whole(_ value: String) -> [Part] {
+        let count = value.utf8.count - value.utf8.reversed().prefix { $0 == 0x0a }.count
+        return mayBeCredential(value) ? [Part(range: 0..<count)] : []
+    }
+
+    /// The passwords of URLs, and the values behind `password=`, `--password` and their like, in order.
+    static func parts(in text: String) -> [Part] {
+        let bytes = Array(text.utf8)
+        var found: [Part] = []
+        var place = 0
+        while place < bytes.count {
+            guard let part = urlPassword(bytes, at: place) ?? assignedValue(bytes, at: place) else {
+                place += max(1, bytes[place...].prefix(while: isNameByte).count)
+                continue
+            }
+            let value = String(decoding: bytes[part.range], as: UTF8.self)
+            // A shell's variable stands for a credential that is elsewhere.
+            if mayBeCredential(value), !value.hasPrefix("$"), !value.hasPrefix("`") { found.append(part) }
+            place = part.range.upperBound
+        }
+        return found
+    }
+
+    private static func urlPassword(_ bytes: [UInt8], at place: Int) -> Part? {
+        guard bytes[place...].starts(with: "://".utf8) else { return nil }
+        let authority = bytes[(place + 3)...].prefix { !"/?# \t\n\"'".utf8.contains($0) }
+        guard let end = authority.lastIndex(of: UInt8(ascii: "@")),
+            let colon = authority[..<end].firstIndex(of: UInt8(ascii: ":")), colon + 1 < end
+        else { return nil }
+        return Part(range: colon + 1..<end, isInURL: true)
+    }
+
+    private static func assignedValue(_ bytes: [UInt8], at place: Int) -> Part? {
+        let name = bytes[place...].prefix(while: isNameByte)
+        guard !name.isEmpty, name.count < 100, name.endIndex + 1 < bytes.count else { return nil }
+        let isOption =
+            name.starts(with: "--".utf8) && bytes[name.endIndex] == 0x20
+            && bytes[name.endIndex + 1] != UInt8(ascii: "-")
+        guard isOption || bytes[name.endIndex] == UInt8(ascii: "="),
+            isCredential(name: String(decoding: name, as: UTF8.self))
+        else { return nil }
+        let start = name.endIndex + 1
+        let isQuoted = "\"'".utf8.contains(bytes[start])
+        let value =
+            isQuoted
+            ? bytes[(start + 1)...].prefix { $0 != bytes[start] }
+            : bytes[start...].prefix { !" \t\n;&\"'".utf8.contains($0) }
+        return value.isEmpty ? nil : Part(range: value.startIndex..<value.endIndex)
+    }
+
+    private static func isNameByte(_ byte: UInt8) -> Bool { Section.isAlphanumeric(byte) || "_.-".utf8.contains(byte) }
+
+    /// In small letters; `dbPassword2` has `db` and `password`.
+    private static func words(of name: String) -> [String] {
+        var words = [""]
+        var wasSmall = false
+        for character in name {
+            if !character.isLetter || wasSmall && character.isUppercase { words.append("") }
+            if character.isLetter { words[words.count - 1] += character.lowercased() }
+            wasSmall = character.isLowercase
+        }
+        return words.filter { !$0.isEmpty }
+    }
+}
+
+// MARK: - Passwords in URLs
+
+extension CredentialWords {
+    /// As the template function `url` encodes.
+    static func encoded(_ value: String) -> String {
+        value.utf8.map { byte in
+            Section.isAlphanumeric(byte) || "-._~".utf8.contains(byte)
+                ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+        }.joined()
+    }
+
+    /// The value of which `text` is exactly that encoding; `nil`: there is none.
+    static func decoded(_ text: String) -> String? {
+        var (bytes, rest) = ([UInt8](), Array(text.utf8)[...])
+        while let byte = rest.popFirst() {
+            guard byte == UInt8(ascii: "%") else {
+                bytes.append(byte)
+                continue
+            }
+            guard let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16), code >= 0x20 else {
+                return nil
+            }
+            bytes.append(code)
+            rest = rest.dropFirst(2)
+        }
+        return String(validating: bytes, as: UTF8.self).flatMap { encoded($0) == text ? $0 : nil }
+    }
+}

@@ -1,0 +1,237 @@
+import Model
+import Text
+import Wire
+
+/// The likely credentials that a stack's files give to tasks in plain text. Nothing here prints a value.
+package struct StackCredentials {
+    /// One value, with all the variables that have it.
+    package struct Credential {
+        /// Its secret's key in the new file.
+        package var key: String
+        package let value: String
+        /// Where the value is written, and the variables that it is known by.
+        package fileprivate(set) var places: [Mark] = []
+        package fileprivate(set) var names: [String] = []
+        fileprivate(set) var uses: [Use] = []
+
+        /// The keys of the services that get it.
+        package var services: [String] { Set(uses.map(\.service)).sorted() }
+    }
+
+    /// A credential in a variable of a service.
+    struct Use {
+        let service: String
+        let variable: String
+        let range: Range<Int>
+        let isEncoded: Bool
+    }
+
+    /// A likely credential that stays where it is.
+    package struct Leftover: Hashable {
+        package let mark: Mark
+        package let subject: String
+        package let reason: String
+    }
+
+    package private(set) var credentials: [Credential] = []
+    package private(set) var leftovers: [Leftover] = []
+    package let files: [StackReader.File]
+    package let definition: StackDefinition
+    /// Has read the files.
+    let reader: StackReader
+    /// The scalars of the files as they are written.
+    private(set) var scalars: [Mark: YAMLNode] = [:]
+    private var takenKeys: Set<String> = []
+
+    /// The longest text of a variable that is a template, with room for its actions.
+    private static let templateBytes = 3800
+
+    /// - Parameter also: variables that are credentials whatever their names say.
+    package init(_ files: [StackReader.File], _ unused: StackReader, also: Set<String> = []) throws(StackProblems) {
+        var reader = unused
+        let merged = try reader.merged(files)
+        definition = try reader.defineStack(merged, files)
+        (self.files, self.reader) = (files, reader)
+        for file in files {
+            (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, _ in scalars[node.mark] = node }
+        }
+        if case .mapping(let declared)? = merged["secrets"]?.content {
+            takenKeys = Set(declared.pairs.map { $0.key.lowercased() })
+        }
+        takenKeys.formUnion(
+            definition.services.flatMap { $0.task.files }.compactMap(\.target?.label).map { $0.lowercased() })
+        for spec in definition.services {
+            for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec), also: also) }
+        }
+        for place in credentials.indices { credentials[place].key = freeKey(like: credentials[place].key) }
+        examineOtherKeys(merged)
+        for (name, mark) in reader.dotEnvMarks.sorted(by: { $0.value.line < $1.value.line })
+        where !CredentialWords.parts(ofVariable: name, reader.context.variables[name] ?? "").isEmpty {
+            let isUsed = credentials.contains { $0.places.contains(mark) || $0.value == reader.context.variables[name] }
+            if !isUsed { leftovers.append(Leftover(mark: mark, subject: name, reason: "no variable of a task has it")) }
+        }
+    }
+
+    /// The names of the variables that seem to have credentials.
+    package static func plainVariables(of services: [ServiceSpec]) -> [String] {
+        let lines = services.flatMap { $0.task?.program?.environment ?? [] }
+        return Set(
+            lines.filter { !CredentialWords.parts(ofVariable: $0.variableName, $0.variableValue).isEmpty }.map(
+                \.variableName)
+        ).sorted()
+    }
+
+    func key(of service: ServiceSpec) -> String { String(service.name.dropFirst(reader.context.stack.count + 1)) }
+
+    /// A variable's scalar, and the bytes in it before the value: in a list, those of `NAME=`.
+    func writtenText(of line: String, at origin: VariableOrigin?) -> (text: WrittenText, prefix: Int) {
+        guard case .stackFile(let mark)? = origin, let written = scalars[mark]?.text else {
+            return (WrittenText("", becoming: line.variableValue, variables: [:]), 0)
+        }
+        let variables = reader.context.variables
+        var interpolation = Interpolation(variables)
+        let expanded = try? interpolation.expand(written, at: mark)
+        let isItem = expanded != line.variableValue && (expanded == line || expanded == line.variableName)
+        return (
+            WrittenText(written, becoming: isItem ? line : line.variableValue, variables: variables),
+            isItem ? line.variableName.utf8.count + 1 : 0
+        )
+    }
+
+    // MARK: - Variables
+
+    private mutating func examineVariable(_ line: String, of service: String, also: Set<String>) {
+        let (name, value) = (line.variableName, line.variableValue)
+        let origin = reader.origins[service]?[name]
+        let (text, prefix) = writtenText(of: line, at: origin)
+        let substitutions = text.substitutions.filter { $0.range.lowerBound >= prefix && !$0.range.isEmpty }
+            .map { (variable: $0.variable, range: $0.range.lowerBound - prefix..<$0.range.upperBound - prefix) }
+        var parts = also.contains(name) ? CredentialWords.whole(value) : CredentialWords.parts(ofVariable: name, value)
+        for (variable, range) in substitutions
+        where also.contains(variable) || CredentialWords.isCredential(name: variable) {
+            guard CredentialWords.mayBeCredential(value.text(in: range)), !value.text(in: range).hasSuffix("\n") else {
+                continue
+            }
+            // The file knows better than a guess where a password with an @ ends.
+            if parts.contains(where: { $0.range.clamped(to: range) == range }) { continue }
+            parts.removeAll { $0.range.overlaps(range) }
+            parts.append(CredentialWords.Part(range: range))
+        }
+        guard let origin, !parts.isEmpty else { return }
+        let kept = value.utf8.count - parts.map(\.range.count).reduce(0, +)
+        guard FileTarget.isVariableName(name), kept < Self.templateBytes else {
+            return leftovers.append(
+                Leftover(
+                    mark: origin.mark, subject: name, reason: "a variable with this name or length can't name a secret")
+            )
+        }
+        for part in parts {
+            let source = substitutions.first { $0.range.overlaps(part.range) }?.variable
+            let decoded = part.isInURL ? CredentialWords.decoded(value.text(in: part.range)) : nil
+            let use = Use(service: service, variable: name, range: part.range, isEncoded: decoded != nil)
+            // A name without a value takes that of the `.env`.
+            let isPassed = origin.isPassedOn(scalars, name)
+            let place = (source ?? (isPassed ? name : nil)).flatMap { reader.dotEnvMarks[$0] } ?? origin.mark
+            addUse(use, of: decoded ?? value.text(in: part.range), at: place, names: [source, name].compactMap(\.self))
+        }
+    }
+
+    private mutating func addUse(_ use: Use, of value: String, at mark: Mark, names: [String]) {
+        let place = credentials.firstIndex { $0.value.utf8.elementsEqual(value.utf8) } ?? credentials.count
+        if place == credentials.count { credentials.append(Credential(key: "", value: value)) }
+        credentials[place].uses.append(use)
+        if !credentials[place].places.contains(mark) { credentials[place].places.append(mark) }
+        for name in names where !credentials[place].names.contains(name) { credentials[place].names.append(name) }
+        let all = credentials[place].names
+        let stem = all[0].lowercased().split(separator: "_").filter { !["url", "uri", "dsn"].contains($0) }
+        credentials[place].key =
+            all.first(where: CredentialWords.isCredential)?.lowercased() ?? (stem + ["password"]).joined(separator: "_")
+    }
+
+    /// A key that the file does not have, and that leaves the secret a valid name.
+    package mutating func freeKey(like wish: String) -> String {
+        let room = max(4, StoreLimits.nameBytes - reader.context.stack.utf8.count - 5)
+        let stem = String(
+            decoding: wish.utf8.filter { Section.isAlphanumeric($0) || $0 == UInt8(ascii: "_") }.prefix(room),
+            as: UTF8.self
+        ).split(separator: "_").joined(separator: "_")
+        var (key, number) = (stem, 1)
+        while !takenKeys.insert(key).inserted {
+            number += 1
+            key = "\(stem)_\(number)"
+        }
+        return key
+    }
+
+    // MARK: - Everything else
+
+    /// Finds the credentials in commands, checks, labels and options, which are no templates.
+    private mutating func examineOtherKeys(_ merged: YAMLNode) {
+        var previous = (path: [String](), text: "")
+        merged.forEachScalar { node, path in
+            let text = node.text ?? ""
+            defer { previous = (path, text) }
+            guard let top = path.first, !top.hasPrefix("x-"), top != "secrets", path.count > 2,
+                !["environment", "build", "secrets"].contains(path[2])
+            else { return }
+            let written = WrittenText(
+                scalars[node.mark]?.text ?? "", becoming: text, variables: reader.context.variables)
+            let isOption = previous.path == path && previous.text.hasPrefix("--") && !previous.text.contains("=")
+            let isNamed =
+                path.count > 3 && CredentialWords.isCredential(name: path[path.count - 1])
+                && CredentialWords.mayBeCredential(text)
+            let hasVariable = written.substitutions.contains {
+                CredentialWords.isCredential(name: $0.variable)
+                    && CredentialWords.mayBeCredential(text.text(in: $0.range))
+            }
+            guard
+                isNamed || hasVariable
+                    || !CredentialWords.parts(in: isOption ? "\(previous.text) \(text)" : text).isEmpty
+            else { return }
+            let isCommand = ["command", "entrypoint", "healthcheck"].contains(path[2])
+            let reason =
+                isCommand
+                ? "a command can't name a secret; give the service one with x-env, and write sh -c 'exec PROGRAM \"$$NAME\"'"
+                : top == "configs"
+                    ? "make the config a template: template_driver: golang, and {{secret \"NAME\"}}"
+                    : "only variables and files can come from secrets"
+            let leftover = Leftover(mark: node.mark, subject: path.prefix(3).joined(separator: "."), reason: reason)
+            if !leftovers.contains(where: { $0.subject == leftover.subject }) { leftovers.append(leftover) }
+        }
+    }
+}
+
+extension VariableOrigin {
+    var mark: Mark {
+        switch self {
+        case .stackFile(let mark), .envFile(let mark): mark
+        }
+    }
+
+    /// Whether the stack file has only the variable's name.
+    fileprivate func isPassedOn(_ scalars: [Mark: YAMLNode], _ name: String) -> Bool {
+        guard case .stackFile(let mark) = self, case .scalar(let scalar)? = scalars[mark]?.content else { return false }
+        return scalar.isNull || scalar.text == name
+    }
+}
+
+extension YAMLNode {
+    /// - Parameter body: gets the keys that lead to each scalar; an item has the path of its list.
+    func forEachScalar(below path: [String] = [], _ body: (YAMLNode, [String]) -> Void) {
+        switch content {
+        case .scalar: body(self, path)
+        case .sequence(let items): for item in items { item.forEachScalar(below: path, body) }
+        case .mapping(let mapping):
+            for pair in mapping.pairs { pair.value.forEachScalar(below: path + [pair.key], body) }
+        }
+    }
+}
+
+extension String {
+    /// The value in `NAME=value`.
+    var variableValue: String { String(decoding: utf8.dropFirst(variableName.utf8.count + 1), as: UTF8.self) }
+
+    func text(in range: Range<Int>) -> String {
+        String(decoding: utf8.dropFirst(range.lowerBound).prefix(range.count), as: UTF8.self)
+    }
+}

@@ -1,0 +1,88 @@
+/// A scalar as it is written, in the pieces that become its value: plain text, and substitutions such as `${PASSWORD}`.
+struct WrittenText {
+    private struct Piece {
+        var written: String
+        /// The piece's place in the value, in UTF-8.
+        var range: Range<Int>
+        /// The variable that a substitution begins with.
+        var variable: String?
+    }
+
+    private let value: [UInt8]
+    private var pieces: [Piece] = []
+
+    /// - Parameter value: what `written` becomes. If it does not, as for a name without a value, it is taken as plain text.
+    init(_ written: String, becoming value: String, variables: [String: String]) {
+        self.value = Array(value.utf8)
+        var interpolation = Interpolation(variables)
+        var whole: [UInt8] = []
+        for text in Self.split(written) {
+            let expanded = (try? interpolation.expand(text, at: Mark("", line: 1, column: 1))) ?? text
+            let name =
+                text.hasPrefix("$")
+                ? String(text.dropFirst().drop { $0 == "{" }.prefix { $0.isLetter || $0.isNumber || $0 == "_" }) : ""
+            pieces.append(
+                Piece(
+                    written: text, range: whole.count..<whole.count + expanded.utf8.count,
+                    variable: name.isEmpty ? nil : name))
+            whole += expanded.utf8
+        }
+        if whole != self.value { pieces = [Piece(written: Interpolation.escape(value), range: self.value.indices)] }
+    }
+
+    /// The substitutions, each with its variable and its place in the value.
+    var substitutions: [(variable: String, range: Range<Int>)] {
+        pieces.compactMap { piece in piece.variable.map { ($0, piece.range) } }
+    }
+
+    /// The written form with other text in places of the value. A substitution stays unless it touches one of them.
+    ///
+    /// - Parameter replacements: in order, and apart.
+    func replacing(_ replacements: [(range: Range<Int>, text: String)]) -> String {
+        var result = ""
+        for piece in pieces {
+            let touching = replacements.filter { $0.range.overlaps(piece.range) }
+            guard !touching.isEmpty else {
+                if !replacements.contains(where: {
+                    $0.range.lowerBound < piece.range.lowerBound && piece.range.upperBound < $0.range.upperBound
+                }) {
+                    result += piece.written
+                }
+                continue
+            }
+            var place = piece.range.lowerBound
+            for (range, text) in touching {
+                if range.lowerBound >= place { result += plain(place..<range.lowerBound) + text }
+                place = min(range.upperBound, piece.range.upperBound)
+            }
+            result += plain(place..<piece.range.upperBound)
+        }
+        return result
+    }
+
+    private func plain(_ range: Range<Int>) -> String {
+        Interpolation.escape(String(decoding: value[range], as: UTF8.self))
+    }
+
+    private static func split(_ text: String) -> [String] {
+        var (pieces, rest) = ([String](), Array(text.utf8)[...])
+        while !rest.isEmpty {
+            var count = max(1, rest.prefix { $0 != UInt8(ascii: "$") }.count)
+            if rest.starts(with: "$$".utf8) {
+                count = 2
+            } else if rest.starts(with: "${".utf8) {
+                var depth = 0
+                count +=
+                    rest.dropFirst().prefix { byte in
+                        depth += byte == UInt8(ascii: "{") ? 1 : byte == UInt8(ascii: "}") ? -1 : 0
+                        return depth > 0
+                    }.count + 1
+            } else if rest.first == UInt8(ascii: "$") {
+                count += rest.dropFirst().prefix { Section.isAlphanumeric($0) || $0 == UInt8(ascii: "_") }.count
+            }
+            pieces.append(String(decoding: rest.prefix(count), as: UTF8.self))
+            rest = rest.dropFirst(count)
+        }
+        return pieces
+    }
+}

@@ -1,0 +1,113 @@
+import CLinux
+import Glibc
+import Model
+import Platform
+
+/// An `OpenWatch` by fanotify, with a mark on each file until its open is known.
+package final class FanotifyWatch: OpenWatch {
+    private struct Inode: Hashable {
+        var device: UInt
+        var number: UInt
+
+        init(_ facts: stat) { (device, number) = (UInt(facts.st_dev), UInt(facts.st_ino)) }
+    }
+
+    package weak var events: (any OpenEvents)?
+    private let poll: Poll
+    private var files: [Inode: (task: TaskID, versions: [SourceVersion])] = [:]
+    /// The files of each tree's last two generations.
+    private var generations: [TaskID: [FileTree: [[Inode]]]] = [:]
+    private var isTaking = false
+
+    /// How many batches one turn takes; a program that opens a file without end must not hold the loop.
+    private static let batches = 8
+    private static let ancestors = 64
+
+    /// `nil`: the kernel has no fanotify, or does not let this process use it.
+    package init?(_ loop: Loop) {
+        guard let group = OwnedDescriptor(opened: cl_opens_create()), let poll = try? Poll(loop, group) else {
+            return nil
+        }
+        self.poll = poll
+        poll.ready = { [weak self] _, _ in self?.takeOpens() }
+        poll.setInterest(read: true, write: false)
+    }
+
+    package func watchFiles(_ watched: [(path: String, versions: [SourceVersion])], of task: TaskID, in tree: FileTree)
+    {
+        var added: [Inode] = []
+        for (path, versions) in watched {
+            var facts = stat()
+            guard unsafe lstat(path, &facts) == 0, unsafe cl_opens_watch(poll.descriptor, path) == 0 else {
+                events?.opensMissed(in: task)
+                continue
+            }
+            files[Inode(facts)] = (task, versions)
+            added.append(Inode(facts))
+        }
+        let known = generations[task]?[tree] ?? []
+        guard !added.isEmpty || !known.isEmpty else { return }
+        for inode in known.dropLast().joined() where !added.contains(inode) { files[inode] = nil }
+        generations[task, default: [:]][tree] = known.suffix(1) + [added]
+    }
+
+    package func forgetFiles(of task: TaskID) {
+        guard let trees = generations.removeValue(forKey: task) else { return }
+        for inode in trees.values.joined().joined() { files[inode] = nil }
+        // An event that waits keeps its file system busy.
+        takeOpens()
+    }
+
+    package func takeOpens() {
+        guard !isTaking else { return }
+        isTaking = true
+        defer { isTaking = false }
+        var batch = [cl_open](repeating: cl_open(), count: Int(CL_OPENS_BATCH))
+        for _ in 0..<Self.batches {
+            let count = unsafe cl_opens_take(poll.descriptor, &batch)
+            guard count > 0 else {
+                // Without a free descriptor, the kernel drops the event.
+                if count != -EAGAIN, count != -EINTR { events?.opensMissed(in: nil) }
+                return
+            }
+            // The processes first: they may end at any moment.
+            let opens = batch.prefix(Int(count)).map {
+                ($0.file, $0.file < 0 || $0.pid == getpid() ? nil : Self.findOpener($0.pid))
+            }
+            for (file, opener) in opens { report(file, by: opener) }
+        }
+    }
+
+    private func report(_ file: Int32, by opener: Opener?) {
+        guard file >= 0 else { return events?.opensMissed(in: nil) ?? () }
+        defer { close(file) }
+        var facts = stat()
+        guard let opener, unsafe fstat(file, &facts) == 0 else { return }
+        if let (task, versions) = files[Inode(facts)], events?.fileOpened(versions, in: task, by: opener) == false {
+            return
+        }
+        cl_opens_unwatch(poll.descriptor, file)
+    }
+
+    /// A task has a PID namespace of its own. Its own processes descend from process 1 there, whereas a program that an
+    /// engine or the helper puts in has its parent outside.
+    private static func findOpener(_ pid: Int32) -> Opener {
+        // A process outside this daemon's PID namespace has no number here.
+        guard pid > 0 else { return .visitor }
+        var next = pid
+        for _ in 0..<ancestors {
+            let lines = readSmall("/proc/\(next)/status").utf8.split(separator: UInt8(ascii: "\n"))
+            func numbers(_ name: String) -> [Int32] {
+                let line = lines.first { $0.starts(with: name.utf8) }?.dropFirst(name.utf8.count)
+                return line?.split(separator: UInt8(ascii: "\t")).compactMap { Int32(Substring($0)) } ?? []
+            }
+            let own = numbers("NSpid:")
+            guard let parent = numbers("PPid:").first, let innermost = own.last, innermost != 0 else { return .gone }
+            guard own.count > 1 else { return .visitor }
+            guard innermost != 1 else { return .own }
+            guard parent != 0 else { return .gone }
+            next = parent
+        }
+        return .gone
+    }
+}

@@ -1,0 +1,51 @@
+import Bytes
+import Logging
+import Model
+import Planning
+import Platform
+import Store
+import Wire
+
+// MARK: - Credentials that are tried again
+
+extension Leadership {
+    /// Commits what a check has found, unless the store says so already: most checks leave no trace in the log.
+    func commitCheck(of run: HookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
+        let values = (launch?.files.map(\.content) ?? []) + [launch?.value].compactMap(\.self)
+        let output = CheckOutput(
+            of: run.secret, failure: end.failure?.prefixed("on \(manager.identity.name): "), end.code, end.files,
+            hiding: values,
+            stores: [first, manager.store])
+        commitCheck(output.check, of: run, output.ending)
+    }
+
+    /// Ends the check of a secret whose driver or hook has no such program. Only a user who has asked is told.
+    func skipCheck(_ run: HookRun) {
+        environment.time.atEndOfTurn { [weak self] in
+            guard let self, !isStopped else { return }
+            guard run.secret.lastCheck != nil else { return stepHooks(.ended(run.call, .succeeded)) }
+            let check = CredentialCheck {
+                $0.version = run.call.version
+                if run.call.since != .zero {
+                    ($0.outcome, $0.fault) = (.failed, "\(run.program.name) has no program check")
+                }
+            }
+            commitCheck(check, of: run, .succeeded)
+        }
+    }
+
+    private func commitCheck(_ check: CredentialCheck, of run: HookRun, _ ending: HookPacer.Ending) {
+        let (call, store) = (run.call, manager.store)
+        guard let secret = store.secret(call.secret), store.rotationRules.isNews(check, of: secret) else {
+            return stepHooks(.ended(call, ending))
+        }
+        if check.outcome != .unspecified {
+            manager.logger.warning(
+                "a credential has failed its check", ["secret": secret.name, "outcome": check.outcome.word])
+        }
+        let result = HookResult {
+            ($0.secretID, $0.version, $0.since, $0.credentialCheck) = (call.secret, call.version, call.since, check)
+        }
+        proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, ending)) }
+    }
+}

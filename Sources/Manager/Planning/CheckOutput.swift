@@ -1,0 +1,50 @@
+import Bytes
+import DriverContract
+import Model
+import Store
+
+/// What a driver's or a hook's `check` has found. `Manual.docc/Users/Secrets/WriteSource.md` has the contract.
+package struct CheckOutput {
+    /// The files to collect from the run's folder; the first is standard output.
+    package static let paths = ["output/value", "output/handles", "output/warning", "output/refresh", "output/renew"]
+    private static let maxStrangers = 20
+
+    package private(set) var check = CredentialCheck()
+    package private(set) var ending = HookPacer.Ending.succeeded
+
+    /// - Parameters:
+    ///   - secret: as it was at the run's start.
+    ///   - stores: at the run's start and at its end. A credential may have been made or retired in between.
+    ///   - values: hidden in what the program says.
+    package init(
+        of secret: Secret, failure: Fault?, _ code: DriverExit?, _ files: DriverOutput.Files,
+        hiding values: [SecretBox],
+        stores: [ReplicatedStore]
+    ) {
+        (check.version, check.fault) = (secret.completed, failure)
+        switch code {
+        case _ where failure == nil: break
+        case .refused: (check.outcome, ending) = (.refused, .failed)
+        case .gone: (check.outcome, ending) = (.gone, .failed)
+        case .seedRefused: (check.outcome, ending) = (.seedRefused, .refused)
+        case .away: (check.outcome, ending) = (.away, .failed)
+        case .notYet, nil: (check.outcome, ending) = (.failed, .failed)
+        }
+        check.renews = files["output/renew"] != nil
+        check.warning = DriverOutput.remark(in: files, hiding: values)
+        if failure == nil, let seconds = (try? DriverOutput.line("refresh", files)).flatMap({ UInt32($0) }) {
+            ending = .rests(.seconds(seconds))
+        }
+        guard let list = files["output/handles"] else { return }
+        let own = Set(secret.versions.filter(\.isUnretired).compactMap(\.obtained?.handle))
+        var listed = Set(
+            unsafe list.borrow { unsafe String(decoding: $0, as: UTF8.self) }.split(separator: "\n").map(String.init)
+        ).subtracting(own)
+        for store in stores where !listed.isEmpty { listed.subtract(store.rotationRules.knownHandles) }
+        check.strangers = listed.sorted().prefix(Self.maxStrangers).map { handle in
+            var tail = OutputTail()
+            tail.appendOutput(Bytes(utf8: handle.prefix(bytes: StoreLimits.nameBytes)))
+            return tail.takeText(hiding: values)
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import Model
+import Store
+
+/// Decides when the leader tries each secret's credential again: every few minutes, and at once when the secret has a new
+/// version, when a task of its server was replaced, when a user asks, and when the leader is new, as after a restore.
+///
+/// Servers lock an account after some wrong logins in a row, however far apart those are. So a refused login is tried only
+/// once more by itself, and only on a new task of its server.
+struct CheckSchedule {
+    /// What a secret was like when it was last tried.
+    private struct Entry {
+        var version: UInt64 = 0
+        var asked = Index.zero
+        /// Its place in `queue`; `nil`: it is not to be tried by time.
+        var due: Moment?
+    }
+
+    static let interval = Duration.seconds(300)
+    /// While a server is away, so that its return is soon known.
+    private static let awayInterval = Duration.seconds(30)
+    private static let maxRefusals: UInt32 = 2
+
+    private var entries: [SecretID: Entry] = [:]
+    private var queue = OrderedMap<CompositeKey<Moment, SecretID>, Bool>()
+    private var seen: Index?
+    /// The running tasks of each service that drivers connect to.
+    private var servers: [String: [TaskID]] = [:]
+
+    /// The checks that are due, the most urgent first.
+    func dueChecks(in store: ReplicatedStore, at now: Moment, atMost count: Int) -> [HookCall] {
+        queue.lazy.prefix { $0.key.first <= now }.prefix(count).compactMap { pair in
+            store.secret(pair.key.second).map { HookCall(checking: $0) }
+        }
+    }
+
+    /// Follows the changes of secrets and of their servers' tasks.
+    mutating func noticeChanges(_ store: ReplicatedStore, observed: [TaskID: TaskStatus], at now: Moment) {
+        guard store.level >= FeatureLevel.logins else { return }
+        if let changes = seen.flatMap(store.changes(after:)) {
+            for change in changes {
+                switch change.object {
+                case .secret(let id): noticeSecret(id, store, at: now)
+                case .rollout(let id):
+                    for step in store.rollouts[id]?.steps ?? [] { noticeSecret(step.secretID, store, at: now) }
+                default: break
+                }
+            }
+        } else {
+            for id in Set(store.rotationRules.secretsWithPrograms).union(entries.keys).sorted() {
+                noticeSecret(id, store, at: now)
+            }
+        }
+        seen = store.index
+        noticeServers(store, observed, at: now)
+    }
+
+    private mutating func noticeSecret(_ id: SecretID, _ store: ReplicatedStore, at now: Moment) {
+        guard let row = store.sharedSecret(id), row.value.hasPrograms, store.rotationRules.hasValueToCheck(row.value)
+        else {
+            if entries[id] != nil { plan(id, at: nil) }
+            return entries[id] = nil
+        }
+        let (secret, known) = (row.value, entries[id])
+        let asked = secret.lastCheck?.asked ?? .zero
+        entries[id] = Entry(version: secret.completed, asked: asked, due: known?.due)
+        if asked != .zero, asked != known?.asked {
+            plan(id, at: .zero)
+        } else if known?.version != secret.completed {
+            plan(id, at: refusals(of: secret) == 0 ? now : nil)
+        }
+    }
+
+    private mutating func noticeServers(_ store: ReplicatedStore, _ observed: [TaskID: TaskStatus], at now: Moment) {
+        guard !store.boundServices.isEmpty || !servers.isEmpty else { return }
+        let known = exchange(&servers, with: [:])
+        for (name, secrets) in store.boundServices {
+            let running = store.taskIDs(ofServiceNamed: name).filter { observed[$0]?.state == .running }
+            servers[name] = running
+            guard running.contains(where: { known[name]?.contains($0) != true }) else { continue }
+            for secret in secrets.compactMap(store.secret) where refusals(of: secret) < Self.maxRefusals {
+                plan(secret.id, at: .zero)
+            }
+        }
+    }
+
+    /// The wrong logins that a repetition would add to.
+    private func refusals(of secret: Secret) -> UInt32 {
+        guard let check = secret.lastCheck,
+            check.version == secret.completed
+                || check.outcome == .seedRefused && secret.rotation?.last ?? .zero < check.since
+        else { return 0 }
+        return check.refusals
+    }
+
+    mutating func noteStart(of id: SecretID) { plan(id, at: nil) }
+
+    /// Plans the next check, unless one has become due meanwhile.
+    mutating func noteEnd(of id: SecretID, _ ending: HookPacer.Ending, _ store: ReplicatedStore, at now: Moment) {
+        guard entries[id]?.due == nil, let secret = store.secret(id) else { return }
+        switch ending {
+        case .postponed: plan(id, at: now + .seconds(1))
+        case _ where refusals(of: secret) > 0, .refused: break
+        case .rests(let pause): plan(id, at: now + max(pause, Self.interval))
+        case .failed where secret.lastCheck?.outcome == .away: plan(id, at: now + Self.awayInterval)
+        // The spread keeps the checks of a new leader from coming in one wave for ever.
+        case .succeeded, .failed: plan(id, at: now + (Self.interval - .milliseconds(id.low % 60_000)))
+        }
+    }
+
+    mutating func plan(_ id: SecretID, at due: Moment?) {
+        guard let entry = entries[id] else { return }
+        if let old = entry.due { queue[CompositeKey(old, id)] = nil }
+        if let due { queue[CompositeKey(due, id)] = true }
+        entries[id]?.due = due
+    }
+}

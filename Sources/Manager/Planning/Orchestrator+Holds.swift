@@ -1,0 +1,35 @@
+import Model
+import Store
+import Wire
+
+extension Orchestrator {
+    /// Plans a service whose deploy is held back: ends the hold, or keeps the old version running.
+    mutating func planHeldService(_ service: Service) -> Bool {
+        guard view.deployOrder.reason(toHold: service) != nil else {
+            plan.updates.append(
+                UpdateProgress {
+                    ($0.serviceID, $0.specRevision, $0.endsHold) = (
+                        service.id, service.meta?.specRevision ?? .zero, true
+                    )
+                })
+            return true
+        }
+        // A dependency counts as settled once a missing replica has been missing for long enough.
+        plan.wake(at: view.time.adding(milliseconds: PlanLimits.holdMilliseconds))
+        guard let running = service.whileHeld else { return true }
+        if running.kind == .service, service.kind == .service {
+            return UpdateSupervisor(running, view).map { planReplicas(of: running, $0) } ?? true
+        }
+        if running.spec?.job?.isScheduled == true, service.spec?.job?.isScheduled == true {
+            return JobSupervisor(running, view).map { planJob($0) } ?? true
+        }
+        // The last run of a job may finish, and no other begins.
+        return running.spec?.task.map { occupiedPositions(running, $0) != nil } ?? true
+    }
+}
+
+extension PlanView {
+    var deployOrder: DeployOrder {
+        DeployOrder(store, ProblemFinder.Observations(tasks: observed, begun: begun), at: time)
+    }
+}

@@ -1,0 +1,35 @@
+import Model
+import Wire
+
+extension Caveats {
+    func loginCaveats(_ service: Service) -> [String] {
+        let ids = (service.spec?.task).secretIDs
+        return ids.compactMap { store.secrets[$0] }.flatMap { secret -> [String] in
+            var lines: [String] = []
+            if let name = secret.changingUserName, let user = store.secret(named: name), !ids.contains(user.id) {
+                lines.append(
+                    "service \(service.name) has \(secret.name) without \(name), the user's name that may change with it"
+                )
+            }
+            if secret.head.isEmpty, secret[version: secret.completed]?.obtained?.isLease == true,
+                secret[version: secret.completed]?.expires != .zero,
+                store.isUntold(service.spec?.task, of: secret.source)
+            {
+                lines.append(
+                    "the lease of \(secret.name) ends by itself, and no on-change tells service \(service.name) of the next; "
+                        + "unless its program reads the file again, add on-change=restart")
+            }
+            return lines
+        }
+    }
+
+    /// Names the managers that could not run a secret's driver or hooks.
+    func programCaveat(_ secret: Secret, _ change: Change) -> String? {
+        guard secret.hasPrograms, secret.meta?.specRevision == change.index else { return nil }
+        let program = secret.hook.isEmpty ? secret.driverName : secret.hook
+        let lacking = store.allNodes.filter { $0.role == .manager && $0.lacksProgram(program) }
+        guard !lacking.isEmpty else { return nil }
+        return "\(Self.list(lacking.map(store.shownName))) can't run \(program), which every manager must; there: "
+            + Node.cure(forLackOf: program)
+    }
+}

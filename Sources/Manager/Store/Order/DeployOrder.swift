@@ -1,0 +1,153 @@
+import Model
+import Wire
+
+/// Finds what a deploy that is held back still waits for. Nothing is remembered, so every leader finds the same.
+package struct DeployOrder {
+    private let store: ReplicatedStore
+    private let observed: ProblemFinder.Observations
+    private let time: Timestamp
+
+    /// From so many failures in a row a program that is restarted without end counts as failed.
+    private static let failures: UInt32 = 3
+    /// Stack files have no cycles, but other clients may send them, and each link of a chain takes stack.
+    private static let longestChain = 64
+
+    /// The services on the way to the one that is being examined, and the reasons that are known.
+    private struct Walk {
+        var path: [ServiceID] = []
+        var known: [ServiceID: HoldReason?] = [:]
+    }
+
+    package init(_ store: ReplicatedStore, _ observed: ProblemFinder.Observations, at time: Timestamp) {
+        self.store = store
+        self.observed = observed
+        self.time = time
+    }
+
+    /// `nil`: the deploy may go on.
+    package func reason(toHold service: Service) -> HoldReason? {
+        var walk = Walk()
+        return reason(toHold: service, &walk)
+    }
+
+    private func reason(toHold service: Service, _ walk: inout Walk) -> HoldReason? {
+        guard service.hold != nil, holdsAnything(service) else { return nil }
+        if let known = walk.known[service.id] { return known }
+        guard !walk.path.contains(service.id), walk.path.count < Self.longestChain else {
+            return HoldReason("\(service.name) waits for itself, through other services", service.name, hasFailed: true)
+        }
+        walk.path.append(service.id)
+        let heads = (service.spec?.task).secretIDs.compactMap { store.secrets[$0] }.filter(\.isObtained)
+        let reasons =
+            (service.spec?.dependencies ?? []).compactMap { reason(toAwait: $0, &walk) }
+            + heads.compactMap { reason(toAwait: $0, for: service, &walk) }
+        walk.path.removeLast()
+        let found = reasons.first(where: \.hasFailed) ?? reasons.first
+        walk.known[service.id] = .some(found)
+        return found
+    }
+
+    /// `false`: the spec is the one that runs, as after a rollback, and no new file is on its way.
+    private func holdsAnything(_ service: Service) -> Bool {
+        service.replacesTasks(of: service.whileHeld)
+            || (service.hold?.sources ?? []).compactMap { store.versioned($0.source) }.contains { object in
+                store.activeRollout(of: object)?.state.isForward == true
+                    || (object as? Secret).map { store.head(of: $0).rotation?.owed ?? .zero != .zero } == true
+            }
+    }
+
+    // MARK: - Services
+
+    private func reason(toAwait dependency: Dependency, _ walk: inout Walk) -> HoldReason? {
+        guard let other = store.service(named: dependency.service) else {
+            return HoldReason("service \(dependency.service) does not exist", "", hasFailed: true)
+        }
+        let waiting = HoldReason(
+            "\(other.name) \(dependency.awaitsCompletion ? "has not completed" : "is not healthy") yet", other.name)
+        guard other.hold == nil else {
+            return reason(toHold: other, &walk).flatMap { $0.hasFailed ? $0 : nil } ?? waiting
+        }
+        let positions = currentPositions(of: other)
+        if let failure = failedUpdate(of: other) ?? failure(of: other, positions, mustEnd: dependency.awaitsCompletion)
+        {
+            return HoldReason(failure, other.name, hasFailed: true)
+        }
+        let wanted = other.spec?.replicated.map { Int(clamping: $0.replicas) }
+        if dependency.awaitsCompletion {
+            let done = positions.count { $0.last.state == .complete }
+            return done >= wanted ?? max(1, positions.count) ? nil : waiting
+        }
+        guard wanted != 0 else {
+            return HoldReason("service \(other.name) has no replicas", other.name, hasFailed: true)
+        }
+        // A replica that has long been missing does not stop the deploys of others.
+        let isSettled =
+            positions.allSatisfy { $0.serves || $0.lacksTask || $0.active == nil }
+            && other.updateStatus?.state != .updating
+            && !store.tasks(of: other.id).contains { $0.isActive && !isCurrent($0, of: other) }
+        return isSettled && positions.contains(where: \.serves) ? nil : waiting
+    }
+
+    /// An update that has paused, or that this deploy began and that has gone back by itself.
+    private func failedUpdate(of service: Service) -> Fault? {
+        guard let status = service.updateStatus else { return nil }
+        let hasGoneBack = [.rollbackStarted, .rollbackCompleted].contains(status.state) && service.previousSpec == nil
+        guard status.isPaused || hasGoneBack else { return nil }
+        return Fault(text: "the update of \(service.name) \(status.isPaused ? "is paused" : "was rolled back")")
+    }
+
+    private func failure(of service: Service, _ positions: [PositionHistory], mustEnd: Bool) -> Fault? {
+        guard mustEnd || !positions.contains(where: \.serves) else { return nil }
+        let failed = positions.first { position in
+            position.last.state != .complete
+                && (position.isGivenUp || position.last.failures >= Self.failures
+                    || position.lacksTask && position.fault != nil)
+        }
+        return failed.map { ($0.fault ?? Fault()).prefixed("\(service.name) has failed: ") }
+    }
+
+    /// Whether a task of a job's present spec has failed, and gets no successor.
+    func hasGivenUp(_ job: Service) -> Bool { currentPositions(of: job).contains(where: \.isGivenUp) }
+
+    private func currentPositions(of service: Service) -> [PositionHistory] {
+        PositionHistory.all(of: store.tasks(of: service.id).filter { isCurrent($0, of: service) }, observed, at: time)
+    }
+
+    private func isCurrent(_ task: StoredTask, of service: Service) -> Bool {
+        guard service.kind != .job else { return service.isOfLatestRun(task) }
+        return service.isRun(by: task, task.status(observed: observed.tasks[task.id]))
+    }
+
+    // MARK: - Values
+
+    private func reason(toAwait secret: Secret, for service: Service, _ walk: inout Walk) -> HoldReason? {
+        let head = store.head(of: secret)
+        if store.isServed(secret.source, by: service.name) {
+            // The server starts with the first value before that is prepared, or each would wait for the other.
+            guard secret.versions.isEmpty else { return nil }
+        } else {
+            let isDeployed = service.hold?.sources[secret.source] != nil
+            let isComing =
+                head.rotation?.asked ?? .zero != .zero || head.rotation?.fault != nil
+                || store.activeRollout(of: head)?.state == .preparing
+            guard !store.hasValidValue(secret) || isDeployed && isComing else { return nil }
+        }
+        if let fault = head.rotation?.fault, head.rotation?.asked == .zero,
+            store.activeRollout(of: head)?.state != .preparing
+        {
+            return HoldReason(fault.prefixed("secret \(head.name) got no value: "), "", hasFailed: true)
+        }
+        for server in head.boundServices(in: head.programOptions).compactMap(store.service(boundAs:))
+        where server.id != service.id {
+            if let reason = reason(toHold: server, &walk), reason.hasFailed { return reason }
+        }
+        return HoldReason("secret \(head.name) has no value yet", "")
+    }
+}
+
+extension HoldReason {
+    fileprivate init(_ fault: Fault, _ service: String, hasFailed: Bool = false) {
+        self.init()
+        (self.fault, self.service, self.hasFailed) = (fault, service, hasFailed)
+    }
+}

@@ -1,0 +1,99 @@
+import Model
+import Wire
+
+// MARK: - Old credentials
+
+extension ProblemFinder {
+    /// How long after a rollout's end a program may take to open its new file.
+    private static let readingMilliseconds: UInt64 = 5000
+
+    var credentialProblems: [Problem] {
+        let kept = store.releasableSources.compactMap(store.versioned).compactMap { keptVersions(of: $0) }
+        let lost = (observed.mayHaveTasksBehind ? lostCredentials : []).filter { found in
+            !kept.contains { $0.code == found.code && $0.object == found.object }
+        }
+        return store.dueHooks.compactMap(failedRetire) + kept + lost
+    }
+
+    private func failedRetire(_ call: HookCall) -> Problem? {
+        guard let secret = store.secrets[call.secret], var fault = secret[version: call.version]?.hook?.fault else {
+            return nil
+        }
+        fault.output = fault.output.asOneSentence
+        return Problem(
+            .retireFailed, ProblemObject(secret), since: lastChange(of: secret),
+            fault.prefixed("the retire hook of \(secret.name)@\(call.version) failed "),
+            try: "conclave secret history \(secret.name)")
+    }
+
+    /// A credential that stays valid for a task, or has ended although it was kept.
+    private func keptCredential(of object: some Versioned) -> Problem? {
+        let settled = lastChange(of: object).adding(milliseconds: Self.readingMilliseconds)
+        let opened = store.openedCredentials(of: object, ledger: observed.ledger).filter {
+            max(settled, object[version: $0]?.hook?.retireAfter ?? .zero) <= time
+        }
+        let reader =
+            opened.isEmpty || store.activeRollout(of: object) != nil
+            ? nil : store.oldReaders(of: object, ledger: observed.ledger).first { opened.contains($0.version) }
+        guard let (number, task) = reader.map({ ($0.version, $0.task) }) ?? store.keptCredentials(of: object).first
+        else { return nil }
+        let why =
+            reader == nil
+            ? "\(task.workload) is not told of changes and may still use it"
+            : "task \(task.name) has opened v\(number) last, and not v\(object.completed)"
+        let end = object[version: number]?.obtained?.expires.unlessZero
+        if let end, end <= time {
+            return Problem(
+                .credentialLost, ProblemObject(object), since: end,
+                "an old credential of \(object.name) ended on \(end.wholeSecondsText), and \(why)",
+                try: task.workload.restartAdvice)
+        }
+        let until = end.map { " only until \($0.wholeSecondsText), when it ends at its source" } ?? ""
+        return Problem(
+            .credentialKept, ProblemObject(object), since: lastChange(of: object),
+            "an old credential of \(object.name) stays valid\(until)\(end == nil ? ", since" : ";") \(why)",
+            try: task.workload.restartAdvice
+                + (reader == nil ? "" : "; or, to retire it all the same: conclave secret retire \(object.name)"))
+    }
+
+    /// The credentials that were retired although a running task had opened them last.
+    private var lostCredentials: [Problem] {
+        let sources = Set(observed.ledger.values.joined().filter(\.hasOpenedOther).map(\.secretID))
+        return sources.sorted().compactMap { store.secrets[$0] }.compactMap { secret in
+            guard secret.hasCredential(secret.completed) || secret.newest?.obtained?.sole == true,
+                lastChange(of: secret).adding(milliseconds: Self.readingMilliseconds) <= time
+            else { return nil }
+            let lost = store.oldReaders(of: secret, ledger: observed.ledger).first { reader in
+                secret[version: reader.version].map { $0.isGivenUp || $0.obtained?.revoked == true } ?? true
+            }
+            return lost.map {
+                Problem(
+                    .credentialLost, ProblemObject(secret), since: lastChange(of: secret),
+                    "task \($0.task.name) has opened v\($0.version) of \(secret.name) last, whose credential does not work any more",
+                    try: $0.task.workload.restartAdvice)
+            }
+        }
+    }
+
+    private func keptVersions(of object: some Versioned) -> Problem? {
+        if let kept = keptCredential(of: object) { return kept }
+        guard
+            let due = store.nextRelease(
+                of: object, sparing: store.openedCredentials(of: object, ledger: observed.ledger)),
+            due.adding(milliseconds: 60_000) < time,
+            max(lastChange(of: object), observed.begun).adding(milliseconds: PositionHistory.failureMilliseconds)
+                < time,
+            let task = store.taskBehind(on: object.source, observed: observed.tasks, ledger: observed.ledger)
+        else { return nil }
+        let (kept, since) = ("the old versions of \(object.name) are kept", max(due, lastChange(of: object)))
+        guard task.kind == .grant, let node = store.nodes[task.nodeID], node.status?.state == .down else {
+            return Problem(
+                .versionsKept, ProblemObject(object), since: since,
+                "\(kept) because task \(task.name) is behind, or has not reported",
+                try: "conclave \(object.source.kind) usage \(object.name)")
+        }
+        return Problem(
+            .versionsKept, ProblemObject(object), since: since, "\(kept) for \(task.workload) on a node that is down",
+            try: "if it is lost for good: conclave node rm \(store.shownName(node))")
+    }
+}

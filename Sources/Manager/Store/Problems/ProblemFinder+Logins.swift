@@ -1,0 +1,95 @@
+import DriverContract
+import Model
+import Wire
+
+// MARK: - Logins, and the programs that make them
+
+extension ProblemFinder {
+    /// How long a server may be away: one that restarts is back sooner.
+    private static let awayMilliseconds: UInt64 = 60_000
+
+    var loginProblems: [Problem] {
+        let indexes = store.indexes.secrets
+        return indexes.withCheck.compactMap { store.secrets[$0.key] }.flatMap(checkProblems)
+            + indexes.withUserName.compactMap { store.secrets[$0.key] }.flatMap(incompleteSets) + missingDrivers
+    }
+
+    private func checkProblems(of secret: Secret) -> [Problem] {
+        guard let check = secret.lastCheck, store.rotationRules.hasValueToCheck(secret) else { return [] }
+        let (object, again) = (ProblemObject(secret), "conclave secret check \(secret.name)")
+        var found: [Problem] = []
+        var fault = check.fault ?? Fault()
+        fault.output = fault.output.asOneSentence
+        func add(_ code: ProblemCode, _ words: String, try advice: String) {
+            found.append(Problem(code, object, since: check.since, fault.prefixed(words), try: advice))
+        }
+        switch check.outcome {
+        case _ where check.version != secret.completed, .unspecified: break
+        case .refused, .gone:
+            add(
+                .loginRefused, "the login of \(secret.name) does not work: ",
+                try: "conclave secret rotate \(secret.name); or mend it at the server, then \(again)")
+        case .seedRefused:
+            add(
+                .seedRefused, "the next rotation of \(secret.name) will fail: ",
+                try: "conclave secret update SEED; or mend it at the server, then \(again)")
+        case .away where time < check.since.adding(milliseconds: Self.awayMilliseconds): break
+        case .away:
+            add(.loginServerAway, "the server of \(secret.name) is away: ", try: "start the server, then \(again)")
+        default: add(.loginUnchecked, "the login of \(secret.name) can't be tried: ", try: again)
+        }
+        if !check.warning.isEmpty, secret.rotation?.remark == nil {
+            let remark = Fault(
+                text: "secret \(secret.name): its source has a warning", output: ProgramOutput(check.warning))
+            found.append(Problem(.rotationRemark, object, since: check.since, remark, try: again))
+        }
+        guard !check.strangers.isEmpty else { return found }
+        let kept = secret.versions.filter(\.isUnretired).compactMap(\.obtained?.handle)
+        let names = ProgramOutput("\(Caveats.list(check.strangers)); the cluster uses \(Caveats.list(kept))")
+        return found + [
+            Problem(
+                .loginUnknown, object, since: check.since,
+                Fault(
+                    text: "the server of \(secret.name) has logins that a driver has made and no secret stands for",
+                    output: names),
+                try: "remove them at the server, unless another cluster uses them; then \(again)")
+        ]
+    }
+
+    private func incompleteSets(of head: Secret) -> [Problem] {
+        store.servicesWithHalf(of: head).map { service in
+            let name = head.changingUserName ?? ""
+            return Problem(
+                .setIncomplete, ProblemObject(service), since: service.meta?.updated ?? .zero,
+                "\(service.workload) follows only one of \(head.name) and \(name), so a rotation gives it a password and a name that do not match",
+                try: "give it both, without a pin or with the same one")
+        }
+    }
+
+    /// One problem for each manager that could not run a driver or a hook if it led.
+    private var missingDrivers: [Problem] {
+        let programs = store.indexes.secrets.byProgram.keys.sorted()
+        guard !programs.isEmpty else { return [] }
+        return store.allNodes.filter { $0.role == .manager }.compactMap { node in
+            let missing = programs.filter { node.lacksProgram($0) }
+            guard !missing.isEmpty else { return nil }
+            let name = store.shownName(node)
+            return Problem(
+                .driverMissing, ProblemObject("node", name, id: node.id.description),
+                "manager \(name) can't run \(Caveats.list(missing)), so rotations would fail while it leads",
+                try: "on \(name): " + missing.map(Node.cure).joined(separator: "; "))
+        }
+    }
+}
+
+extension Node {
+    /// Whether the node says that it can't run a driver or a hook.
+    func lacksProgram(_ name: String) -> Bool {
+        description?.hooks.map { !$0.isPartial && !$0.names.contains(name) } ?? false
+    }
+
+    static func cure(forLackOf program: String) -> String {
+        ClientPackage.ofDrivers[program].map { "apt install \($0.name)" }
+            ?? "copy the folder \(program) into its --hook-dir"
+    }
+}

@@ -1,0 +1,73 @@
+import Model
+import Wire
+
+/// Where a service that a driver connects to is now.
+package struct ServerState: Equatable, Sendable {
+    /// How long a program may run before it answers: a database first makes its files, or replays its log.
+    private static let warmUpMilliseconds: UInt64 = 90_000
+
+    package let bound: BoundService
+    /// The tasks that run, with their addresses.
+    package private(set) var tasks: [(id: TaskID, address: String, isInNetwork: Bool)] = []
+    /// Why it can't be reached, and is not about to be; `nil` without any task: it is starting.
+    package private(set) var absence: String?
+    /// Whether a task may not answer yet.
+    package private(set) var isWarmingUp = false
+
+    package var isStarting: Bool { tasks.isEmpty && absence == nil }
+
+    package static func == (left: Self, right: Self) -> Bool {
+        left.bound == right.bound && left.tasks.map(\.id) == right.tasks.map(\.id)
+    }
+
+    /// - Parameter leader: the node on which the driver runs.
+    package init(
+        _ bound: BoundService, in store: ReplicatedStore, _ observed: ProblemFinder.Observations, leader: NodeID,
+        at time: Timestamp
+    ) {
+        self.bound = bound
+        guard let service = store.service(boundAs: bound) else {
+            absence = "service \(bound.service) does not exist"
+            return
+        }
+        let all = store.tasks(of: service.id)
+        for task in all where task.isActive && observed.tasks[task.id]?.state == .running {
+            if let address = task.addresses.first?.address {
+                tasks.append((task.id, "\(IPv4Address(address))", true))
+            } else if let address = Self.hostAddress(of: task, leader: leader, store) {
+                tasks.append((task.id, address, false))
+            } else {
+                absence =
+                    "service \(bound.service) has no address in a network of the cluster; give it one with --network"
+            }
+            let since = observed.tasks[task.id]?.since ?? .zero
+            if time < since.adding(milliseconds: Self.warmUpMilliseconds) { isWarmingUp = true }
+        }
+        guard tasks.isEmpty else {
+            absence = nil
+            return
+        }
+        guard absence == nil else { return }
+        if service.hold == nil, service.spec?.replicated?.replicas == 0 {
+            absence = "service \(bound.service) has no replicas"
+        } else if let lacking = PositionHistory.all(of: all, observed, at: time).first(where: \.lacksTask) {
+            absence = (lacking.fault ?? Fault()).prefixed("service \(bound.service) runs no task: ").text
+        } else if all.isEmpty, service.hold == nil,
+            (service.meta?.updated ?? time).adding(milliseconds: PositionHistory.failureMilliseconds) <= time
+        {
+            absence = "service \(bound.service) has no task"
+        }
+    }
+
+    /// The address of a task that is in its host's network.
+    private static func hostAddress(of task: StoredTask, leader: NodeID, _ store: ReplicatedStore) -> String? {
+        guard task.spec?.container == nil || task.spec?.networks.contains(where: { $0.network == "host" }) == true
+        else { return nil }
+        guard task.nodeID != leader else { return "127.0.0.1" }
+        let node = store.node(task.nodeID)
+        for text in [node?.address ?? "", node?.status?.address ?? ""] where IPAddress(endpoint: text) != nil {
+            if let host = SocketAddress(text, defaultPort: 1)?.host { return host }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,36 @@
+import Model
+import Wire
+
+// MARK: - Programs that have not opened the new version
+
+// An open is no proof of use, but a program that has not opened a file lacks its value. So what a task has opened only ever
+// keeps a credential longer, and one version at most.
+
+/// A running task, and the earlier version that it opened last.
+package struct OldReader {
+    package let task: StoredTask
+    package let version: UInt64
+}
+
+extension ReplicatedStore {
+    /// The tasks whose programs may still have another value than the completed one.
+    func oldReaders(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [OldReader] {
+        guard level >= FeatureLevel.logins, let present = object[version: object.completed] else { return [] }
+        return taskIDs(using: object.source).compactMap { id in
+            guard let line = ledger[id]?[object.source], line.hasOpenedOther, line.opened != present.number,
+                let task = tasks[id],
+                !isServed(object.source, by: task.serviceName),
+                // A user's name that stays the same need not be read again.
+                object[version: line.opened]?.hasSameContent(as: present) != true
+            else { return nil }
+            return OldReader(task: task, version: line.opened)
+        }
+    }
+
+    /// The versions whose credentials stay for their readers. One that a compromised node has held never waits.
+    package func openedCredentials(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [UInt64] {
+        let old = object.oldCredentials.filter { !$0.exposed }.map(\.number)
+        guard !old.isEmpty else { return [] }
+        return Set(oldReaders(of: object, ledger: ledger).map(\.version)).intersection(old).sorted()
+    }
+}

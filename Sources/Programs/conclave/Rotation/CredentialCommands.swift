@@ -1,0 +1,78 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// `conclave secret check` and `conclave secret retire`.
+enum CredentialCommands {
+    static let check: Verb = Verb(
+        "check", "Try a secret's present credential now",
+        discussion: """
+            Try a secret's present credential now, as the leader does every few minutes. After a refused login the leader \
+            stops trying by itself, so that it locks no account; this command tries once more.
+            """,
+        arguments: [Argument("SECRET", .several, offering: [.secrets])]
+    ) { session throws(Failure) in
+        session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            let secret = try change(reference, VersionChange { $0.checks = true }, session) {
+                $0.lastCheck?.asked ?? .zero == .zero
+            }
+            let check = secret.lastCheck ?? CredentialCheck()
+            guard check.outcome == .unspecified else {
+                throw RotationWatch.failure(
+                    "the check of \(secret.name) has failed: \(check.outcome.word)", saying: check.fault)
+            }
+            session.print(reference)
+            if !check.warning.isEmpty { session.printWarning("\(secret.name): \(check.warning)") }
+            if !check.strangers.isEmpty {
+                session.printWarning("no secret stands for the logins \(check.strangers.joined(separator: ", "))")
+            }
+        }
+    }
+
+    static let retire: Verb = Verb(
+        "retire", "Retire a secret's old credentials now",
+        discussion: """
+            Retire a secret's old credentials now, even if a running task has opened one of them last, or is not told of \
+            changes, and before any overlap has ended. A program that still uses one loses its login. The present \
+            credential stays, and so do pinned ones.
+            """,
+        arguments: [Argument("SECRET", .several, offering: [.secrets])]
+    ) { session throws(Failure) in
+        session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            let secret = try change(reference, VersionChange { $0.retiresOld = true }, session) { secret in
+                !secret.versions.contains { $0.credential == .retiring && $0.hook?.error.isEmpty == true }
+            }
+            let left = secret.versions.filter { $0.isUnretired && $0.number != secret.completed }
+            if let failed = left.first(where: { $0.credential == .retiring }) {
+                throw RotationWatch.failure(
+                    "\(secret.name)@\(failed.number) is not retired yet", saying: failed.hook?.fault)
+            }
+            session.print(reference)
+            for version in left {
+                session.printWarning(
+                    "\(secret.name)@\(version.number) stays, since a service or a task is pinned to it")
+            }
+        }
+    }
+
+    /// Asks for a change of a secret's set, and returns the set's head once that is done.
+    private static func change(
+        _ reference: String, _ change: VersionChange, _ session: Session, until isDone: (Secret) -> Bool
+    ) throws(Failure) -> Secret {
+        var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
+        let name = secret.head.isEmpty ? secret.id.description : secret.head
+        guard secret.isObtained || !secret.hook.isEmpty else {
+            throw Failure(.invalid, "secret \(secret.name) has no credential", why: "it has no driver and no hook")
+        }
+        _ = try session.askDaemon(.replaceSecret(ReplaceSecret { ($0.reference, $0.change) = (name, change) }))
+        try session.awaitCompletion(of: "the work on \(secret.name)") { (ask) throws(Failure) in
+            guard case .secrets(let list)? = try ask(.listSecrets(session.objectRequest(name))).result else {
+                throw .unexpected
+            }
+            secret = list.secrets.first?.secret ?? secret
+            return isDone(secret) ? nil : "its driver or hook has not ended"
+        }
+        return secret
+    }
+}

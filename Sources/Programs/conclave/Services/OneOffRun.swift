@@ -1,0 +1,169 @@
+import Bytes
+import Client
+import CommandLine
+import Compose
+import DockerJSON
+import Glibc
+import Linux
+import Model
+import Platform
+import Text
+import Wire
+
+/// `conclave service run`: a job of one task, made from a service's spec, and removed when it has ended.
+struct OneOffRun {
+    static let command: Verb = Verb(
+        "run", "Run a command once, with the image, networks and secrets of a service",
+        discussion: """
+            Run a command once, with the image, networks, secrets and volumes of a service.
+
+            The command takes the place of the service's; an image's entry point stays. Its task publishes no port, answers to \
+            none of the service's names, has no health check, and is never restarted. It keeps the values that it starts with. \
+            conclave shows its output, and exits with its exit code. Ctrl-C stops the task. \
+            It has no standard input; for a shell, use "conclave exec".
+            """,
+        examples: [Example("conclave service run shop_app ./manage.py migrate", "Run a migration by hand")],
+        flags: [
+            .list(
+                "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
+            .text("entrypoint", nil, "command", "Entry point in place of the image's"),
+            .text("user", "u", "string", "User to run the command as"),
+            .text("workdir", "w", "string", "Working directory"),
+        ],
+        arguments: [Argument("SERVICE", offering: [.services]), Argument("COMMAND"), Argument("ARG", .rest)]
+    ) { session throws(Failure) in
+        let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
+        var generator = SystemRandomNumberGenerator()
+        var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session.parsed)
+        try pinVersions(in: &spec, session)
+        for number in [SIGINT, SIGTERM, SIGHUP, SIGPIPE] { signal(number) { unsafe OneOffRun.interruption = $0 } }
+        // The warnings would be those of the service, which its own deploy has shown.
+        _ = try session.client().sendRequest(.putService(PutService { $0.spec = spec }))
+        defer { _ = try? session.askDaemon(.deleteService(.named(spec.name))) }
+        var run = OneOffRun(job: spec.name, session: session)
+        return try run.followTask()
+    }
+
+    /// The signal that has asked the command to end; 0: none.
+    private static nonisolated(unsafe) var interruption: Int32 = 0
+    /// How long a task may find no node, as while another leaves its room.
+    private static let pendingLimit = Duration.seconds(15)
+
+    private let job: String
+    private let session: Session
+    private var cursor: LogsCursor
+
+    private init(job: String, session: Session) {
+        (self.job, self.session) = (job, session)
+        cursor = LogsCursor(LogsStart { $0.reference = job })
+    }
+
+    // MARK: - The job
+
+    static func jobSpec(from service: Service, suffix: Substring, _ parsed: Parsed<Handler>) throws(Failure)
+        -> ServiceSpec
+    {
+        var task = service.spec?.task ?? TaskSpec()
+        var program = task.program ?? ProgramSpec()
+        let words = Array(parsed.arguments.dropFirst())
+        if let entry = parsed.text("entrypoint") { program.command = try ShellWords.split(entry, of: "entrypoint") }
+        if task.container == nil, !parsed.isGiven("entrypoint") { program.command = [] }
+        (program.command, program.arguments) =
+            task.container == nil && program.command.isEmpty
+            ? ([words[0]], Array(words.dropFirst())) : (program.command, words)
+        program.environment = ProgramInputs.merged(
+            program.environment, ProgramInputs.variables(parsed.list("env")), without: [])
+        program.user = parsed.text("user") ?? program.user
+        program.directory = parsed.text("workdir") ?? program.directory
+        program.health = task.container == nil ? nil : HealthCheck { $0.test = ["NONE"] }
+        (program.terminal, program.openInput) = (false, false)
+        // The job has a name of its own, and its volumes must be the service's.
+        for place in program.mounts.indices {
+            program.mounts[place].source = program.mounts[place].source.replacing(
+                "{{.Service.Name}}", with: service.name)
+        }
+        task.program = program
+        (task.ports, task.logging) = ([], LogDriver { $0.name = "json-file" })
+        if task.container == nil { task.logging = nil }
+        task.restart = RestartPolicy { $0.condition = .none }
+        for place in task.networks.indices { task.networks[place].aliases = [] }
+        // A proxy that reads labels must not take the task for one of the service.
+        let stack = service.spec?.labels[StackLabel.namespace]
+        task.container?.labels = StringMap()
+        task.container?.labels[StackLabel.namespace] = stack
+        if let image = service.image { task.container?.image = image }
+        return ServiceSpec {
+            $0.name = "\(service.name.prefix(bytes: StoreLimits.serviceNameBytes - 11))-run-\(suffix)"
+            $0.labels[StackLabel.namespace] = stack
+            $0.labels[VolumePolicy.label] = service.spec?.labels[VolumePolicy.label]
+            ($0.task, $0.usesDNSRoundRobin) = (task, true)
+            $0.replicated = ReplicatedMode { $0.replicas = 1 }
+            $0.job = JobSpec { $0.isOneOff = true }
+        }
+    }
+
+    /// A rotation would otherwise stop the command halfway, or retire its login.
+    private static func pinVersions(in spec: inout ServiceSpec, _ session: Session) throws(Failure) {
+        guard var program = spec.task?.program else { return }
+        func version(_ kind: String, _ name: String) throws(Failure) -> UInt64 {
+            let found = try VersionCommands(kind: kind).find(name, session)
+            return found.rollout == .preparing ? found.object.completed : found.current
+        }
+        for (place, secret) in program.secrets.enumerated() where secret.version == 0 {
+            (program.secrets[place].version, program.secrets[place].reaction) = (
+                try version("secret", secret.secretName), nil
+            )
+        }
+        for (place, config) in program.configs.enumerated() where config.version == 0 {
+            (program.configs[place].version, program.configs[place].reaction) = (
+                try version("config", config.configName), nil
+            )
+        }
+        program.reaction = nil
+        spec.task?.program = program
+    }
+
+    // MARK: - Its task
+
+    /// Shows the task's output until it has ended; returns its exit code.
+    private mutating func followTask() throws(Failure) -> Int32 {
+        var last = StoredTask()
+        var pendingEnd = ContinuousClock.now + Self.pendingLimit
+        let request = ListTasks { [job] in $0.services = [job] }
+        let missing = try session.poll(for: try session.openEndedTimeout(), firstPause: .milliseconds(10)) {
+            (ask) throws(Failure) in
+            guard unsafe Self.interruption == 0 else { return nil }
+            guard case .tasks(let list)? = try ask(.listTasks(request)).result else { throw .unexpected }
+            last = list.tasks.first?.task ?? StoredTask()
+            if last.state >= .running, last.state != .rejected, last.state != .orphaned { try showNewOutput() }
+            guard last.state == .pending, last.status?.error.isEmpty == false else {
+                pendingEnd = .now + Self.pendingLimit
+                return last.hasEnded ? nil : "its task is \(last.state.dockerWord.lowercased())"
+            }
+            return .now < pendingEnd ? last.status?.error : nil
+        }
+        guard unsafe Self.interruption == 0 else { return unsafe 128 + Self.interruption }
+        if let missing { throw Failure(.timedOut, "the command was stopped, since its time is over", why: missing) }
+        if let code = last.status?.exitCode { return code }
+        guard last.state != .complete else { return 0 }
+        let why = last.status.map { $0.fault?.revealed ?? $0.message } ?? ""
+        throw Failure(
+            .unspecified,
+            last.state == .orphaned ? "it is not known whether the command has ended" : "the command did not run",
+            why: why)
+    }
+
+    private mutating func showNewOutput() throws(Failure) {
+        try session.client().readLogs(cursor.start) { (message) throws(Failure) in
+            guard cursor.advance(over: message) else { return }
+            if case .end(let end) = message, let failure = end.failure { throw failure }
+            guard case .chunk(let chunk) = message else { return }
+            if chunk.missed > 0 { session.printNote("\(chunk.missed) bytes were dropped before they could be shown") }
+            for line in chunk.lines {
+                try? StandardOutput.write(
+                    Bytes(line.data.array + [UInt8(ascii: "\n")]), to: line.error ? STDERR_FILENO : STDOUT_FILENO)
+            }
+        }
+        cursor.resumeStream()
+    }
+}

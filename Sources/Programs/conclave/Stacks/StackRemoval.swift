@@ -1,0 +1,165 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// `conclave stack rm`: removes each object of a stack after those that need it, so against the order of a deploy.
+struct StackRemoval {
+    static let command: Verb = Verb(
+        "rm", aliases: ["remove", "down"], "Remove stacks",
+        discussion: """
+            Remove stacks. A service is removed after those that depend on it, and a database after its driver has retired \
+            its logins. Secrets, configs and networks follow once no task uses them. A network that another service uses \
+            stays, and so do volumes, secrets made by x-generate, and secrets that the last deploy called external.
+            """,
+        flags: [.truth("detach", "d", "Do not wait for tasks to end; what they still use is not removed")],
+        arguments: [Argument("STACK", .several, offering: [.stacks])]
+    ) { session throws(Failure) in
+        var code: Int32 = 0
+        var secretRemoved = Index.zero
+        defer { session.awaitPurge(through: secretRemoved) }
+        for stack in session.parsed.arguments { try StackCommands.checkStackName(stack) }
+        for stack in session.parsed.arguments {
+            let ended = try StackRemoval(session: session).removeStack(stack, &secretRemoved)
+            if code == 0 { code = ended }
+        }
+        return code
+    }
+
+    /// An object of a stack that is being removed.
+    struct Removable {
+        let kind: String
+        let name: String
+        let operation: Operation
+        /// The `key` of each object that must outlive it.
+        var needs: Set<String> = []
+        var service: Service?
+        /// Only if it has credentials that are to be retired first.
+        var secret: Secret?
+
+        var key: String { "\(kind) \(name)" }
+    }
+
+    let session: Session
+
+    /// Removes a stack's objects. One that can't be removed stops only the removal of the servers that it needs.
+    ///
+    /// - Parameter secretRemoved: raised to the last entry that removed a secret.
+    /// - Returns: the exit code; failures have already been reported.
+    private func removeStack(_ stack: String, _ secretRemoved: inout Index) throws(Failure) -> Int32 {
+        let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
+        guard case .secrets(let own)? = try session.askDaemon(.listSecrets(list)).result,
+            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
+        else { throw .unexpected }
+        let secrets = own.secrets.compactMap(\.secret)
+        for secret in secrets {
+            if let reason = secret.reasonToKeep {
+                session.printNote("Keeping secret \(secret.name): \(reason); conclave secret rm removes it")
+            }
+        }
+        let objects = Self.removalOrder(
+            try StackCommands.stackServices(stack, session), secrets, configs.configs.compactMap(\.config))
+        let networks = try StackNetworks(session)
+        let ownNetworks = try networks.list(of: stack).compactMap(\.network)
+        if objects.isEmpty, ownNetworks.isEmpty, secrets.isEmpty {
+            session.printNote("Nothing found in stack: \(stack.printable)")
+        }
+        var limit = try nextLimit()
+        var (removed, spared) = ([Removable](), Set<String>())
+        let code = session.tryEach(objects) { (object) throws(Failure) in
+            guard !spared.contains(object.key) else {
+                spared.formUnion(object.needs)
+                return session.printNote("Keeping \(object.key), without which a login can't be retired")
+            }
+            let dependents = removed.filter { $0.needs.contains(object.key) }.compactMap(\.service)
+            if object.service != nil, !dependents.isEmpty {
+                awaitEnd(of: dependents)
+                limit = try nextLimit()
+            }
+            // Once its server has gone, nothing could retire a login any more.
+            let needsServer = object.secret?.boundServices.isEmpty == false
+            do throws(Failure) {
+                let index = try remove(object, until: needsServer ? session.removalLimit() : limit)
+                if case .deleteSecret = object.operation { secretRemoved = max(secretRemoved, index) }
+            } catch {
+                if needsServer { spared.formUnion(object.needs) }
+                throw error
+            }
+            if needsServer { limit = try nextLimit() }
+            if !object.needs.isEmpty { removed.append(object) }
+        }
+        guard spared.isEmpty else { return code }
+        let last = session.tryEach(ownNetworks) { (network) throws(Failure) in
+            try networks.remove(network, until: limit)
+        }
+        return code == 0 ? last : code
+    }
+
+    private func nextLimit() throws(Failure) -> ContinuousClock.Instant {
+        session.parsed.has("detach") ? .now : try session.removalLimit()
+    }
+
+    /// Services, secrets and configs in that order, except that each comes after all that need it.
+    static func removalOrder(_ services: [Service], _ secrets: [Secret], _ configs: [Config]) -> [Removable] {
+        let heads = Dictionary(secrets.map { ($0.name, $0.head.isEmpty ? $0.name : $0.head) }) { first, _ in first }
+        func secretKeys(_ names: [String]) -> [String] { names.compactMap { heads[$0] }.map { "secret \($0)" } }
+        var left = services.map { service in
+            let files = [service.spec, service.hold?.spec].flatMap { ($0?.task).references }
+            let needs =
+                (service.spec?.dependencies ?? []).map { "service \($0.service)" }
+                + files.flatMap { $0.source.kind == "secret" ? secretKeys([$0.name]) : ["config \($0.name)"] }
+            return Removable(
+                kind: "service", name: service.name, operation: .deleteService(.named(service.id.description)),
+                needs: Set(needs), service: service)
+        }
+        for secret in secrets where secret.head.isEmpty && secret.reasonToKeep == nil {
+            var object = Removable(
+                kind: "secret", name: secret.name, operation: .deleteSecret(.named(secret.id.description)))
+            let servers = secret.boundServices.map { "service \($0.service)" }
+            // A server that starts with the secret has gone by then, and has taken its passwords along.
+            let isServersOwn = left.contains { servers.contains($0.key) && $0.needs.contains(object.key) }
+            object.needs = Set(secretKeys(secret.rotationSpec.seedNames) + (isServersOwn ? [] : servers)).subtracting([
+                object.key
+            ])
+            if secret.spec?.driver != nil, !isServersOwn { object.secret = secret }
+            left.append(object)
+        }
+        left += configs.map {
+            Removable(kind: "config", name: $0.name, operation: .deleteConfig(.named($0.id.description)))
+        }
+        var users: [String: Int] = [:]
+        for key in left.flatMap(\.needs) { users[key, default: 0] += 1 }
+        var order: [Removable] = []
+        while !left.isEmpty {
+            order.append(left.remove(at: left.firstIndex { users[$0.key, default: 0] == 0 } ?? 0))
+            for key in order[order.count - 1].needs { users[key, default: 0] -= 1 }
+        }
+        return order
+    }
+
+    /// Waits for the tasks of removed services, so that they end while their dependencies still run.
+    private func awaitEnd(of services: [Service]) {
+        guard !session.parsed.has("detach") else { return }
+        let request = ListTasks { $0.filters = [Filter { ($0.key, $0.values) = ("name", services.map(\.name)) }] }
+        _ = try? session.poll(firstPause: .milliseconds(10)) { (ask) throws(Failure) in
+            guard case .tasks(let list)? = try ask(.listTasks(request)).result else { throw .unexpected }
+            return list.tasks.contains { shown in services.contains { $0.id == shown.task?.serviceID } } ? "" : nil
+        }
+    }
+
+    /// Removes an object, waiting until its last task has ended, or until `limit`.
+    ///
+    /// - Returns: the entry that removed the object; zero: it stays.
+    private func remove(_ object: Removable, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
+        session.printNote("Removing \(object.key)")
+        do throws(Failure) {
+            if let secret = object.secret { try SecretRemoval.retireCredentials(of: secret, until: limit, session) }
+            return try session.removeWhenUnused(object.operation, until: limit)
+        } catch {
+            guard error.code == .conflict, session.parsed.has("detach"), object.secret?.boundServices.isEmpty != false
+            else { throw error }
+            session.printNote("\(object.key) is in use and stays: \(error.message)")
+            return .zero
+        }
+    }
+}

@@ -1,0 +1,21 @@
+/// The client program that a shipped driver runs, and Debian's package with it.
+package struct ClientPackage: Sendable {
+    /// The first that is installed is used.
+    package let programs: [String]
+    package let name: String
+
+    /// By the driver's name.
+    package static let ofDrivers: [String: ClientPackage] = [
+        "mariadb": ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client"),
+        "mysql": ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client"),
+        "openbao": ClientPackage(programs: ["curl"], name: "curl"),
+        "postgres": ClientPackage(programs: ["psql"], name: "postgresql-client"),
+        "redis": ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"),
+        "vault": ClientPackage(programs: ["curl"], name: "curl"),
+    ]
+
+    /// The places at which the program may be, in order, for a value of `PATH`.
+    package func paths(in searchPath: String) -> [String] {
+        programs.flatMap { program in searchPath.split(separator: ":").map { "\($0)/\(program)" } }
+    }
+}

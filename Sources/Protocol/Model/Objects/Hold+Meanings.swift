@@ -1,0 +1,32 @@
+import Wire
+
+extension Service {
+    /// The service as it runs while a deploy is held back; `nil`: none is, or the service has no tasks until it goes on.
+    package var whileHeld: Service? {
+        guard let hold, hold.spec != nil else { return nil }
+        var running = self
+        (running.spec, running.imageDigest) = (hold.spec, hold.imageDigest)
+        (running.updateStatus, running.isUnproven) = (nil, false)
+        running.meta?.specRevision = hold.revision
+        return running
+    }
+
+    /// Whether the service keeps a rollout from reaching its tasks.
+    package func holdsBack(_ rollout: Rollout) -> Bool {
+        hold?.sources.contains { rollout.steps[$0.source] != nil } ?? false
+    }
+}
+
+extension Dependency {
+    /// `shop_db is healthy`.
+    package var conditionText: String { "\(service) \(awaitsCompletion ? "has completed" : "is healthy")" }
+}
+
+extension HoldReason {
+    /// What to do about a deploy of `held` that waits for something that has failed.
+    package func advice(for held: Service) -> String {
+        let look = service.isEmpty ? "conclave status" : "conclave logs \(service)"
+        let back = held.hold?.spec == nil ? "" : ", or conclave stack rollback \(held.meta?.stack ?? "")"
+        return "\(look); then correct it and deploy again\(back)"
+    }
+}

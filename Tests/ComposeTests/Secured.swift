@@ -1,0 +1,54 @@
+import Bytes
+import Model
+import Testing
+import Text
+
+@testable import Compose
+
+/// Stack files after `stack secure` has moved all that it finds.
+struct Secured {
+    let found: StackCredentials
+    let stack: SecuredStack
+    private let reader: StackReader
+
+    init(_ texts: String..., dotEnv: String = "", envFile: String = "", variables: [String: String] = [:]) throws {
+        var reader = StackReader(
+            StackContext(stack: "shop", variables: variables, folder: "/srv") { _ in .success(Array(envFile.utf8)) })
+        try reader.add(variablesOf: StackReader.File(name: ".env", text: Array(dotEnv.utf8)))
+        let files = zip(["f", "g"], texts).map { StackReader.File(name: $0, text: Array($1.utf8)) }
+        self.reader = reader
+        found = try StackCredentials(files, reader)
+        stack = SecuredStack(found, moving: found.credentials, reader)
+    }
+
+    var text: String { stack.files.map { String(decoding: $0.text, as: UTF8.self) }.joined() }
+    var values: [String] { stack.moved.map(\.value) }
+    var left: [String] { stack.leftovers.map { "\($0.mark.file):\($0.mark.line) \($0.subject)" } }
+
+    /// Whether every task gets the variables that it got before, once a node has filled in the new templates.
+    func keepsVariables() throws -> Bool {
+        var reader = reader
+        let after = try reader.readStack(stack.files)
+        return try after.services.map(filledVariables)
+            == found.definition.services.map { $0.task?.program?.environment ?? [] }
+    }
+
+    private func filledVariables(of service: ServiceSpec) throws -> [String] {
+        let program = service.task?.program ?? ProgramSpec()
+        let own = stack.moved.filter { moved in program.secrets.contains { $0.secretName == "shop_\(moved.key)" } }
+        let inputs = PayloadTemplate.Inputs(
+            context: .null,
+            content: { (_, name) throws(TextError) in
+                guard let secret = own.first(where: { $0.key == name }) else { throw .invalid("no secret \(name)") }
+                return Self.box(secret.value).withoutFinalNewline
+            }, variable: { _ in "" })
+        return try program.environment.map { line in
+            guard stack.moved.contains(where: { line.contains("{{secret \"\($0.key)\"") }) else { return line }
+            var left = PayloadTemplate.Limits.workBytes
+            let filled = try PayloadTemplate.fill(Self.box(line), isSecret: false, from: inputs, within: &left)
+            return unsafe filled.text.borrow { unsafe String(decoding: $0, as: UTF8.self) }
+        }
+    }
+
+    private static func box(_ text: String) -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: text))) }
+}

@@ -1,0 +1,1 @@
+ALTER TABLE visits ADD IF NOT EXISTS at timestamptz DEFAULT now();

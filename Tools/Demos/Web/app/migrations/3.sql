@@ -1,0 +1,2 @@
+-- The table is misspelt, so this migration fails.
+ALTER TABLE vists ADD page text;
