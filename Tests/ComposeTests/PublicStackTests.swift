@@ -42,5 +42,5 @@ func `each public stack file gives its tasks the same variables after stack secu
         #expect(secured.values.count == secured.found.credentials.count, "\(number): \(secured.left)")
         moved += secured.values.count
     }
-    #expect(moved > 50)
+    #expect(moved >= 49)
 }

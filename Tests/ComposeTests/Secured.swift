@@ -45,7 +45,9 @@ struct Secured {
         return try program.environment.map { line in
             guard stack.moved.contains(where: { line.contains("{{secret \"\($0.key)\"") }) else { return line }
             var left = PayloadTemplate.Limits.workBytes
-            let filled = try PayloadTemplate.fill(Self.box(line), isSecret: false, from: inputs, within: &left)
+            // A task's own placeholders are filled in alike before and after, and stay as they are here.
+            let text = line.replacing(/\{\{(?!secret )/, with: #"{{"{{"}}"#)
+            let filled = try PayloadTemplate.fill(Self.box(text), isSecret: false, from: inputs, within: &left)
             return unsafe filled.text.borrow { unsafe String(decoding: $0, as: UTF8.self) }
         }
     }

@@ -26,7 +26,7 @@ struct ReaderTests {
     func `an old credential stays only for a task that has opened it last`(opened: [UInt64], stays: Bool) throws {
         let leader = try Self.rotated(opened: opened)
         #expect(leader.first.completed == 2)
-        #expect(leader.first[version: 1]?.credential == (stays ? .prepared : .retiring))
+        #expect(leader.first[version: 1]?.credential == (stays ? .prepared : .retired))
         #expect(leader.world.problemCodes == (stays ? [.credentialKept] : []))
     }
 
@@ -35,7 +35,7 @@ struct ReaderTests {
         #expect(leader.world.problems.first?.sentence.hasSuffix("task web.2 has opened v1 last, and not v2") == true)
         leader.world.opened = [2, 2]
         leader.world.pass(milliseconds: 1000)
-        #expect(leader.first[version: 1]?.credential == .retiring)
+        #expect(leader.first[version: 1]?.credential == .retired)
     }
 
     @Test func `a task holds back one version at most`() throws {
@@ -43,7 +43,7 @@ struct ReaderTests {
         try leader.change { $0.rotate = true }
         try leader.end(value: 3, Obtained { $0.handle = "h3" })
         leader.world.pass(milliseconds: 20_000)
-        #expect(leader.first.versions.map(\.credential) == [.prepared, .retiring, .prepared])
+        #expect(leader.first.versions.map(\.credential) == [.prepared, .retired, .prepared])
     }
 
     @Test func `a credential is retired all the same on request, and its reader is then a problem`() throws {

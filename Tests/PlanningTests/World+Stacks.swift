@@ -21,8 +21,9 @@ extension World {
         _ name: String, _ behaviour: Behaviour = .runs, release: UInt64 = 0, healthy: [String] = [],
         completed: [String] = [], secrets: [String] = [], configs: [String] = []
     ) -> ServiceSpec {
-        var spec = spec(behaviour, force: release, update: config(monitor: 0))
+        var spec = spec(behaviour, update: config(monitor: 0))
         spec.name = "shop_\(name)"
+        spec.task?.program?.environment = ["RELEASE=\(release)"]
         spec.labels[StackLabel.namespace] = "shop"
         spec.dependencies = (healthy + completed).map { other in
             Dependency { ($0.service, $0.awaitsCompletion) = ("shop_\(other)", completed.contains(other)) }
@@ -61,9 +62,9 @@ extension World {
             pieces.append(.service(StagedService { ($0.id, $0.spec) = (id, spec) }))
         }
         for piece in pieces { run(.stagePiece(StagePiece { ($0.deployment, $0.piece) = (deployment, piece) })) }
-        return run(
-            .publishStack(
-                PublishStack { ($0.deployment, $0.stack, $0.pieces) = (deployment, "shop", UInt64(pieces.count)) }))
+        var publish = PublishStack { ($0.deployment, $0.stack, $0.rollout) = (deployment, "shop", RolloutSpec()) }
+        publish.pieces = UInt64(pieces.count)
+        return run(.publishStack(publish))
     }
 
     func service(_ name: String) -> Service { store.allServices.first { $0.name == "shop_\(name)" } ?? Service() }
@@ -71,7 +72,9 @@ extension World {
     func running(_ name: String) -> [StoredTask] { running.filter { $0.serviceID == service(name).id } }
 
     /// The releases of a service's running tasks.
-    func releases(_ name: String) -> [UInt64] { running(name).map { $0.spec?.forceUpdate ?? 0 } }
+    func releases(_ name: String) -> [UInt64] {
+        running(name).compactMap { $0.spec?.program?.environmentByName["RELEASE"].flatMap { UInt64($0) } }
+    }
 
     func holdReason(_ name: String) -> HoldReason? {
         DeployOrder(store, ProblemFinder.Observations(tasks: reported), at: now).reason(toHold: service(name))

@@ -93,7 +93,8 @@ expect_served 1002 1
 
 title "A new login; the old one is dropped"
 before=$(logins)
-show secret rotate --quiet --wait site_login || die "the rotation failed"
+shown "conclave secret rotate --wait site_login"
+on m1 secret rotate --wait site_login >/dev/null || die "the rotation failed"
 wait_for 300 has_other_login "$before" || die "the database has the logins $(logins)"
 echo "the database's login was $before, and is $(logins)"
 expect_served 1002 1

@@ -129,7 +129,7 @@ package struct HookPacer {
         {
             return false
         }
-        guard !run.awaitsServer, logins.allowsStart(of: run, at: now) else { return false }
+        guard !run.awaitsServer, !run.awaitsSeeds(in: store), logins.allowsStart(of: run, at: now) else { return false }
         guard !run.isOfHook || running.values.count(where: \.isOfHook) < Self.maxHooksAtOnce else { return false }
         return run.call.program != .retire
             || !store.rotationRules.isSeedInUse(run.call, running: running.values.flatMap(\.seeds))

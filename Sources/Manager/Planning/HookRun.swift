@@ -51,6 +51,14 @@ package struct HookRun: Sendable {
 
     var awaitsServer: Bool { !precedesServer && servers.contains(where: \.isStarting) }
 
+    /// Whether a check would log in with a seed that is just being replaced, and that its server may refuse already.
+    func awaitsSeeds(in store: ReplicatedStore) -> Bool {
+        guard call.program == .check else { return false }
+        return seeds.compactMap { store.secret($0.secretID) }.contains { seed in
+            [.running, .monitoring].contains(store.activeRollout(of: seed)?.state)
+        }
+    }
+
     /// Why the program need not be started: it could not reach a server.
     package var absence: String? { precedesServer ? nil : servers.lazy.compactMap(\.absence).first }
 

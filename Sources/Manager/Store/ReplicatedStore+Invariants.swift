@@ -10,7 +10,9 @@ extension ReplicatedStore {
             guard related.allSatisfy({ $0.isEmpty || self.secret(named: $0) != nil }) else {
                 return "S3: secret \(id) names a secret that is gone"
             }
-            if secret.isObtained, secret.versions.isEmpty, serviceIDs(using: secret.source).isEmpty { continue }
+            // Only a service whose deploy is held back may name a secret that has no value yet.
+            let isAwaited = serviceIDs(using: secret.source).allSatisfy { services[$0]?.hold != nil }
+            if secret.isObtained, secret.versions.isEmpty, isAwaited { continue }
             if let fault = brokenVersions(of: secret) { return fault }
         }
         names = []

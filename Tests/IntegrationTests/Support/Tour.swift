@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
-    case volumes, networks, gateway, data
+    case volumes, networks, gateway, data, logins
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -15,7 +15,7 @@ enum Tour: CaseIterable {
         case .importing: Self.users("Start/ImportSwarm")
         case .scripts: Self.users("Scripts")
         case .problems: Self.users("Monitoring/Problems")
-        case .databases: Self.users("Secrets/PostgreSQL", "Secrets/MariaDB", "Secrets/Redis")
+        case .databases: Self.users("Secrets/PostgreSQL", "Secrets/Lockouts", "Secrets/MariaDB", "Secrets/Redis")
         case .vault: Self.users("Secrets/Vault")
         case .applications: Self.users("Secrets/Applications")
         case .hostPrograms: Self.users("Services/HostPrograms", "Secrets/Templates")
@@ -25,13 +25,15 @@ enum Tour: CaseIterable {
         case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .networks: Self.users("Services/PublishPort", "Services/Networks")
+        case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
         case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
         case .containers:
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
                 "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Services/ScaleService")
+                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Secrets/SecureStack",
+                "Services/ScaleService")
         case .operations:
             Self.users(
                 "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",

@@ -14,10 +14,11 @@ struct Bench {
           secrets     secrets created a second, by 1, 16 and 64 clients, at leader and follower
           rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
                       Swarm and its rotators, on thousands of light workers, and on simulated sessions
+          reads       what watching the tasks' reads adds to that
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
           starter     what a secret as a variable adds to a task's start, beside a file
           burst       a write beside 200 starting tasks, on a disk that takes 100 ms for a sync
-          schedules   an idle leader with 1000 scheduled secrets; writes and quick sources beside slow ones
+          schedules   an idle leader with 1000 scheduled secrets; writes beside their checks, and beside slow sources
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
           size        what a large state costs clients, and how long a start takes
@@ -60,7 +61,8 @@ struct Bench {
         """
 
     private static let all = [
-        "secrets", "rotate", "services", "starter", "burst", "schedules", "raft", "log", "size", "planner", "failover",
+        "secrets", "rotate", "reads", "services", "starter", "burst", "schedules", "raft", "log", "size", "planner",
+        "failover",
         "reconnect",
     ]
     private static let onlyByName = ["age", "updates", "creations", "scale", "idle"]
@@ -182,6 +184,7 @@ struct Bench {
             case "services": try Services(bench: self).run()
             case "starter": try StarterCost(bench: self).run()
             case "burst": try Burst(bench: self).run()
+            case "reads": try WatchedReads(bench: self).run()
             case "schedules": try ScheduledSecrets(bench: self).run()
             case "age": try Age.run(self)
             case "planner": PlannerRate.run()

@@ -11,7 +11,7 @@ import Wire
 /// file whenever its folder changes or a signal arrives, and prints the age of each new value.
 struct Rotate {
     /// How a task learns of a new value; also the name of its service and secret.
-    private enum OnChange: String {
+    enum OnChange: String {
         case none, signal
     }
 
@@ -48,7 +48,7 @@ struct Rotate {
         }
     }
 
-    private func measure(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> (answered: Sample, read: Sample) {
+    func measure(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> (answered: Sample, read: Sample) {
         let outputs = try startTasks(onChange, cluster)
         let asked = try cluster.follower()
         // With a reaction, the default would be one task at a time.

@@ -2,7 +2,7 @@ import DaemonTools
 import Model
 import Wire
 
-/// What scheduled secrets cost an idle leader, and whether slow sources delay each other or a request.
+/// What scheduled secrets cost an idle leader, and whether their checks or slow sources delay a request.
 struct ScheduledSecrets {
     var bench: Bench
     private static let slowSeconds = 10
@@ -16,9 +16,9 @@ struct ScheduledSecrets {
             try installSource("slow", "sleep \(Self.slowSeconds); echo value", in: cluster)
             cluster.variables = ["CONCLAVED_HOOK_DIR=\(cluster.base)/hooks"]
             try cluster.form(managers: 3)
-            let leader = try cluster.leader()
-            try measureIdleness(cluster, leader)
-            try measureSlowSources(cluster, leader)
+            try measureIdleness(cluster, cluster.leader())
+            try measureChecks(cluster)
+            try measureSlowSources(cluster, cluster.leader())
         }
     }
 
@@ -35,6 +35,37 @@ struct ScheduledSecrets {
             let share = Double(try Footprint(of: leader).nanoseconds - before) / Double(Clock.nanoseconds - begin)
             Show.row(["with \(count) scheduled secrets", Show.fixed(100 * share, 2)], Self.widths)
         }
+    }
+
+    /// A new leader tries all credentials at once. Each check here takes about the processor time of a client's login.
+    private func measureChecks(_ cluster: Cluster) throws(Failure) {
+        let (count, tally) = (max(1, 1000 / bench.divisor), "\(cluster.base)/checks")
+        try cluster.loop.runToEnd(["/usr/bin/install", "-m", "666", "/dev/null", tally])
+        Show.print("")
+        Show.row(["a write at a new leader", "p50 ms", "p99 ms"], Self.widths)
+        for isChecked in [false, true] {
+            if isChecked {
+                let script = "i=0; while [ $i -lt 10000 ]; do i=$((i + 1)); done; echo >>\(tally)"
+                try installSource("quick", script, as: "check", in: cluster)
+            }
+            let former = try cluster.leader()
+            try cluster.stop(former)
+            try cluster.start(former.name)
+            let (leader, begin) = (try cluster.leader(), Clock.nanoseconds)
+            var (times, number) = (Sample(), isChecked ? 200_000 : 100_000)
+            repeat {
+                cluster.pause(.milliseconds(10))
+                let asked = Clock.nanoseconds
+                _ = try cluster.ask(leader, Secrets.secret(1024)(number))
+                times.add(Clock.nanoseconds - asked)
+                number += 1
+            } while Clock.nanoseconds - begin < (isChecked ? 240 : 5) * 1_000_000_000
+                && smallFile(tally).utf8.count < count
+            let seconds = Show.fixed(Double(Clock.nanoseconds - begin) / 1e9, 1)
+            let title = isChecked ? "beside \(smallFile(tally).utf8.count) checks, in \(seconds) s" : "without checks"
+            Show.row([title] + [0.5, 0.99].map { Show.milliseconds(times.quantile($0)) }, Self.widths)
+        }
+        try cluster.loop.runToEnd(["/bin/rm", "\(cluster.base)/hooks/quick/check"])
     }
 
     private func measureSlowSources(_ cluster: Cluster, _ leader: Cluster.Node) throws(Failure) {
@@ -66,9 +97,11 @@ struct ScheduledSecrets {
         Show.row([title, Show.milliseconds(times.quantile(0.5)), Show.milliseconds(times.quantile(1))], Self.widths)
     }
 
-    private func installSource(_ name: String, _ script: String, in cluster: Cluster) throws(Failure) {
+    private func installSource(_ name: String, _ script: String, as program: String = "obtain", in cluster: Cluster)
+        throws(Failure)
+    {
         let line = #"printf '#!/bin/sh\n%s\n' "$0" | install -D /dev/stdin "$1""#
-        try cluster.loop.runToEnd(["/bin/sh", "-c", line, script, "\(cluster.base)/hooks/\(name)/obtain"])
+        try cluster.loop.runToEnd(["/bin/sh", "-c", line, script, "\(cluster.base)/hooks/\(name)/\(program)"])
     }
 
     private func createSecrets(_ names: [String], from source: String, _ cluster: Cluster, _ leader: Cluster.Node)

@@ -93,7 +93,7 @@ enum CredentialWords {
 
     private static func urlPassword(_ bytes: [UInt8], at place: Int) -> Part? {
         guard bytes[place...].starts(with: "://".utf8) else { return nil }
-        let authority = bytes[(place + 3)...].prefix { !"/?# \t\n\"'".utf8.contains($0) }
+        let authority = bytes[(place + 3)...].prefix { !"/?# \t\n\"".utf8.contains($0) }
         guard let end = authority.lastIndex(of: UInt8(ascii: "@")),
             let colon = authority[..<end].firstIndex(of: UInt8(ascii: ":")), colon + 1 < end
         else { return nil }

@@ -41,6 +41,7 @@ package struct StackCredentials {
     let reader: StackReader
     /// The scalars of the files as they are written.
     private(set) var scalars: [Mark: YAMLNode] = [:]
+    private let also: Set<String>
     private var takenKeys: Set<String> = []
 
     /// The longest text of a variable that is a template, with room for its actions.
@@ -51,7 +52,7 @@ package struct StackCredentials {
         var reader = unused
         let merged = try reader.merged(files)
         definition = try reader.defineStack(merged, files)
-        (self.files, self.reader) = (files, reader)
+        (self.files, self.reader, self.also) = (files, reader, also)
         for file in files {
             (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, _ in scalars[node.mark] = node }
         }
@@ -61,7 +62,7 @@ package struct StackCredentials {
         takenKeys.formUnion(
             definition.services.flatMap { $0.task.files }.compactMap(\.target?.label).map { $0.lowercased() })
         for spec in definition.services {
-            for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec), also: also) }
+            for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec)) }
         }
         for place in credentials.indices { credentials[place].key = freeKey(like: credentials[place].key) }
         examineOtherKeys(merged)
@@ -100,7 +101,7 @@ package struct StackCredentials {
 
     // MARK: - Variables
 
-    private mutating func examineVariable(_ line: String, of service: String, also: Set<String>) {
+    private mutating func examineVariable(_ line: String, of service: String) {
         let (name, value) = (line.variableName, line.variableValue)
         let origin = reader.origins[service]?[name]
         let (text, prefix) = writtenText(of: line, at: origin)
@@ -145,7 +146,8 @@ package struct StackCredentials {
         let all = credentials[place].names
         let stem = all[0].lowercased().split(separator: "_").filter { !["url", "uri", "dsn"].contains($0) }
         credentials[place].key =
-            all.first(where: CredentialWords.isCredential)?.lowercased() ?? (stem + ["password"]).joined(separator: "_")
+            all.first { [also] in also.contains($0) || CredentialWords.isCredential(name: $0) }?.lowercased()
+            ?? (stem + ["password"]).joined(separator: "_")
     }
 
     /// A key that the file does not have, and that leaves the secret a valid name.

@@ -54,7 +54,7 @@ struct RedisClient {
     }
 
     /// Returns the answer as one line of CSV.
-    func answer(to words: [String]) throws(Failure) -> String { try answerLines(to: words)[0] }
+    func answer(to words: [String]) throws(Failure) -> String { try answerLines(to: words).first ?? "" }
 
     private func answerLines(to words: [String]) throws(Failure) -> [String] {
         let line = words.map(\.doubleQuoted).joined(separator: " ") + "\n"
@@ -71,8 +71,10 @@ struct RedisClient {
                 "Redis at \(host) refused the administrator's login", why: why, try: DatabaseAccess.loginAdvice
             ).ofOwnLogin
         }
-        // With its commands on standard input, redis-cli exits with 0 whatever happens.
-        guard !answer.isEmpty, result.exitCode == 0, error?.hasPrefix("LOADING") != true else {
+        // With its commands on standard input, redis-cli exits with 0 whatever happens. An empty list is an empty line.
+        guard !answer.isEmpty || !result.output.isEmpty && result.errors.isEmpty, result.exitCode == 0,
+            error?.hasPrefix("LOADING") != true
+        else {
             throw access.unreachable("Redis at \(host)", why: error ?? result.errors.lines.first ?? "")
         }
         guard let error else { return lines }

@@ -30,7 +30,7 @@ struct OneOffRun {
             .text("user", "u", "string", "User to run the command as"),
             .text("workdir", "w", "string", "Working directory"),
         ],
-        arguments: [Argument("SERVICE", offering: [.services]), Argument("COMMAND"), Argument("ARG", .rest)]
+        arguments: [Argument("SERVICE", offering: [.services]), Argument("PROGRAM"), Argument("ARG", .rest)]
     ) { session throws(Failure) in
         let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
         var generator = SystemRandomNumberGenerator()

@@ -1,0 +1,82 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Drivers whose servers are services on another host, seen from a manager that runs no task.
+@Suite(.enabled(if: RealEngine.canRun && DatabaseHosts.programs != nil, "needs root, Docker and PostgreSQL"))
+struct StackLoginsTests {
+    private static let stack = "/srv/shop/compose.secure.yml"
+
+    @Test func `the pages on logins in stacks work, and the logins survive their servers' troubles`() throws {
+        let rig = try Rig("logins", ["m1": "none", "w1": "docker"])
+        defer { rig.tearDown() }
+        try makeImages(rig)
+        try rig.must(1, "conclave node update --availability drain m1")
+        try Tour.logins.followPages(on: rig)
+        try expectRedisTakesClientsBack(rig)
+        try expectLostLoginIsFound(rig)
+        try expectDataOutlivesStack(rig)
+    }
+
+    /// The images of `Tools/quickstart web`; the migration of `shop:2` fails.
+    private func makeImages(_ rig: Rig) throws {
+        let (programs, web) = (try #require(DatabaseHosts.programs), Repository.root.path + "/Tools/Demos/Web")
+        let server = [
+            "bin/postgres", "bin/initdb", "bin/psql", "bin/pg_isready", "lib/plpgsql.so", "lib/dict_snowball.so",
+        ]
+        let shared = [programs.replacing("/lib/", with: "/share/"), "/usr/share/zoneinfo/UTC"]
+        try rig.control("image", ["postgres", "\(web)/postgres"] + server.map { "\(programs)/\($0)" } + shared)
+        try rig.control("image", ["shop", "\(web)/app", "\(programs)/bin/psql"])
+        try rig.control("image", ["redis", "\(web)/app", "/usr/bin/redis-server", "/usr/bin/redis-cli"])
+        try rig.must(
+            on: "w1",
+            """
+            export DOCKER_HOST=unix://\(rig.cluster.folder("w1").path)/engine/engine.sock
+            docker tag postgres postgres:17 && docker tag shop shop:1 && id=$(docker create shop) &&
+                docker commit -c 'ENV RELEASE=3' $id shop:2 && docker rm $id
+            """)
+    }
+
+    private func expectRedisTakesClientsBack(_ rig: Rig) throws {
+        #expect(try rig.must(on: "m1", "conclave service ps -q cache_redis | wc -l") == "1")
+        try rig.must(
+            1,
+            "conclave service create -d --name pinned --network cache_default --init "
+                + "--secret source=cache_password@2,env=REDISCLI_AUTH redis sleep 1d")
+        try rig.must(1, "conclave secret rotate --monitor 1s --wait cache_password")
+        try rig.must(1, "conclave service update --force --update-monitor 1s cache_redis")
+        for task in ["pinned.1", "cache_worker.1"] {
+            try rig.waitFor(1, "conclave exec \(task) redis-cli -h redis PING | grep -x PONG")
+        }
+        try rig.must(1, "conclave service rm pinned && conclave stack rm cache")
+    }
+
+    /// As after the restore of an older dump: the login is gone, and an earlier one is back.
+    private func expectLostLoginIsFound(_ rig: Rig) throws {
+        let psql = "conclave exec shop_db.1 psql -U shop -At"
+        let login = try rig.must(on: "m1", "conclave exec shop_app.1 sh -c 'echo $PGUSER'")
+        try rig.must(1, "\(psql) -c 'DROP ROLE \(login)' -c 'CREATE ROLE shop_0123456789ab LOGIN IN ROLE shop'")
+        try rig.must(1, "conclave service update --force --update-monitor 1s shop_db")
+        try rig.waitFor(1, "conclave problem ls | grep login-refused")
+        try rig.waitFor(1, "conclave status | grep 'shop_0123456789ab; the cluster uses \(login)'")
+        try rig.must(1, "\(psql) -c 'DROP ROLE shop_0123456789ab'")
+        try rig.must(1, "conclave secret rotate --monitor 1s --wait shop_login")
+        try rig.waitFor(1, "conclave status --check")
+    }
+
+    /// The new deploy has an internal network, and its command and its leader end at once.
+    private func expectDataOutlivesStack(_ rig: Rig) throws {
+        try rig.must(1, "conclave service run shop_app psql -c 'INSERT INTO visits DEFAULT VALUES'")
+        try rig.must(1, "conclave stack rm shop && echo 'networks: {default: {internal: true}}' >>\(Self.stack)")
+        try rig.must(1, "conclave stack deploy -c \(Self.stack) shop")
+        try rig.control("kill", ["m1"])
+        try rig.control("daemon", ["m1"])
+        let counts = "SELECT count(*) FROM visits UNION ALL SELECT count(*) FROM pg_roles WHERE rolcanlogin"
+        try rig.waitFor(1, "conclave exec shop_app.1 psql -Atc '\(counts)' | xargs | grep -x '1 2'")
+
+        try rig.must(
+            1, "setsid conclave-gateway --listen unix:///run/api.sock -H $CONCLAVE_HOST >/dev/null 2>&1 </dev/null &")
+        try rig.waitFor(1, "docker -H unix:///run/api.sock stack rm shop | grep 'generated once'")
+        #expect(try rig.must(on: "m1", "conclave secret ls -q -f name=shop_db_password | wc -l") == "1")
+    }
+}
