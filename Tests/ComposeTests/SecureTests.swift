@@ -75,6 +75,12 @@ struct SecureTests {
         #expect(try secured.keepsVariables() && secured.values.count == 1)
     }
 
+    @Test func `the URL of a webhook is a credential`() throws {
+        let secured = try Secured(
+            "services: {a: {image: a, environment: {SLACK_URL: 'https://h/T', HOME_URL: 'https://h'}}}")
+        #expect(try secured.keepsVariables() && secured.values == ["https://h/T"])
+    }
+
     @Test func `a password and its encoding in a URL are one secret`() throws {
         let secured = try Secured("services: {a: {image: a, environment: {PASS: p@ss, URL: 'x://u:p%40ss@h'}}}")
         #expect(try secured.keepsVariables() && secured.values == ["p@ss"])
@@ -101,11 +107,15 @@ struct SecureTests {
         #expect(!secured.stack.leftovers.contains { $0.reason.contains("hunter") })
     }
 
-    @Test(arguments: ["PGPASSWORD", "MYSQL_PWD", "SECRET_KEY_BASE", "jwtSecret", "AWS_SECRET_ACCESS_KEY", "APP_KEY"])
+    @Test(arguments: [
+        "PGPASSWORD", "MYSQL_PWD", "SECRET_KEY_BASE", "jwtSecret", "AWS_SECRET_ACCESS_KEY", "APP_KEY",
+        "ENCRYPTION_PRIMARY_KEY",
+    ])
     func `these names are credentials`(name: String) { #expect(CredentialWords.isCredential(name: name)) }
 
     @Test(arguments: [
-        "POSTGRES_PASSWORD_FILE", "ALLOW_EMPTY_PASSWORD", "TOKEN_TTL", "PUBLIC_KEY", "PWD", "AWS_ACCESS_KEY_ID",
+        "POSTGRES_PASSWORD_FILE", "ALLOW_EMPTY_PASSWORD", "TOKEN_TTL", "PUBLIC_KEY", "TOKEN_REALM", "PWD",
+        "AWS_ACCESS_KEY_ID",
     ])
     func `these names are none`(name: String) { #expect(!CredentialWords.isCredential(name: name)) }
 }

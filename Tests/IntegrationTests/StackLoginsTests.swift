@@ -76,7 +76,8 @@ struct StackLoginsTests {
 
         try rig.must(
             1, "setsid conclave-gateway --listen unix:///run/api.sock -H $CONCLAVE_HOST >/dev/null 2>&1 </dev/null &")
-        try rig.waitFor(1, "docker -H unix:///run/api.sock stack rm shop | grep 'generated once'")
+        try rig.waitFor(1, "docker -H unix:///run/api.sock stack ls")
+        #expect(try rig.run(on: "m1", "docker -H unix:///run/api.sock stack rm shop").output.contains("generated once"))
         #expect(try rig.must(on: "m1", "conclave secret ls -q -f name=shop_db_password | wc -l") == "1")
     }
 }

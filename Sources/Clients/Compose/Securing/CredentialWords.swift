@@ -27,7 +27,7 @@ enum CredentialWords {
         "port", "ttl", "timeout", "lifetime", "expiry", "expiration", "expires", "expire", "age", "policy", "header",
         "prefix", "mode", "method", "format", "provider", "backend", "rounds", "min", "max", "reset", "encryption",
         "converter", "serializer", "deserializer", "issuer", "audience", "authentication", "auth", "login", "access",
-        "interval", "days", "minutes", "seconds", "source", "class",
+        "interval", "days", "minutes", "seconds", "source", "class", "realm", "service",
     ]
     private static let switches: Set = [
         "allow", "random", "use", "enable", "disable", "require", "no", "skip", "generate", "empty",
@@ -40,7 +40,9 @@ enum CredentialWords {
             let word = words[place]
             if word == "key" {
                 return place > 0 && harmlessKeys.isDisjoint(with: words[..<place]) || words.contains("private")
+                    || words.contains("encryption")
             }
+            if word == "users" { return words.contains("basicauth") || words.contains("basic") }
             if word == "cookie" { return words.contains("erlang") }
             if word == "auth" { return words.starts(with: ["rediscli"]) }
             return credentials.contains(word) || endings.contains(where: word.hasSuffix)
@@ -63,7 +65,11 @@ enum CredentialWords {
     /// The credentials in a variable: all of it, or parts.
     static func parts(ofVariable name: String, _ value: String) -> [Part] {
         let inner = parts(in: value)
-        guard isCredential(name: name), !inner.contains(where: \.isInURL) else { return inner }
+        // Whoever knows the URL of a webhook can post to it.
+        let isWebhook =
+            value.hasPrefix("https://")
+            && !["slack", "discord", "webhook"].allSatisfy { !words(of: name).contains($0) }
+        guard isWebhook || isCredential(name: name), !inner.contains(where: \.isInURL) else { return inner }
         return whole(value)
     }
 

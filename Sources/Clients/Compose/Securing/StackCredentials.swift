@@ -198,7 +198,9 @@ package struct StackCredentials {
                     ? "make the config a template: template_driver: golang, and {{secret \"NAME\"}}"
                     : "only variables and files can come from secrets"
             let leftover = Leftover(mark: node.mark, subject: path.prefix(3).joined(separator: "."), reason: reason)
-            if !leftovers.contains(where: { $0.subject == leftover.subject }) { leftovers.append(leftover) }
+            if !leftovers.contains(where: { $0.mark.line == node.mark.line && $0.subject == leftover.subject }) {
+                leftovers.append(leftover)
+            }
         }
     }
 }

@@ -72,7 +72,7 @@ package struct DeployOrder {
         {
             return HoldReason(failure, other.name, hasFailed: true)
         }
-        let wanted = other.spec?.replicated.map { Int(clamping: $0.replicas) }
+        let wanted = wantedReplicas(of: other)
         if dependency.awaitsCompletion {
             let done = positions.count { $0.last.state == .complete }
             return done >= wanted ?? max(1, positions.count) ? nil : waiting
@@ -81,14 +81,25 @@ package struct DeployOrder {
             return HoldReason("service \(other.name) has no replicas", other.name, hasFailed: true)
         }
         // A replica that has long been missing does not stop the deploys of others.
-        let isSettled =
-            positions.allSatisfy { $0.serves || $0.lacksTask || $0.active == nil }
-            && other.updateStatus?.state != .updating
-            && !store.tasks(of: other.id).contains { $0.isActive && !isCurrent($0, of: other) }
+        let isSettled = positions.allSatisfy { $0.serves || $0.lacksTask || $0.active == nil } && !isUpdating(other)
         return isSettled && positions.contains(where: \.serves) ? nil : waiting
     }
 
+    // The optimiser of Swift 6.3 crashes on the function above if these are part of it.
+
+    @inline(never)
+    private func wantedReplicas(of service: Service) -> Int? {
+        service.spec?.replicated.map { Int(clamping: $0.replicas) }
+    }
+
+    @inline(never)
+    private func isUpdating(_ service: Service) -> Bool {
+        if service.updateStatus?.state == .updating { return true }
+        return store.tasks(of: service.id).contains { $0.isActive && !isCurrent($0, of: service) }
+    }
+
     /// An update that has paused, or that this deploy began and that has gone back by itself.
+    @inline(never)
     private func failedUpdate(of service: Service) -> Fault? {
         guard let status = service.updateStatus else { return nil }
         let hasGoneBack = [.rollbackStarted, .rollbackCompleted].contains(status.state) && service.previousSpec == nil
