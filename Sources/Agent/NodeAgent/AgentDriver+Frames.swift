@@ -35,6 +35,7 @@ extension AgentDriver {
             task.userBase = impliedUserBase
             assignment.changes[index].thing = .task(task)
         }
+        tellOpens()
         stepAgent(.assigned(assignment))
     }
 

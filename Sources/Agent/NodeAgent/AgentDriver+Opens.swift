@@ -14,7 +14,7 @@ extension AgentDriver: OpenEvents {
         switch verdict {
         case .ignored: return false
         case .counts:
-            stepAgent(.runner(id, .opened(versions)))
+            countOpens(versions, in: id)
             return true
         case .countsWithoutStrangers:
             countUnlessEntered(versions, in: id)
@@ -26,13 +26,26 @@ extension AgentDriver: OpenEvents {
         for id in task.map({ [$0] }) ?? agent.liveTasks { stepAgent(.runner(id, .opensMissed(isLasting: task != nil))) }
     }
 
+    /// The report of an open waits a moment, so that it does not slow down the rotation of the node's other tasks.
+    private func countOpens(_ versions: [SourceVersion], in id: TaskID) {
+        if untoldOpens.isEmpty { environment.time.after(.milliseconds(100)) { [weak self] in self?.tellOpens() } }
+        for version in versions { untoldOpens[id, default: []][version.source] = version }
+    }
+
+    /// Also called before each assignment: the leader must learn of an open before it learns of a later swap.
+    func tellOpens() {
+        for (id, versions) in exchange(&untoldOpens, with: [:]).sorted(by: { $0.key < $1.key }) {
+            stepAgent(.runner(id, .opened(versions)))
+        }
+    }
+
     private func countUnlessEntered(_ versions: [SourceVersion], in id: TaskID) {
         let isAsking = unjudged[id] != nil
         for version in versions { unjudged[id, default: []][version.source] = version }
         guard !isAsking else { return }
         runner(of: id).findStrangers(in: id) { [weak self] hasStrangers in
             guard let self, let opened = unjudged.removeValue(forKey: id), !hasStrangers else { return }
-            stepAgent(.runner(id, .opened(opened)))
+            countOpens(opened, in: id)
         }
     }
 
@@ -58,7 +71,7 @@ extension AgentDriver: OpenEvents {
         guard var judge = judges[id] else { return }
         let cleared = judge.endVisit(visit, hasPassed: hasPassed)
         judges[id] = judge.isIdle ? nil : judge
-        if !cleared.isEmpty { stepAgent(.runner(id, .opened(cleared))) }
+        if !cleared.isEmpty { countOpens(cleared, in: id) }
     }
 
     /// Watches the files of an earlier agent's task that it is not known to have opened.

@@ -91,6 +91,8 @@ package final class HookRunner: Hooks {
     private func startHook(_ launch: HookLaunch, _ process: HookProcess) {
         guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
         var arguments = ["conclave-hook", "hook", "uid=\(user.uid)", "gid=\(user.gid)", "directory=/"]
+        // A check leaves the processor to the daemon.
+        if launch.program == "check" { arguments.append("background") }
         var environment = launch.environment + ["PATH=\(Self.searchPath)"]
         if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             let folder = Self.runFolder

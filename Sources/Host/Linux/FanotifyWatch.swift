@@ -17,6 +17,9 @@ package final class FanotifyWatch: OpenWatch {
     private var files: [Inode: (task: TaskID, versions: [SourceVersion])] = [:]
     /// The files of each tree's last two generations.
     private var generations: [TaskID: [FileTree: [[Inode]]]] = [:]
+    /// The process of each task that has last opened a file as the task's own. It is likely to open the next version too,
+    /// and looking it up again would cost more than writing the file.
+    private var readers: [TaskID: Int32] = [:]
     private var isTaking = false
 
     /// How many batches one turn takes; a program that opens a file without end must not hold the loop.
@@ -52,6 +55,7 @@ package final class FanotifyWatch: OpenWatch {
     }
 
     package func forgetFiles(of task: TaskID) {
+        readers[task] = nil
         guard let trees = generations.removeValue(forKey: task) else { return }
         for inode in trees.values.joined().joined() { files[inode] = nil }
         // An event that waits keeps its file system busy.
@@ -71,22 +75,31 @@ package final class FanotifyWatch: OpenWatch {
                 return
             }
             // The processes first: they may end at any moment.
-            let opens = batch.prefix(Int(count)).map {
-                ($0.file, $0.file < 0 || $0.pid == getpid() ? nil : Self.findOpener($0.pid))
+            let opens = batch.prefix(Int(count)).compactMap(examine)
+            for (inode, opener) in opens {
+                guard let (task, versions) = files[inode] else { continue }
+                if events?.fileOpened(versions, in: task, by: opener) != false { files[inode] = nil }
             }
-            for (file, opener) in opens { report(file, by: opener) }
+            if count < CL_OPENS_BATCH { return }
         }
     }
 
-    private func report(_ file: Int32, by opener: Opener?) {
-        guard file >= 0 else { return events?.opensMissed(in: nil) ?? () }
-        defer { close(file) }
-        var facts = stat()
-        guard let opener, unsafe fstat(file, &facts) == 0 else { return }
-        if let (task, versions) = files[Inode(facts)], events?.fileOpened(versions, in: task, by: opener) == false {
-            return
+    /// Closes the file. Its mark goes at the first open that is of no interest: most files are opened only once.
+    private func examine(_ open: cl_open) -> (Inode, Opener)? {
+        guard open.file >= 0 else {
+            events?.opensMissed(in: nil)
+            return nil
         }
-        cl_opens_unwatch(poll.descriptor, file)
+        defer { close(open.file) }
+        var facts = stat()
+        guard open.pid != getpid(), unsafe fstat(open.file, &facts) == 0 else { return nil }
+        guard let task = files[Inode(facts)]?.task else {
+            cl_opens_unwatch(poll.descriptor, open.file)
+            return nil
+        }
+        let opener = readers[task] == open.pid ? .own : Self.findOpener(open.pid)
+        if opener == .own { readers[task] = open.pid }
+        return (Inode(facts), opener)
     }
 
     /// A task has a PID namespace of its own. Its own processes descend from process 1 there, whereas a program that an
@@ -96,18 +109,27 @@ package final class FanotifyWatch: OpenWatch {
         guard pid > 0 else { return .visitor }
         var next = pid
         for _ in 0..<ancestors {
-            let lines = readSmall("/proc/\(next)/status").utf8.split(separator: UInt8(ascii: "\n"))
-            func numbers(_ name: String) -> [Int32] {
-                let line = lines.first { $0.starts(with: name.utf8) }?.dropFirst(name.utf8.count)
-                return line?.split(separator: UInt8(ascii: "\t")).compactMap { Int32(Substring($0)) } ?? []
-            }
-            let own = numbers("NSpid:")
-            guard let parent = numbers("PPid:").first, let innermost = own.last, innermost != 0 else { return .gone }
+            let status = readSmall("/proc/\(next)/status")
+            let own = numbers(after: "\nNSpid:", in: status)
+            guard let parent = numbers(after: "\nPPid:", in: status).first, let innermost = own.last, innermost != 0
+            else { return .gone }
             guard own.count > 1 else { return .visitor }
             guard innermost != 1 else { return .own }
             guard parent != 0 else { return .gone }
             next = parent
         }
         return .gone
+    }
+
+    /// Splitting the whole text into lines would cost more than the kernel takes to write it.
+    private static func numbers(after name: String, in status: String) -> [Int32] {
+        unsafe status.withCString { text in
+            guard let line = unsafe strstr(text, name) else { return [] }
+            var (rest, found): (UnsafeMutablePointer<CChar>?, [Int32]) = unsafe (line + name.utf8.count, [])
+            while let tab = unsafe rest, unsafe tab.pointee == UInt8(ascii: "\t") {
+                found.append(Int32(clamping: unsafe strtol(tab + 1, &rest, 10)))
+            }
+            return found
+        }
     }
 }

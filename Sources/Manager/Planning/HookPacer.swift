@@ -45,8 +45,9 @@ package struct HookPacer {
     /// Programs wait for servers, so many can run; each is a process, though.
     private static let maxAtOnce = 256
     private static let maxHooksAtOnce = 4
-    /// Checks are nobody's wait, and must leave the processor to requests.
-    private static let maxChecksAtOnce = 4
+    private static let maxChecksAtOnce = 32
+    /// A check that has run for so long waits for its server, and takes no processor.
+    private static let busyTimeOfCheck = Duration.milliseconds(250)
     /// How long a credential may take to work everywhere.
     private static let longestPostponement = Duration.seconds(300)
     /// Starting a process takes the loop about a millisecond.
@@ -79,7 +80,7 @@ package struct HookPacer {
         var started: [HookRun] = []
         // Programs that have not failed go first, so that broken ones starve no other.
         let calls = due.filter { rests[$0] == nil } + due.filter { rests[$0] != nil }
-        for call in calls + checks.dueChecks(in: store, at: now, atMost: 4 * Self.maxChecksAtOnce)
+        for call in calls + checks.dueChecks(in: store, at: now, atMost: Self.maxChecksAtOnce)
         where running[call.secret] == nil {
             guard started.count < Self.maxStartsInStep, running.count < Self.maxAtOnce else { break }
             guard call.program != .check || hasRoomForCheck(at: now) else { break }
@@ -100,10 +101,9 @@ package struct HookPacer {
         return started
     }
 
-    /// A check that has run for a second waits for a silent server, and takes no processor.
+    /// Only one check at a time takes a processor, so that requests always find one.
     private func hasRoomForCheck(at now: Moment) -> Bool {
-        checkStarts.count < Self.maxAtOnce / 8
-            && checkStarts.values.count { now < $0 + .seconds(1) } < Self.maxChecksAtOnce
+        checkStarts.count < Self.maxChecksAtOnce && checkStarts.values.allSatisfy { now >= $0 + Self.busyTimeOfCheck }
     }
 
     private mutating func noteEnd(of run: HookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {

@@ -89,9 +89,9 @@ struct Bench {
     let program: String
     private let current = Current()
 
-    /// The current cluster, so that an interrupted run can tear it down.
+    /// The current clusters, so that an interrupted run can tear them down.
     private final class Current {
-        var cluster: Cluster?
+        var clusters: [Cluster] = []
     }
 
     static func main() {
@@ -164,9 +164,7 @@ struct Bench {
         do throws(SystemError) {
             for signal in [SIGINT, SIGTERM] {
                 try loop.onSignal(signal) { [current] in
-                    let cluster = current.cluster
-                    current.cluster = nil
-                    cluster?.tearDown()
+                    while let cluster = current.clusters.popLast() { cluster.tearDown() }
                     exit(130)
                 }
             }
@@ -203,11 +201,8 @@ struct Bench {
     func withCluster(_ body: (Cluster) throws(Failure) -> Void) throws(Failure) {
         let folder = program[..<(program.lastIndex(of: "/") ?? program.startIndex)]
         let cluster = try Cluster(loop, in: parent, program: "\(folder)/conclaved")
-        current.cluster = cluster
-        defer {
-            current.cluster?.tearDown()
-            current.cluster = nil
-        }
+        current.clusters.append(cluster)
+        defer { current.clusters.popLast()?.tearDown() }
         try body(cluster)
     }
 

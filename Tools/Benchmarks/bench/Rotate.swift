@@ -48,40 +48,51 @@ struct Rotate {
         }
     }
 
-    func measure(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> (answered: Sample, read: Sample) {
+    private func measure(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> (answered: Sample, read: Sample) {
         let outputs = try startTasks(onChange, cluster)
         let asked = try cluster.follower()
-        // With a reaction, the default would be one task at a time.
-        let pace = UpdateConfig { $0.parallelism = 0 }
-        let rollout = RolloutSpec { $0.pace = pace }
-        let change = VersionChange { $0.rollout = rollout }
         var (answered, read) = (Sample(), Sample())
         for number in 1...bench.rotations {
-            let begin = Clock.nanoseconds
-            let replace = ReplaceSecret {
-                $0.reference = onChange.rawValue
-                $0.value = Self.secret("\(number) \(begin)\n")
-                $0.change = change
-            }
-            try cluster.ask(asked, .replaceSecret(replace))
-            answered.add(Clock.nanoseconds - begin)
-            var (oldest, missing) = (UInt64(0), outputs)
-            while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
-                // The tasks tell the time themselves; frequent looks would only take the processors from them.
-                cluster.pause(.milliseconds(100))
-                while let last = missing.last, let age = Self.age(number, last) {
-                    oldest = max(oldest, age)
-                    missing.removeLast()
-                }
-            }
-            guard missing.isEmpty else { throw lost(number, cluster, missing) }
-            read.add(oldest)
-            // Back-to-back updates would be measured while the previous one is still being cleaned up.
-            cluster.pause(.milliseconds(50))
+            let times = try rotate(onChange, to: number, cluster, asking: asked, outputs)
+            answered.add(times.answered)
+            read.add(times.read)
         }
         try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = onChange.rawValue }))
         try cluster.eventually(within: .seconds(120), "the service's tasks stay") { try cluster.tasks(asked).isEmpty }
         return (answered, read)
+    }
+
+    /// One update; returns the nanoseconds until its answer, and until the last task has read it.
+    func rotate(
+        _ onChange: OnChange, to number: Int, _ cluster: Cluster, asking asked: Cluster.Node, _ outputs: [String]
+    )
+        throws(Failure) -> (answered: UInt64, read: UInt64)
+    {
+        // With a reaction, the default would be one task at a time.
+        let pace = UpdateConfig { $0.parallelism = 0 }
+        let rollout = RolloutSpec { $0.pace = pace }
+        let change = VersionChange { $0.rollout = rollout }
+        let begin = Clock.nanoseconds
+        let replace = ReplaceSecret {
+            $0.reference = onChange.rawValue
+            $0.value = Self.secret("\(number) \(begin)\n")
+            $0.change = change
+        }
+        try cluster.ask(asked, .replaceSecret(replace))
+        let answered = Clock.nanoseconds - begin
+        var (oldest, missing) = (UInt64(0), outputs)
+        while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
+            // The tasks tell the time themselves; frequent looks would only take the processors from them.
+            cluster.pause(.milliseconds(100))
+            while let last = missing.last, let age = Self.age(number, last) {
+                oldest = max(oldest, age)
+                missing.removeLast()
+            }
+        }
+        guard missing.isEmpty else { throw lost(number, cluster, missing) }
+        // Back-to-back updates would be measured while the previous one is still being reported and cleaned up.
+        cluster.pause(.milliseconds(150))
+        return (answered, oldest)
     }
 
     /// A failure with diagnostics for a value that did not arrive.
@@ -109,7 +120,7 @@ struct Rotate {
     }
 
     /// Creates secret and service, and waits until all tasks have read the first value; returns their outputs' paths.
-    private func startTasks(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> [String] {
+    func startTasks(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> [String] {
         let name = onChange.rawValue
         try Self.putSecret(name, Self.secret("0 \(Clock.nanoseconds)\n"), cluster)
         let command = [bench.program, onChange == .signal ? "watch-signal" : "watch", "/run/secrets/\(name)"]

@@ -3,10 +3,11 @@ import Model
 
 /// What it adds to a rotation that nodes watch which version their tasks open.
 ///
-/// The peer is the same daemon on a kernel that seems to have no fanotify.
+/// The peer is the same daemon on a kernel that seems to have no fanotify. Both clusters run at once and take turns, since
+/// the machine's speed varies by more than the difference.
 struct WatchedReads {
     var bench: Bench
-    private static let rounds = 5
+    private static let rounds = 3
     private static let widths = [12, 14, 14, 10]
 
     func run() throws(Failure) {
@@ -16,32 +17,39 @@ struct WatchedReads {
         )
         Show.print("")
         Show.row(["", "watched", "not watched", "ratio"], Self.widths)
-        var ratios: [Double] = []
         for round in 1...Self.rounds {
-            var medians: [Bool: UInt64] = [:]
-            for isWatched in round.isMultiple(of: 2) ? [true, false] : [false, true] {
-                medians[isWatched] = try measureMedian(isWatched: isWatched)
+            try bench.withCluster { (watched) throws(Failure) in
+                try bench.withCluster { (blind) throws(Failure) in
+                    try hideFanotify(from: blind)
+                    let times = try measureMedians([watched, blind])
+                    let ratio = Show.fixed(Double(times[0]) / Double(times[1]), 3)
+                    Show.row(["round \(round)"] + times.map { Show.milliseconds($0) } + [ratio], Self.widths)
+                }
             }
-            let times = [true, false].map { medians[$0] ?? 0 }
-            ratios.append(Double(times[0]) / Double(times[1]))
-            Show.row(
-                ["round \(round)"] + times.map { Show.milliseconds($0) } + [Show.fixed(ratios[round - 1], 3)],
-                Self.widths)
         }
-        Show.row(["median", "", "", Show.fixed(ratios.sorted()[Self.rounds / 2], 3)], Self.widths)
     }
 
-    private func measureMedian(isWatched: Bool) throws(Failure) -> UInt64 {
-        var times = Sample()
-        try bench.withCluster { (cluster) throws(Failure) in
-            if !isWatched {
-                let (library, source) = ("\(cluster.base)/blind.so", "int fanotify_init(void) { return -1; }")
-                try cluster.loop.runToEnd(["/bin/sh", "-c", #"echo "$0" | cc -shared -xc -o "$1" -"#, source, library])
-                cluster.variables = ["LD_PRELOAD=\(library)"]
-            }
+    private func hideFanotify(from cluster: Cluster) throws(Failure) {
+        let (library, source) = ("\(cluster.base)/blind.so", "int fanotify_init(void) { return -1; }")
+        try cluster.loop.runToEnd(["/bin/sh", "-c", #"echo "$0" | cc -shared -xc -o "$1" -"#, source, library])
+        cluster.variables = ["LD_PRELOAD=\(library)"]
+    }
+
+    private func measureMedians(_ clusters: [Cluster]) throws(Failure) -> [UInt64] {
+        let rotation = Rotate(bench: bench)
+        var parts: [(asked: Cluster.Node, outputs: [String])] = []
+        for cluster in clusters {
             try cluster.form(managers: 3, workers: bench.daemons)
-            times = try Rotate(bench: bench).measure(.none, cluster).read
+            let outputs = try rotation.startTasks(.none, cluster)
+            parts.append((try cluster.follower(), outputs))
         }
-        return times.quantile(0.5)
+        var times = clusters.map { _ in Sample() }
+        for number in 1...bench.rotations {
+            for (place, part) in parts.enumerated() {
+                times[place].add(
+                    try rotation.rotate(.none, to: number, clusters[place], asking: part.asked, part.outputs).read)
+            }
+        }
+        return times.map { $0.quantile(0.5) }
     }
 }

@@ -11,6 +11,10 @@ __attribute__((noreturn)) static void hook_main(char **words, char **environment
     drop.dies_with_parent = 1;
     for (; *words != 0 && !same(*words, "--"); words++) {
         if (is_hook_file_option(*words)) continue;
+        if (same(*words, "background")) {
+            CALL3(setpriority, 0, 0, 10);
+            continue;
+        }
         if (!drop_option(&drop, *words)) fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || drop.has_user != 3) fail(&drop, "user or command is missing", 0, 125);
