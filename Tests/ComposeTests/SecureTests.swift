@@ -75,6 +75,12 @@ struct SecureTests {
         #expect(try secured.keepsVariables() && secured.values.count == 1)
     }
 
+    @Test func `a password that a deploy would read as a template is named`() throws {
+        let secured = try Secured(
+            #"services: {a: {image: a, environment: {A_PASS: 'ab{{cd', B_PASS: '{{ .Task.Name }}'}}}"#)
+        #expect(secured.stack.leftovers.map(\.subject) == ["A_PASS"])
+    }
+
     @Test func `the URL of a webhook is a credential`() throws {
         let secured = try Secured(
             "services: {a: {image: a, environment: {SLACK_URL: 'https://h/T', HOME_URL: 'https://h'}}}")

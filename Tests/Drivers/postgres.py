@@ -142,7 +142,7 @@ class Postgres(Rotator, Case):
     def test_a_wrong_password_is_a_refused_login_and_is_tried_once(self):
         version = self.rotate()
         sql(f"ALTER ROLE {version.username} PASSWORD 'other'")
-        self.refused(f"refused {version.username}", "check", version, code=REFUSED, tls="false")
+        self.refused("refused it", "check", version, code=REFUSED, tls="false")
         self.assertEqual(self.statements().count(f'authentication failed for user "{version.username}"'), 1)
         self.must("check", version, remake="true")
         self.assertTrue(accepts(version))

@@ -3,7 +3,19 @@
 from pathlib import Path
 from types import SimpleNamespace
 
-from support import ADMIN_PASSWORD, AWAY, AWKWARD, Case, Rotator, authority, client_certificate, run, start, wait_for
+from support import (
+    ADMIN_PASSWORD,
+    AWAY,
+    AWKWARD,
+    REFUSED,
+    Case,
+    Rotator,
+    authority,
+    client_certificate,
+    run,
+    start,
+    wait_for,
+)
 
 RIGHTS = ["+acl|whoami", "+acl|getuser", "+acl|setuser", "+acl|save", "+config|rewrite"]
 # What it takes to see whether a rewrite is harmless.
@@ -123,6 +135,16 @@ class Redis(Rotator, Case):
         self.assertTrue(accepts(first, "127.0.0.6") and accepts(second, "127.0.0.6"))
         self.must("retire", first, valid=[second], **task)
         self.assertFalse(accepts(first, "127.0.0.6"))
+
+    def test_a_service_with_an_older_password_or_none_of_ours_is_named(self):
+        self.options, self.seeds = {"host": "cache"}, {}
+        first = self.must(variables={"CONCLAVE_SERVICES": "cache="})
+        task = {"variables": {"CONCLAVE_SERVICES": "cache=127.0.0.8"}, "valid": [first]}
+        serve("127.0.0.8", "--user", "default", "on", "+@all", f">{first.value}", ">from-dot-env")
+        self.assertIn("from before the driver", self.must("check", first, **task).warning)
+        task["variables"] = {"CONCLAVE_SERVICES": "cache=127.0.0.9"}
+        serve("127.0.0.9", "--requirepass", "after-the-backup")
+        self.refused("service update --force", "check", first, code=REFUSED, **task)
 
     def test_a_password_from_before_the_driver_is_not_called_unknown(self):
         ask("ACL", "SETUSER", "mixed", "on", ">by-hand")

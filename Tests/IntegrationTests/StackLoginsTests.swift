@@ -15,6 +15,7 @@ struct StackLoginsTests {
         try Tour.logins.followPages(on: rig)
         try expectRedisTakesClientsBack(rig)
         try expectLostLoginIsFound(rig)
+        try expectHeldServiceIsScaled(rig)
         try expectDataOutlivesStack(rig)
     }
 
@@ -64,6 +65,14 @@ struct StackLoginsTests {
         try rig.waitFor(1, "conclave status --check")
     }
 
+    private func expectHeldServiceIsScaled(_ rig: Rig) throws {
+        try rig.must(1, "TAG=2 conclave stack deploy -c \(Self.stack) shop")
+        try rig.waitFor(1, "conclave problem ls | grep deploy-held")
+        #expect(try rig.must(on: "m1", "conclave service scale -q shop_app=0 2>&1") == "shop_app scaled to 0")
+        try rig.must(1, "conclave stack rollback --detach shop")
+        try rig.waitFor(1, "conclave exec shop_app.1 true && conclave status --check")
+    }
+
     /// The new deploy has an internal network, and its command and its leader end at once.
     private func expectDataOutlivesStack(_ rig: Rig) throws {
         try rig.must(1, "conclave service run shop_app psql -c 'INSERT INTO visits DEFAULT VALUES'")
@@ -79,5 +88,7 @@ struct StackLoginsTests {
         try rig.waitFor(1, "docker -H unix:///run/api.sock stack ls")
         #expect(try rig.run(on: "m1", "docker -H unix:///run/api.sock stack rm shop").output.contains("generated once"))
         #expect(try rig.must(on: "m1", "conclave secret ls -q -f name=shop_db_password | wc -l") == "1")
+        let generation = try rig.run(on: "m1", "conclave secret update --dry-run --generate password shop_db_password")
+        #expect(generation.output.contains("no server learns a generated value"))
     }
 }

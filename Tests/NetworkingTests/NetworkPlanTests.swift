@@ -37,6 +37,17 @@ import Wire
         #expect(scene.plan.peers.map(\.addresses) == [[Scene.address(20), Scene.address(21)], [Scene.address(30)]])
     }
 
+    @Test mutating func `a manager without tasks routes only to the servers of its drivers, and forwards nothing`() {
+        scene.addService(2, ["shop_web"])
+        #expect(scene.plan.isEmpty)
+        var server = ServiceEndpoint { ($0.serviceID, $0.isReached) = (ServiceID(high: 3, low: 3), true) }
+        server.name = "shop_db"
+        scene.view.takeRows([NetworkRow { $0.service = server }], beginsSession: false)
+        scene.setTask(21, of: 3, on: 2)
+        #expect(scene.plan.reached == [Scene.address(21)] && !scene.plan.forwards)
+        #expect(scene.plan.peers.map(\.addresses) == [[Scene.address(21)], []])
+    }
+
     @Test mutating func `a new leader that has not heard of a task changes nothing`() {
         scene.setTask(30, of: 2, on: 3, .unready)
         let before = scene.plan

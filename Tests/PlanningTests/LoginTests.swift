@@ -1,3 +1,4 @@
+import Bytes
 import DriverContract
 import Model
 import Store
@@ -78,6 +79,50 @@ struct LoginTests {
         try leader.end()
         leader.world.deploy([World.part("other"), World.part("db")], secrets: [Self.login()])
         #expect(leader.world.store.secret(named: "shop_login")?.boundServices == [])
+    }
+
+    @Test func `a password gets no driver while a service logs in with it under a fixed name`() throws {
+        var leader = try Leader(secrets: 0)
+        let plain = SecretSpec { $0.name = "s0" }
+        try leader.commit(.createSecret(CreateSecret { ($0.id, $0.spec) = (SecretID(high: 2, low: 0), plain) }), 1)
+        try leader.commit(leader.serviceCreation)
+        func adopt() throws {
+            try leader.changeSpec {
+                $0.driver = Driver { $0.name = "d" }
+                $0.rotation = RotationSpec { $0.members = ["username": "user"] }
+            }
+        }
+        #expect(#expect(throws: Failure.self, performing: adopt)?.why.contains("locked out") == true)
+        leader.world.run(.removeService(RemoveService { $0.id = World.service }))
+        try adopt()
+        #expect(leader.first.driverName == "d")
+    }
+
+    @Test func `a service that is not told of the next lease is warned`() throws {
+        var leader = try Leader()
+        try leader.lease(1)
+        let (after, changes) = try leader.world.store.previewing(
+            Proposal(leader.serviceCreation, at: leader.world.now), sealed: [])
+        #expect(Caveats(after).text(of: changes).contains("add on-change=restart"))
+    }
+
+    @Test(arguments: [false, true])
+    func `a rotation does not repeat a migration that has failed`(isTakenBack: Bool) throws {
+        var leader = try Self.deployed()
+        var migrate = World.part("migrate", .fails, secrets: ["login"])
+        migrate.task?.restart = RestartPolicy { $0.condition = .none }
+        migrate.task?.program?.secrets[0].reaction = Reaction { $0.restart = true }
+        let app = World.part("app", release: 2, completed: ["migrate"], secrets: ["login"])
+        leader.world.deploy([app, migrate, World.part("db")], secrets: [Self.login()])
+        leader.world.pass(milliseconds: 6000)
+        if isTakenBack { #expect(leader.world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil) }
+        let id = try #require(leader.world.store.secret(named: "shop_login")).id
+        try leader.commit(.updateSecret(UpdateSecret { ($0.id, $0.change) = (id, VersionChange { $0.rotate = true }) }))
+        leader.wait(0)
+        try leader.end(value: 2, Obtained { ($0.handle, $0.driver) = ("h2", Self.login().driver) })
+        leader.world.pass(milliseconds: 20_000)
+        #expect(leader.world.store.secret(id)?.completed == 2)
+        #expect(leader.world.store.tasks(of: leader.world.service("migrate").id).map(\.state) == [.failed])
     }
 
     @Test func `a service of the same name outside the stack gets no seed`() throws {

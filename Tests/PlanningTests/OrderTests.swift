@@ -90,6 +90,35 @@ struct OrderTests {
         #expect(world.running("app").map(\.id) == serving && !world.store.hasHeldServices && world.problems.isEmpty)
     }
 
+    @Test(arguments: [false, true])
+    func `a rollback ends the problems of a failed migration, which only the next deploy repeats`(isJob: Bool) {
+        var world = Self.afterFailedMigration(isJob: isJob)
+        let before = world.taskIDs
+        #expect(world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil)
+        world.pass(milliseconds: 30_000)
+        #expect(world.taskIDs == before && world.problems.isEmpty && !world.store.hasHeldServices)
+        world.deploy(Self.stack(2, migration: .fails, isJob: isJob), configs: ["page": 2])
+        world.pass(milliseconds: 3000)
+        #expect(world.taskIDs.subtracting(before).map { world.store.task($0)?.serviceName } == ["shop_migrate"])
+    }
+
+    @Test func `a rollback takes a scheduled job back, and a migration that still waits never runs`() {
+        func stack(_ release: UInt64, database: World.Behaviour) -> [ServiceSpec] {
+            var nightly = World.part("nightly", .ends, release: release)
+            (nightly.job, nightly.update) = (JobSpec { $0.schedule = "@daily" }, nil)
+            return Self.stack(release, database: database) + [nightly]
+        }
+        var world = World.withStacks()
+        world.deploy(stack(1, database: .runs), configs: ["page": 1])
+        world.pass(milliseconds: 10_000)
+        world.deploy(stack(2, database: .fails), configs: ["page": 1])
+        world.pass(milliseconds: 3000)
+        #expect(world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil)
+        world.pass(milliseconds: 30_000)
+        #expect(world.running("db").count == 1 && world.store.tasks(of: world.service("migrate").id).count == 1)
+        #expect(world.service("nightly").spec?.task?.program?.environment == ["RELEASE=1"])
+    }
+
     @Test func `the same deploy again repeats a failed migration, and no other`() {
         var world = Self.afterFailedMigration()
         let before = world.taskIDs

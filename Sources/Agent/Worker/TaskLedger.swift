@@ -38,10 +38,7 @@ package struct TaskLedger: Sendable {
         self.task = task.id
         references = task.spec.files
         bySource = Dictionary(grouping: references, by: \.source)
-        let named = Set(task.spec?.program?.variableTemplates.flatMap(\.named) ?? [])
-        variables = Set(
-            references.enumerated().filter { $1.target?.isVariable == true || named.contains(UInt32($0)) }.map(
-                \.element.source))
+        variables = task.spec.variableSources
         var seen: Set<Source> = []
         sources = references.map(\.source).filter { seen.insert($0).inserted }
     }

@@ -214,10 +214,13 @@ package struct StackReader {
             sources.removeFirst()
         }
         if sources.count != 1 {
+            let keys = section.mapping.pairs.map(\.key).filter { $0.hasPrefix("x-") && $0.count > 5 && sources.isEmpty }
+            let hint = keys.lazy.compactMap { NearestName.find($0, in: ["x-generate", "x-from-command", "x-from"]) }
+                .first
             report.error(
                 item.mark,
                 "\(section.path) needs exactly one of file, environment, content, x-from-command, external, or a secret's x-generate or driver"
-            )
+                    + (hint.map { "; did you mean \($0)?" } ?? ""))
         }
         item.source = sources.first ?? .external
     }

@@ -23,8 +23,12 @@ extension Orchestrator {
         if running.spec?.job?.isScheduled == true, service.spec?.job?.isScheduled == true {
             return JobSupervisor(running, view).map { planJob($0) } ?? true
         }
-        // The last run of a job may finish, and no other begins.
-        return running.spec?.task.map { occupiedPositions(running, $0) != nil } ?? true
+        return planWithoutNewTasks(running)
+    }
+
+    /// The last run may finish, and no other begins.
+    mutating func planWithoutNewTasks(_ service: Service) -> Bool {
+        service.spec?.task.map { occupiedPositions(service, $0) != nil } ?? true
     }
 }
 

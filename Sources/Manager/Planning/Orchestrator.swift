@@ -48,6 +48,7 @@ struct Orchestrator {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         if service.hold != nil { return planHeldService(service) }
+        if service.isWithdrawn { return planWithoutNewTasks(service) }
         switch service.kind {
         case .grant: return planGrant(service)
         case .job:

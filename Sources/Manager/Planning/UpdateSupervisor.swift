@@ -61,9 +61,14 @@ struct UpdateSupervisor {
     private var monitor: UInt64 { config.effectiveMonitorMilliseconds }
 
     /// Whether a task is up to date: it matches the service's spec and image, and keeps no outdated version.
-    /// A job that has finished is not run again for a version.
+    /// A job that has finished is not run again for a version, and neither is a migration that has failed.
     func isCurrent(_ task: StoredTask) -> Bool {
-        isOfSpec(task) && !hasAnotherImage(task) && (task.state == .complete || !view.store.isOutdated(task))
+        isOfSpec(task) && !hasAnotherImage(task)
+            && (task.state == .complete || !view.store.isOutdated(task) || isFailedMigration(task))
+    }
+
+    private func isFailedMigration(_ task: StoredTask) -> Bool {
+        task.state == .failed && spec.restart?.condition == RestartCondition.none && view.store.isAwaited(service)
     }
 
     /// Whether a task matches the spec. A changed placement matters only if the task's node no longer suits it.

@@ -50,6 +50,6 @@ struct WatchedReads {
                     try rotation.rotate(.none, to: number, clusters[place], asking: part.asked, part.outputs).read)
             }
         }
-        return times.map { $0.quantile(0.5) }
+        return times.indices.map { times[$0].quantile(0.5) }
     }
 }

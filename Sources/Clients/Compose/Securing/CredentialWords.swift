@@ -62,6 +62,15 @@ enum CredentialWords {
             && !["true", "false", "yes", "no", "on", "off", "0", "1", "none", "null"].contains(value.lowercased())
     }
 
+    /// Whether a value has `{{` by chance, and names no secret, config, variable or placeholder.
+    static func hasStrayBraces(_ value: String) -> Bool {
+        let actions = value.split(separator: "{{", omittingEmptySubsequences: false).dropFirst()
+        return actions.contains { action in
+            let start = action.drop { $0 == " " || $0 == "-" }
+            return ![".", "secret ", "config ", "env ", "index "].contains(where: start.hasPrefix)
+        }
+    }
+
     /// The credentials in a variable: all of it, or parts.
     static func parts(ofVariable name: String, _ value: String) -> [Part] {
         let inner = parts(in: value)

@@ -69,7 +69,10 @@ package struct StackCredentials {
         for (name, mark) in reader.dotEnvMarks.sorted(by: { $0.value.line < $1.value.line })
         where !CredentialWords.parts(ofVariable: name, reader.context.variables[name] ?? "").isEmpty {
             let isUsed = credentials.contains { $0.places.contains(mark) || $0.value == reader.context.variables[name] }
-            if !isUsed { leftovers.append(Leftover(mark: mark, subject: name, reason: "no variable of a task has it")) }
+            if !isUsed {
+                leftovers.append(
+                    Leftover(mark: mark, subject: name, reason: "no variable of a task takes it from here"))
+            }
         }
     }
 
@@ -118,7 +121,17 @@ package struct StackCredentials {
             parts.removeAll { $0.range.overlaps(range) }
             parts.append(CredentialWords.Part(range: range))
         }
-        guard let origin, !parts.isEmpty else { return }
+        guard let origin else { return }
+        guard !parts.isEmpty else {
+            guard also.contains(name) || CredentialWords.isCredential(name: name), CredentialWords.hasStrayBraces(value)
+            else { return }
+            let reason =
+                "a deploy reads the braces in its value as a template; store it with secret create, "
+                + "and write '{{secret \"NAME\"}}'"
+            let leftover = Leftover(mark: origin.mark, subject: name, reason: reason)
+            if !leftovers.contains(leftover) { leftovers.append(leftover) }
+            return
+        }
         let kept = value.utf8.count - parts.map(\.range.count).reduce(0, +)
         guard FileTarget.isVariableName(name), kept < Self.templateBytes else {
             return leftovers.append(
@@ -197,7 +210,8 @@ package struct StackCredentials {
                 : top == "configs"
                     ? "make the config a template: template_driver: golang, and {{secret \"NAME\"}}"
                     : "only variables and files can come from secrets"
-            let leftover = Leftover(mark: node.mark, subject: path.prefix(3).joined(separator: "."), reason: reason)
+            let subject = path.prefix(path[2] == "deploy" ? 4 : 3).joined(separator: ".")
+            let leftover = Leftover(mark: node.mark, subject: subject, reason: reason)
             if !leftovers.contains(where: { $0.mark.line == node.mark.line && $0.subject == leftover.subject }) {
                 leftovers.append(leftover)
             }

@@ -3,13 +3,20 @@ import Wire
 
 extension Caveats {
     func loginCaveats(_ service: Service) -> [String] {
-        let ids = (service.spec?.task).secretIDs
+        let (ids, variables) = ((service.spec?.task).secretIDs, (service.spec?.task).variableSources)
         return ids.compactMap { store.secrets[$0] }.flatMap { secret -> [String] in
             var lines: [String] = []
             if let name = secret.changingUserName, let user = store.secret(named: name), !ids.contains(user.id) {
                 lines.append(
                     "service \(service.name) has \(secret.name) without \(name), the user's name that may change with it"
                 )
+            }
+            if let name = secret.changingUserName, let user = store.secret(named: name), ids.contains(user.id),
+                variables.contains(secret.source), !variables.contains(user.source)
+            {
+                lines.append(
+                    "service \(service.name) has \(secret.name) in a variable, but \(name) in none; "
+                        + "the user's name changes with the password, so a fixed one is refused")
             }
             if secret.head.isEmpty, secret[version: secret.completed]?.obtained?.isLease == true,
                 secret[version: secret.completed]?.expires != .zero,

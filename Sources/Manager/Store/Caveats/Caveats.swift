@@ -49,10 +49,12 @@ package struct Caveats {
         return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
     }
 
-    /// An update outside a deploy takes the place of the change that is held back, and waits like it.
+    /// An update takes the place of the change that is held back, and waits like it.
     private func holdCaveat(_ service: Service) -> String? {
-        guard let hold = service.hold, hold.since != service.meta?.updated, hold.spec != nil,
-            service.replacesTasks(of: service.whileHeld), let first = service.spec?.dependencies.first
+        guard let hold = service.hold, hold.since == service.meta?.updated, hold.spec != nil,
+            let first = service.spec?.dependencies.first(where: { dependency in
+                store.service(named: dependency.service).map { store.hasFailedForGood($0, at: hold.since) } == true
+            })
         else { return nil }
         return "\(service.workload) gets its new tasks only once \(first.conditionText); "
             + "to go on without that: conclave service update --no-deps \(service.name)"

@@ -72,12 +72,8 @@ package struct DeployOrder {
         {
             return HoldReason(failure, other.name, hasFailed: true)
         }
-        let wanted = wantedReplicas(of: other)
-        if dependency.awaitsCompletion {
-            let done = positions.count { $0.last.state == .complete }
-            return done >= wanted ?? max(1, positions.count) ? nil : waiting
-        }
-        guard wanted != 0 else {
+        if dependency.awaitsCompletion { return hasCompleted(other) ? nil : waiting }
+        guard wantedReplicas(of: other) != 0 else {
             return HoldReason("service \(other.name) has no replicas", other.name, hasFailed: true)
         }
         // A replica that has long been missing does not stop the deploys of others.
@@ -119,6 +115,11 @@ package struct DeployOrder {
 
     /// Whether a task of a job's present spec has failed, and gets no successor.
     func hasGivenUp(_ job: Service) -> Bool { currentPositions(of: job).contains(where: \.isGivenUp) }
+
+    func hasCompleted(_ job: Service) -> Bool {
+        let positions = currentPositions(of: job)
+        return positions.count { $0.last.state == .complete } >= wantedReplicas(of: job) ?? max(1, positions.count)
+    }
 
     private func currentPositions(of service: Service) -> [PositionHistory] {
         PositionHistory.all(of: store.tasks(of: service.id).filter { isCurrent($0, of: service) }, observed, at: time)

@@ -10,6 +10,20 @@ extension ReplicatedStore {
 
     package var hasHeldServices: Bool { !indexes.services.held.isEmpty }
 
+    /// Whether another service's deploys wait for this one to complete, as for a migration.
+    package func isAwaited(_ service: Service) -> Bool {
+        services.contains { _, other in
+            other.spec?.dependencies.contains { $0.awaitsCompletion && $0.service == service.name } == true
+        }
+    }
+
+    /// Whether a service or job runs once as a step of a deploy, and has yet to complete.
+    func isOpenStep(_ service: Service) -> Bool {
+        guard service.spec?.job.map({ !$0.isScheduled }) ?? (service.spec?.task).isMeantToEnd else { return false }
+        return service.hold != nil
+            || isAwaited(service) && !DeployOrder(self, ProblemFinder.Observations(), at: .zero).hasCompleted(service)
+    }
+
     /// Holds back the services of a deploy that get new tasks or files, and have something to wait for.
     ///
     /// - Parameters:
@@ -19,6 +33,7 @@ extension ReplicatedStore {
         _ named: [ServiceID], changing changed: [Source], _ secretIDs: [SecretID], after before: ReplicatedStore,
         _ at: ApplyContext
     ) throws(Failure) {
+        for service in named.compactMap({ services[$0] }) where service.isWithdrawn { try runAgain(service, at) }
         let asked = secretIDs.compactMap { secrets[$0] }.filter { $0.rotation?.asked == at.index }
         let fetched = Set((asked + asked.flatMap(members)).map(\.source))
         let moving = fetched.union(
@@ -53,12 +68,20 @@ extension ReplicatedStore {
         let held = named.compactMap { services[$0] }.filter { $0.hold != nil }
         let names = Set(held.flatMap { $0.spec?.dependencies ?? [] }.filter(\.awaitsCompletion).map(\.service))
         for job in names.sorted().compactMap(service(named:)) where named.contains(job.id) && job.hold == nil {
-            guard !job.replacesTasks(of: before.services[job.id]), var spec = job.spec,
-                DeployOrder(self, ProblemFinder.Observations(), at: at.time).hasGivenUp(job)
-            else { continue }
-            spec.task?.forceUpdate &+= 1
-            _ = try updateService(UpdateService { ($0.id, $0.spec) = (job.id, spec) }, at)
+            if !job.replacesTasks(of: before.services[job.id]), hasFailedForGood(job, at: at.time) {
+                try runAgain(job, at)
+            }
         }
+    }
+
+    func hasFailedForGood(_ job: Service, at time: Timestamp) -> Bool {
+        DeployOrder(self, ProblemFinder.Observations(), at: time).hasGivenUp(job)
+    }
+
+    private mutating func runAgain(_ job: Service, _ at: ApplyContext) throws(Failure) {
+        var spec = job.spec
+        spec?.task?.forceUpdate &+= 1
+        _ = try updateService(UpdateService { ($0.id, $0.spec) = (job.id, spec) }, at)
     }
 
     /// Lets a deploy go on. New tasks start with the files that were deployed with them.

@@ -123,9 +123,11 @@ extension ProblemFinder {
         guard secret.isRotationOverdue(at: time), let due = secret.nextRotation else {
             guard var remark = status.remark else { return nil }
             if remark.text.isEmpty { remark.text = "its source has a warning" }
+            let isRestored = remark.text.hasPrefix(RotationRules.restoredRemark)
+            if isRestored { remark.text = RotationRules.restoredRemark }
             return Problem(
                 .rotationRemark, object, since: lastChange(of: secret), remark.prefixed("secret \(secret.name): "),
-                try: advice)
+                try: isRestored ? "conclave secret rotate \(secret.name)" : advice)
         }
         let rules = store.rotationRules
         let why: Fault? =

@@ -5,6 +5,7 @@ extension ProblemFinder {
     var workloadProblems: [Problem] {
         store.services.flatMap { _, service -> [Problem] in
             switch service.kind {
+            case _ where service.isWithdrawn: []
             case .service:
                 [missingReplicas(of: service), pausedUpdate(of: service)].compactMap(\.self)
                     + volumeProblems(of: service)

@@ -67,6 +67,10 @@ extension ReplicatedStore {
                 (service.isUnproven, service.previousIsUnproven) = (false, false)
             }
             if !staysPaused { service.updateStatus = nil }
+            if spec.task != services[service.id]?.spec?.task {
+                service.isWithdrawn = false
+                service.hold?.since = at.time
+            }
             // Outside a deploy, a change of the replicas means the tasks that run now.
             if !at.defersCrossChecks, spec.replicated != services[service.id]?.spec?.replicated {
                 service.hold?.spec?.replicated = spec.replicated
@@ -124,7 +128,7 @@ extension ReplicatedStore {
     /// Stores a service that a user has sent back to an earlier spec.
     mutating func putReturned(_ returned: Service, _ at: ApplyContext) throws(Failure) {
         var service = returned
-        service.previousUnusable = false
+        (service.previousUnusable, service.isWithdrawn) = (false, false)
         // The way back waits for nothing; only new files may stay held back.
         if service.hold?.spec != nil {
             service.hold?.spec = returned.spec

@@ -54,6 +54,8 @@ extension ReplicatedStore {
 /// What a rollback of a stack takes back, and what it leaves.
 package struct StackRollback {
     fileprivate var services: [DeployedChange] = []
+    /// The services and jobs that run once, and have not completed.
+    fileprivate var withdrawn: [ServiceID] = []
     /// The steps of the deploy whose versions go back.
     package fileprivate(set) var files: [RolloutStep] = []
     /// A sentence for each changed object that stays as it is.
@@ -71,7 +73,12 @@ package struct StackRollback {
         // A service that has gone back alone may be failing on the new files, which says nothing against the old ones.
         let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
         guard service.spec != change.spec || followsFiles else { return }
-        if service.kind == .job || change.spec?.kind == .job {
+        if service.spec?.job?.isScheduled == true, change.spec?.job?.isScheduled == true {
+            services.append(change)
+        } else if service.isWithdrawn || store.isOpenStep(service) {
+            if !service.isWithdrawn { withdrawn.append(service.id) }
+            kept.append("\(service.workload) keeps its spec, and is not started again before the next deploy")
+        } else if service.kind == .job || change.spec?.kind == .job {
             kept.append("job \(service.name) stays as it is, so that it does not run again")
         } else if change.spec == nil {
             kept.append("service \(service.name) stays, since the deploy has created it")
@@ -105,7 +112,7 @@ extension ReplicatedStore {
     /// All or nothing, like a deploy.
     mutating func undoDeploy(_ command: UndoDeploy, _ at: ApplyContext) throws(Failure) -> Outcome {
         let rollback = StackRollback(of: command.stack, in: self)
-        guard !rollback.services.isEmpty || !rollback.files.isEmpty else {
+        guard !rollback.services.isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty else {
             throw Failure(
                 .notFound, "stack \(command.stack.quoted) has no deploy to take back",
                 why: (["nothing is left that could go back"] + rollback.kept.prefix(3)).joined(separator: "; "),
@@ -119,6 +126,10 @@ extension ReplicatedStore {
         let targets = rollback.files.map { SourceVersion($0.source, $0.from) }
         outcome.rolloutID = trial.rolloutRules.rollOut(targets, pace, at).rollout
         for change in rollback.services { try trial.returnService(to: change, at) }
+        for var service in rollback.withdrawn.compactMap({ services[$0] }) {
+            (service.isWithdrawn, service.hold) = (true, nil)
+            trial.put(service, at)
+        }
         let returned = rollback.services.map(\.serviceID)
         trial.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
         for service in returned.compactMap({ trial.services[$0] }) { try trial.addressRules.checkPortsAreFree(service) }

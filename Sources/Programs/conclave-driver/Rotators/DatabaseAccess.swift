@@ -16,7 +16,8 @@ struct DatabaseAccess {
     let tls: TLS
     let clientCertificate: (certificate: String, key: String)?
 
-    static let loginAdvice = "check --driver-opt admin=USER and --seed password=SECRET"
+    static let loginAdvice =
+        "check --driver-opt admin=USER and --seed password=SECRET; in a stack file, driver_opts and x-seeds"
     static let trialAdvice = "if only the managers may not log in, add --driver-opt try-login=false"
 
     /// For the rotators that make a user for each version.
@@ -80,7 +81,7 @@ struct DatabaseAccess {
             if DriverRun.addresses(ofService: host) != nil {
                 "check port, and that the service listens on all of its addresses"
             } else if isPlainName {
-                "check host, port and tls; outside its stack, a service needs its full name, as in conclave service ls"
+                "check host, port and tls; for a service, host is its key in the same stack, or its full name in conclave service ls"
             } else {
                 "check host, port and tls; every manager's host must reach the server"
             }

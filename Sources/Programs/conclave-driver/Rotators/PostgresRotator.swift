@@ -56,7 +56,9 @@ struct PostgresRotator: UserRotator {
         switch lacks.first {
         case nil: return
         case "role":
-            throw Failure("PostgreSQL has no role \(role)", try: "CREATE ROLE \(role), and grant it its rights")
+            throw Failure(
+                "PostgreSQL has no role \(role)",
+                try: "correct the option role; or CREATE ROLE \(role), and grant it its rights")
         case "superuser":
             throw Failure(what, why: "that role is a superuser", try: "name a superuser as admin")
         case "self":

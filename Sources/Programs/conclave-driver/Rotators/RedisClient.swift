@@ -22,7 +22,11 @@ struct RedisClient {
         arguments = access.isSocket ? ["-s", host] : ["-h", address ?? host, "-p", access.port]
         if case .verified(let authority) = access.tls { arguments += ["--tls", "--sni", host, "--cacert", authority] }
         if let own = access.clientCertificate { arguments += ["--cert", own.certificate, "--key", own.key] }
-        for password in passwords.dropLast() {
+        guard !passwords.isEmpty else {
+            try logIn(with: access.admin.password)
+            return
+        }
+        for password in passwords {
             do throws(Failure) {
                 try logIn(with: password)
                 return
@@ -30,7 +34,11 @@ struct RedisClient {
                 continue
             }
         }
-        try logIn(with: passwords.last ?? access.admin.password)
+        throw Failure(
+            "Redis at \(host) takes none of the secret's passwords",
+            try: isTask
+                ? "restart it, so that it starts with the present one: conclave service update --force SERVICE. "
+                    + "That loses the data that it has not saved" : DatabaseAccess.loginAdvice, exit: .refused)
     }
 
     /// After a refused login, redis-cli goes on as the user `default`. So the first command changes nothing.

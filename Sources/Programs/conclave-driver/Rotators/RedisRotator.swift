@@ -25,6 +25,8 @@ struct RedisRotator: Driver {
     private let user: String
     /// Redis does not replicate its users, so `host` may list several servers, and a service stands for all its tasks.
     private var servers: [RedisClient] = []
+    /// The hashes of the values with which the driver may log in; empty: it has a seed.
+    private let sharedHashes: [String]
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
@@ -35,6 +37,7 @@ struct RedisRotator: Driver {
         // A server that starts with the secret as its --requirepass has no other password.
         let passwords =
             access.admin.password.isEmpty && access.admin.name == user ? try run.validVersions().map(\.value) : []
+        sharedHashes = passwords.map { Self.hash($0.utf8) }
         for server in listed where !run.precedesServer {
             let addresses: [String?] = DriverRun.addresses(ofService: server.host)?.map { $0 } ?? [nil]
             for address in addresses {
@@ -96,6 +99,7 @@ struct RedisRotator: Driver {
             guard flags.contains("on") else {
                 throw Failure("Redis at \(server.host) has no user \(user) that is switched on", exit: .gone)
             }
+            try warnOfFirstPassword(among: hashes, at: server)
             let missing = Set(valid + [present]).subtracting(hashes).sorted()
             guard !missing.isEmpty, !flags.contains("nopass") else { continue }
             if run["remake"].isEmpty ? !mustSave(server) : run.isOn("remake") {
@@ -106,6 +110,17 @@ struct RedisRotator: Driver {
             }
         }
         try run.report(.handles, handles.sorted().joined(separator: "\n"))
+    }
+
+    /// A task that started before its secret had the driver keeps that password, which the driver may not remove.
+    private func warnOfFirstPassword(among hashes: [String], at server: RedisClient) throws(Failure) {
+        guard server.isTask, !sharedHashes.isEmpty,
+            hashes.contains(where: { !$0.hasPrefix(Self.hashMark) && !sharedHashes.contains($0) })
+        else { return }
+        try run.report(
+            .warning,
+            "Redis at \(server.host) still takes a password from before the driver; it ends when Redis restarts: "
+                + "conclave service update --force SERVICE")
     }
 
     // MARK: - The user

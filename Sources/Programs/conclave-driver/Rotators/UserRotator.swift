@@ -45,7 +45,7 @@ extension UserRotator {
         try run.report(.handles, logins.joined(separator: "\n"))
         do throws(Failure) {
             guard logins.contains(login.name) else {
-                throw Failure("\(product) has no user \(login.name) who may log in", exit: .gone)
+                throw Failure("\(product) no longer has its user, or does not let it log in", exit: .gone)
             }
             try tryPresentLogin(login)
         } catch  where error.exit != .away && run.isOn("remake") {
@@ -61,7 +61,7 @@ extension UserRotator {
         for server in [access] + (try access.servers(in: run["try-hosts"])) {
             do { try tryLogin(login, at: server) } catch {
                 guard error.exit != .away else { throw error }
-                throw Failure("\(product) at \(server.host) refused \(login.name)", why: error.why, exit: .refused)
+                throw Failure("\(product) at \(server.host) refused it", why: error.why, exit: .refused)
             }
         }
     }

@@ -203,6 +203,9 @@ enum BackupCommands {
                 conclave swarm join --token … \(joined.workerToken?.address ?? "")
 
             "conclave swarm join-token worker" or "conclave swarm join-token manager" shows the token.
+
+            Tasks go back to the backup's values. A login that a driver has rotated since then no longer works:
+            "conclave status" names it within moments, and "conclave secret rotate NAME" makes a new one.
             """)
         // The key is the one from the time of the backup; the operator may only have a later one.
         if let key = joined.unlockKey {

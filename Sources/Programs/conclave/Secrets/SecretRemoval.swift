@@ -131,7 +131,8 @@ enum SecretRemoval {
             error.isEmpty ? .timedOut : .conflict, "secret \(secret.name) was not removed",
             why: "the retire hook of version \(version.number) "
                 + (error.isEmpty ? "has not ended" : "failed \(error)"),
-            try: "this command again; the managers go on trying the hook"
+            try: (secret.boundServices.first.map { "make sure that \($0.service) runs, then " } ?? "")
+                + "this command again; the managers go on trying the hook"
                 + (secret.isObtained
                     ? ". To leave the credential valid: conclave secret rm --retire=false \(secret.name)" : ""))
     }

@@ -23,6 +23,7 @@ struct Convergence {
     private let isRollback: Bool
     /// Whether the user forced an update, which runs a scheduled job out of turn.
     private let isForced: Bool
+    private let isScaled: Bool
     /// The number of that run; the schedule may begin the next one at any time.
     private var forcedRun: UInt64?
     private var name: String
@@ -36,7 +37,8 @@ struct Convergence {
     /// The reasons why the service's tasks run an image that was not resolved, each with the first such node.
     private var imageWarnings: [String: String] = [:]
 
-    private init(_ reference: String, isRollback: Bool, isForced: Bool) {
+    private init(_ reference: String, isRollback: Bool, isForced: Bool, isScaled: Bool) {
+        self.isScaled = isScaled
         self.isForced = isForced
         self.reference = reference
         self.isRollback = isRollback
@@ -49,12 +51,14 @@ struct Convergence {
     /// - Parameters:
     ///   - isRollback: whether the user asked for a rollback, which is then not a failure.
     ///   - isForced: whether the user forced an update; only then is a scheduled job waited for.
+    ///   - isScaled: whether only the replicas have changed, which does not wait for a deploy that is held back.
     /// - Returns: the exit code: 0 when all services converged; else the first failure's, such as 11 when an update
     ///   was rolled back. Failures have already been reported.
     static func awaitConvergence(
-        for references: [String], isRollback: Bool = false, isForced: Bool = false, _ session: Session
+        for references: [String], isRollback: Bool = false, isForced: Bool = false, isScaled: Bool = false,
+        _ session: Session
     ) throws(Failure) -> Int32 {
-        let held = try HoldWatch.awaitOrder(of: references, session)
+        let held = isScaled ? 0 : try HoldWatch.awaitOrder(of: references, session)
         guard held == 0 else { return held }
         Output.leaveOnInterrupt(
             saying:
@@ -63,7 +67,9 @@ struct Convergence {
         let limit = session.parsed.isGiven("timeout") ? try session.milliseconds("timeout") : nil
         let start = now()
         var display = ProgressDisplay.standard(session)
-        var followed = references.map { Convergence($0, isRollback: isRollback, isForced: isForced) }
+        var followed = references.map {
+            Convergence($0, isRollback: isRollback, isForced: isForced, isScaled: isScaled)
+        }
         while true {
             for index in followed.indices { try followed[index].pollService(session) }
             if let limit, now() - start >= limit {
@@ -96,7 +102,12 @@ struct Convergence {
 
     private mutating func pollService(_ session: Session) throws(Failure) {
         guard verdict == nil else { return }
-        let shown = try ServiceCommands.findShownService(reference, session)
+        var shown = try ServiceCommands.findShownService(reference, session)
+        if isScaled, shown.service?.hold != nil {
+            guard var running = shown.service?.whileHeld else { return verdict = .converged }
+            running.hold = nil
+            shown.service = running
+        }
         name = shown.service?.spec?.name ?? reference
         let tasks = try Self.tasks(of: shown, session)
         let progress =

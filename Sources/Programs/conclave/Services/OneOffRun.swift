@@ -17,7 +17,7 @@ struct OneOffRun {
         discussion: """
             Run a command once, with the image, networks, secrets and volumes of a service.
 
-            The command takes the place of the service's; an image's entry point stays. Its task publishes no port, answers to \
+            A command takes the place of the service's; an image's entry point stays. Its task publishes no port, answers to \
             none of the service's names, has no health check, and is never restarted. It keeps the values that it starts with. \
             conclave shows its output, and exits with its exit code. Ctrl-C stops the task. \
             It has no standard input; for a shell, use "conclave exec".
@@ -29,8 +29,9 @@ struct OneOffRun {
             .text("entrypoint", nil, "command", "Entry point in place of the image's"),
             .text("user", "u", "string", "User to run the command as"),
             .text("workdir", "w", "string", "Working directory"),
+            .truth("rm", nil, "Has no effect: the task is always removed"),
         ],
-        arguments: [Argument("SERVICE", offering: [.services]), Argument("PROGRAM"), Argument("ARG", .rest)]
+        arguments: [Argument("SERVICE", offering: [.services]), Argument("COMMAND", .rest)]
     ) { session throws(Failure) in
         let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
         var generator = SystemRandomNumberGenerator()
@@ -67,10 +68,11 @@ struct OneOffRun {
         var program = task.program ?? ProgramSpec()
         let words = Array(parsed.arguments.dropFirst())
         if let entry = parsed.text("entrypoint") { program.command = try ShellWords.split(entry, of: "entrypoint") }
-        if task.container == nil, !parsed.isGiven("entrypoint") { program.command = [] }
-        (program.command, program.arguments) =
-            task.container == nil && program.command.isEmpty
-            ? ([words[0]], Array(words.dropFirst())) : (program.command, words)
+        if task.container == nil, !parsed.isGiven("entrypoint"), let first = words.first {
+            (program.command, program.arguments) = ([first], Array(words.dropFirst()))
+        } else if !words.isEmpty || parsed.isGiven("entrypoint") {
+            program.arguments = words
+        }
         program.environment = ProgramInputs.merged(
             program.environment, ProgramInputs.variables(parsed.list("env")), without: [])
         program.user = parsed.text("user") ?? program.user

@@ -91,7 +91,8 @@ enum ServiceUpdate {
         session.warnOfStackLabel()
         replace.spec = try SpecChange.applyUpdateOptions(to: service, session)
         FileReference.warnOfModes(in: ["secret-add", "config-add"], session)
-        return try replaceService(replace, parsed.arguments[0], session)
+        let isScaled = replace.spec?.task == service.spec?.task && replace.spec?.replicated != service.spec?.replicated
+        return try replaceService(replace, parsed.arguments[0], isScaled: isScaled, session)
     }
 
     static let rollback: Verb = Verb(
@@ -117,14 +118,15 @@ enum ServiceUpdate {
     }
 
     private static func replaceService(
-        _ replace: ReplaceService, _ name: String, _ session: Session
+        _ replace: ReplaceService, _ name: String, isScaled: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
         if session.parsed.has("dry-run") { return try session.showPreview(PreviewChange { $0.service = replace }) }
         _ = try session.askDaemon(.replaceService(replace))
         session.print(name)
         guard !session.parsed.has("detach") else { return 0 }
         return try Convergence.awaitConvergence(
-            for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"), session)
+            for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"),
+            isScaled: isScaled, session)
     }
 
     static let scale: Verb = Verb(
@@ -151,7 +153,7 @@ enum ServiceUpdate {
             scaled.append(name)
         }
         guard !session.parsed.has("detach") else { return code }
-        let outcome = try Convergence.awaitConvergence(for: scaled, session)
+        let outcome = try Convergence.awaitConvergence(for: scaled, isScaled: true, session)
         return code == 0 ? outcome : code
     }
 

@@ -54,7 +54,8 @@ struct SecureCommand {
             throw StackFiles.failure(error, "stack \(stack.printable) can't be read")
         }
         try checkNames(in: found)
-        var chosen = found.credentials.filter(isChosen)
+        var chosen: [Credential] = []
+        for credential in found.credentials where try isChosen(credential) { chosen.append(credential) }
         let isDry = session.parsed.has("dry-run")
         var stored: Set<String> = []
         for place in chosen.indices where !isDry {
@@ -99,10 +100,16 @@ struct SecureCommand {
         }
     }
 
-    private func isChosen(_ credential: Credential) -> Bool {
+    private func isChosen(_ credential: Credential) throws(Failure) -> Bool {
         guard !credential.names.contains(where: session.parsed.list("skip").contains) else { return false }
         guard !session.parsed.has("yes"), !session.parsed.has("dry-run") else { return true }
-        return session.ask("Move \(credential.names[0]) (\(place(credential.places[0]))) into a secret?") ?? true
+        guard let answer = session.ask("Move \(credential.names[0]) (\(place(credential.places[0]))) into a secret?")
+        else {
+            throw Failure(
+                .invalid, "nothing was moved", why: "there is no terminal at which to ask for each credential",
+                try: "--dry-run to list them, or --yes to move all")
+        }
+        return answer
     }
 
     // MARK: - Secrets

@@ -87,7 +87,7 @@ enum StackCommands {
         "rollback", "Take back the last deploy of a stack",
         discussion: """
             Take back the last deploy of a stack: its services, configs and secrets go back together, or none does.
-            After several deploys that have not worked, the stack returns to what it was before the first of them. No job runs \
+            After several deploys that have not worked, the stack returns to what it was before the first of them. No migration runs \
             again, and no credential of a driver or a hook is taken back. The command names all that stays as it is.
             """,
         examples: [Example("conclave stack rollback shop", "Go back, and wait until the tasks run")],

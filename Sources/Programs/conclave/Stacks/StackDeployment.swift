@@ -70,7 +70,9 @@ struct StackDeployment {
             session.printNote(
                 "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait follows that")
         }
-        if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.configs == after.configs {
+        if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.sources == after.sources,
+            before.configs == after.configs
+        {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
         }
         return (earlier + [rollout]).filter { $0 != .none }
@@ -324,6 +326,8 @@ struct StackDeployment {
         /// The current version of each secret and config.
         var secrets: [String: UInt64] = [:]
         var configs: [String: UInt64] = [:]
+        /// Where each secret's values come from, and when.
+        var sources: [String: SecretSpec] = [:]
         /// The revision of each network's spec.
         var networks: [String: Index] = [:]
     }
@@ -335,7 +339,11 @@ struct StackDeployment {
         guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
             case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
         else { throw .unexpected }
-        for shown in secrets.secrets { names.secrets[shown.secret?.spec?.name ?? ""] = shown.current }
+        for shown in secrets.secrets {
+            let spec = shown.secret?.spec ?? SecretSpec()
+            names.secrets[spec.name] = shown.current
+            names.sources[spec.name] = SecretSpec { ($0.driver, $0.rotation) = (spec.driver, spec.rotation) }
+        }
         for shown in configs.configs { names.configs[shown.config?.spec?.name ?? ""] = shown.current }
         for network in try networks.list(of: stack).compactMap(\.network) {
             names.networks[network.name] = network.meta?.specRevision ?? .zero
@@ -361,6 +369,10 @@ struct StackDeployment {
                 session.printNote(
                     old[name] == nil ? "Creating \(kind) \(name)" : "Updating \(kind) \(name) (version \(version))")
             }
+        }
+        for name in after.sources.keys.sorted()
+        where before.secrets[name] == after.secrets[name] && before.sources[name] != after.sources[name] {
+            session.printNote("Updating the settings of secret \(name)")
         }
         let earlier = Dictionary(before.services.map { ($0.id, $0) }) { first, _ in first }
         let remaining = Set(after.services.map(\.id))

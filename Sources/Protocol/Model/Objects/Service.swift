@@ -164,6 +164,8 @@ public struct Service: Message {
     public var previousIsUnproven = false
     /// Absent: no deploy is held back. Level 11.
     public var hold: Hold?
+    /// Its deploy was taken back before its program had completed, so it gets no new task until its spec changes. Level 11.
+    public var isWithdrawn = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -188,6 +190,7 @@ public struct Service: Message {
         try coder.bool(15, "is_unproven", &isUnproven)
         try coder.bool(16, "previous_is_unproven", &previousIsUnproven)
         try coder.message(17, "hold", &hold)
+        try coder.bool(18, "is_withdrawn", &isWithdrawn)
         try coder.unknown(&unknown)
     }
 }

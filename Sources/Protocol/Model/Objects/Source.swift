@@ -86,6 +86,14 @@ package struct SourceReference: Sendable {
 }
 
 extension TaskSpec? {
+    /// The secrets and configs that the program gets as variables, or that its variables name.
+    package var variableSources: Set<Source> {
+        let named = Set(self?.program?.variableTemplates.flatMap(\.named) ?? [])
+        return Set(
+            files.enumerated().filter { $1.target?.isVariable == true || named.contains(UInt32($0)) }.map(
+                \.element.source))
+    }
+
     /// The secrets, then the configs, that a task sees as files; one source may have several. Each has the reaction
     /// that applies to it.
     package var files: [SourceReference] {
