@@ -77,7 +77,9 @@ class Inputs(Case):
         self.refused("one login", seeds={"token": None})
         self.refused("not the URL", address="127.0.0.1:8200")
         self.refused("names nothing", path="secret/../sys")
-        self.refused("auth-mount can't", role_id="id", auth_mount="../../x", seeds={"token": None, "secret-id": "hunter2"})
+        self.refused(
+            "auth-mount can't", role_id="id", auth_mount="../../x", seeds={"token": None, "secret-id": "hunter2"}
+        )
         self.refused("ttl means nothing", ttl="1h")
         self.refused("can't read /run/absent", ca_file="/run/absent")
         self.refused("apt install curl", variables={"PATH": "/run/absent"})

@@ -164,8 +164,10 @@ class Postgres(Rotator, Case):
 
     def test_a_new_login_waits_for_a_replica(self):
         run("install", "-d", "-m", "700", "-o", "postgres", "/run/replica")
-        run(PROGRAMS / "pg_basebackup", *"-h /run/pg -D /run/replica -RN -c fast".split(), user="postgres")
-        replica = start("replica.log", PROGRAMS / "postgres", *"-D /run/replica -k /run/pg -p 5433".split(), user="postgres")
+        run(PROGRAMS / "pg_basebackup", "-h", "/run/pg", "-D", "/run/replica", "-RN", "-c", "fast", user="postgres")
+        replica = start(
+            "replica.log", PROGRAMS / "postgres", "-D", "/run/replica", "-k", "/run/pg", "-p", "5433", user="postgres"
+        )
         self.addCleanup(replica.terminate)
         wait_for(lambda: sql("SELECT count(replay_lsn) FROM pg_stat_replication") == "1" and accepts(None, 5433))
         self.refused("read-only", code=AWAY, port=5433)

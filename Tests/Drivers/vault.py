@@ -38,7 +38,11 @@ def new_token(**settings):
 def setUpModule():
     authority()
     listener = {"address": "127.0.0.1:8200", "tls_cert_file": "server.crt", "tls_key_file": "server.key"}
-    guarded = {"address": "127.0.0.1:8300", "tls_require_and_verify_client_cert": True, "tls_client_ca_file": "client.crt"}
+    guarded = {
+        "address": "127.0.0.1:8300",
+        "tls_require_and_verify_client_cert": True,
+        "tls_client_ca_file": "client.crt",
+    }
     authority("client")
     listeners = [{"tcp": listener}, {"tcp": listener | guarded}]
     settings = {"storage": {"inmem": {}}, "listener": listeners, "disable_mlock": True}

@@ -240,7 +240,7 @@ struct RotationTests {
         #expect(try String(contentsOfFile: "\(database)/1", encoding: .utf8) == "1900065536\n")
         try cluster.serve(
             "web", 1, "--constraint", "node.hostname==w1", "--secret",
-            "source=db,on-change=exec:test -e /run/secrets/db.previous")
+            "source=db,on-change=exec:wc -c /run/secrets/db.previous /run/secrets/db")
         let first = try cluster.must("m1", "exec", "web.1", "cat", "/run/secrets/db")
 
         // Without an overlap the notice fails, so the task is behind although the rollout completes.

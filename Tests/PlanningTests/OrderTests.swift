@@ -111,7 +111,7 @@ struct OrderTests {
         var world = World.withStacks()
         world.deploy(stack(1, database: .runs), configs: ["page": 1])
         world.pass(milliseconds: 10_000)
-        world.deploy(stack(2, database: .fails), configs: ["page": 1])
+        world.deploy(stack(2, database: .sick), configs: ["page": 1])
         world.pass(milliseconds: 3000)
         #expect(world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil)
         world.pass(milliseconds: 30_000)

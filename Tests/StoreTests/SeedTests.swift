@@ -77,7 +77,6 @@ import Wire
         store.putSilently(secret)
         store.rotationRules.warnOfRestoredCredentials()
         #expect(
-            ProblemFinder(store, at: .zero).rotationProblems.map { $0.sentence.hasSuffix("conclave secret rotate db") }
-                == [true])
+            ProblemFinder(store, at: .zero).rotationProblems.map(\.advice) == ["conclave secret rotate db"])
     }
 }

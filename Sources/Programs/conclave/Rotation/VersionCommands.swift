@@ -104,10 +104,8 @@ struct VersionCommands: Sendable {
             }
             var listing = Listing([
                 .name("Service", "SERVICE"), .name("Task", "TASK"), .init("Node", "NODE"), .init("Version", "VERSION"),
-                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Read", "READ"),
-                .init("Since", "SINCE"),
-                .init("OnChange", "ON CHANGE"),
-                .init("Report", "REPORT", .below),
+                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
+                .init("OnChange", "ON CHANGE"), .init("Report", "REPORT", .below), .init("Read", "READ"),
             ])
             for shown in try TaskCommands.listTasks(usersRequest(found.object.name), session) {
                 addUsage(of: found.object.source, by: shown, to: &listing, session)

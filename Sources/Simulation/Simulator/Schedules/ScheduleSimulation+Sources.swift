@@ -36,6 +36,7 @@ extension ScheduleSimulation {
         let fails = (run.isOfDriver || call.program != .obtain) && (now < sources.downUntil || strikes(oneIn: 8))
         let ending: HookPacer.Ending = !fails ? .succeeded : below(8) == 0 ? .refused : .failed
         if fails { note(call.program == .prepare ? .prepareFailed : .sourceFailed) }
+        guard call.program != .check else { return ending }
         guard call.program != .obtain else {
             finishObtain(program, ending, isHeard: isHeard)
             return ending
