@@ -92,6 +92,10 @@ class Discovery(Case):
         self.docker("service update -d --label-add seen=yes agent")
         eventually(lambda: "container die" in events() and "service update" in events(), events)
 
+    def test_a_task_finds_its_own_container_by_its_host_name(self):
+        name = self.conclave("exec proxy.1 busybox hostname").strip()
+        self.assertEqual(self.discover.get(f"/containers/{name}/json")["Id"], self.api.container("proxy"))
+
     def test_a_task_finds_its_own_networks_as_caddy_does(self):
         for name, api in [("proxy", self.discover), ("agent", self.mounted)]:
             self.assertEqual(api.get("/info")["Swarm"]["LocalNodeState"], "active")

@@ -30,6 +30,7 @@ struct NetworkFaultsTests {
             \(Self.create) --name back --network net -p 81:80 --constraint node.hostname!=w1 standin
             """)
         try awaitTraffic(rig, "the start")
+        for node in ["w1", "w2"] { try expectStartingPeerIsReached(rig, on: node) }
         let tasks = try rig.taskIDs()
         try breakHosts(rig)
         try killDaemons(rig)
@@ -58,6 +59,25 @@ struct NetworkFaultsTests {
             return failed.isEmpty
         }
         try #require(failed == [], "after \(event):\n\(rig.nodes.map { rig.cluster.log($0).suffix(1500) })")
+    }
+
+    /// As for a member of etcd, whose health check needs its peers; the client has name settings of its own.
+    private func expectStartingPeerIsReached(_ rig: Rig, on node: String) throws {
+        let create = "conclave service create -d --network net --constraint node.hostname==\(node) --init"
+        try rig.must(
+            on: "m1",
+            """
+            set -e
+            \(create) --name peer --hostname peer --health-cmd false --health-start-period 1h \\
+                -p published=8090,target=80,mode=host centos httpd -f -p 0.0.0.0:80 -h /etc
+            \(create) --name asker --dns 10.0.0.1 --dns-option ndots:1 centos sleep 1d
+            """)
+        try rig.waitFor(1, "curl -sfm 1 \(rig.address(node)):8090/passwd")
+        try rig.waitFor(1, "conclave exec asker.1 busybox wget -T 1 -qO- peer/passwd")
+        try rig.waitFor(
+            1, "conclave exec asker.1 busybox nslookup -type=a peer. 127.0.0.11 | grep -A1 ^Name: | grep 10.19")
+        try rig.must(1, "conclave exec asker.1 sh -c 'echo options rotate >>/etc/resolv.conf'")
+        try rig.must(1, "conclave service rm peer asker")
     }
 
     private func breakHosts(_ rig: Rig) throws {

@@ -59,7 +59,7 @@ struct StackLoginsTests {
         try rig.must(1, "\(psql) -c 'DROP ROLE \(login)' -c 'CREATE ROLE shop_0123456789ab LOGIN IN ROLE shop'")
         try rig.must(1, "conclave service update --force --update-monitor 1s shop_db")
         try rig.waitFor(1, "conclave problem ls | grep login-refused")
-        try rig.waitFor(1, "conclave status | grep 'shop_0123456789ab; the cluster uses \(login)'")
+        try rig.waitFor(1, "conclave status | tee /dev/stderr | grep 'shop_0123456789ab; the cluster uses \(login)'")
         try rig.must(1, "\(psql) -c 'DROP ROLE shop_0123456789ab'")
         try rig.must(1, "conclave secret rotate --monitor 1s --wait shop_login")
         try rig.waitFor(1, "conclave status --check")

@@ -70,10 +70,26 @@ extension ObservedHost {
         scene.addService(2, ["web"], ports: [Scene.web])
         scene.setTask(20, of: 2, on: 2)
         let peer = try #require(scene.plan.peers.first { $0.number == 2 })
-        #expect(watch.problems(scene.plan, host, at: 1000) == [])
-        #expect(watch.problems(scene.plan, host, at: 1020).map { $0.contains(peer.endpoint) } == [true])
+        func problems(at time: UInt64) -> [String] {
+            host.time = time
+            return watch.problems(scene.plan, host)
+        }
+        #expect(problems(at: 1000) == [])
+        #expect(problems(at: 1020).map { $0.contains(peer.endpoint) } == [true])
         host.readPeers("\(Base64.text(peer.publicKey))\t1021\n")
-        #expect([1025, 1200, 1205, 1225].map { watch.problems(scene.plan, host, at: $0).count } == [0, 0, 0, 1])
+        #expect([1025, 1200, 1205, 1225].map { problems(at: $0).count } == [0, 0, 0, 1])
+    }
+
+    @Test mutating func `an endpoint that works is kept, until the peer moves`() throws {
+        var host = ObservedHost(links: ["conclave0", tunnel])
+        host.time = 1000
+        host.readPeers(zip(scene.plan.peers, [990, 700]).map { "\(Base64.text($0.publicKey))\t\($1)\n" }.joined())
+        let text = reconciler.settings(scene.plan, host).text
+        #expect(!text.contains("Endpoint = 192.0.2.2") && text.contains("Endpoint = 192.0.2.3"))
+        var moved = try #require(scene.view.rows[.peer(Scene.node(2))])
+        moved.peer?.endpoint = "192.0.2.9:7377"
+        scene.view.takeRows([moved], beginsSession: false)
+        #expect(reconciler.settings(scene.plan, host).text.contains("Endpoint = 192.0.2.9"))
     }
 
     @Test func `our rules are put first in iptables, and others' are never named`() {

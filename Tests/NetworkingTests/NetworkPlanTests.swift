@@ -37,6 +37,15 @@ import Wire
         #expect(scene.plan.peers.map(\.addresses) == [[Scene.address(20), Scene.address(21)], [Scene.address(30)]])
     }
 
+    @Test mutating func `a service's name leads to the task of that host name until one is ready`() {
+        scene.setOwnTask(10, of: 9)
+        scene.addService(3, ["task21"])
+        scene.setTask(21, of: 3, on: 2, .unready)
+        #expect(scene.answer("task21") == [21] && scene.answer("tasks.task21") == [])
+        scene.setTask(21, of: 3, on: 2)
+        #expect(scene.answer("task21") == [3])
+    }
+
     @Test mutating func `a manager without tasks routes only to the servers of its drivers, and forwards nothing`() {
         scene.addService(2, ["shop_web"])
         #expect(scene.plan.isEmpty)

@@ -126,6 +126,21 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         #expect(refusal(port(65536)) == "invalid port 65536" && refusal(port(90, target: 0)) == "invalid port 0")
     }
 
+    @Test(arguments: [("bridge", false), ("overlay", true)])
+    mutating func `a deploy makes a network internal only where that has an effect`(driver: String, isDone: Bool) {
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        for isInternal in [false, true] {
+            let deployment = DeploymentID(high: 9, low: isInternal ? 1 : 2)
+            var create = CreateNetwork { $0.id = NetworkID(high: 6, low: 99) }
+            create.spec = NetworkSpec { ($0.name, $0.driver, $0.isInternal) = ("shop_back", driver, isInternal) }
+            create.spec?.labels[StackLabel.namespace] = "shop"
+            hand.run(.stagePiece(StagePiece { ($0.deployment, $0.piece) = (deployment, .network(create)) }))
+            let publish = PublishStack { ($0.deployment, $0.stack, $0.pieces) = (deployment, "shop", 1) }
+            #expect((hand.run(.publishStack(publish)).failure == nil) == (isDone || !isInternal))
+        }
+        #expect(hand.store.network(named: "shop_back")?.spec?.isInternal == isDone)
+    }
+
     @Test mutating func `a network is removed only when nothing uses it`() throws {
         _ = hand.service(hand.container("web", in: ["front"]))
         let task = try hand.task(of: "web")

@@ -11,6 +11,8 @@ package struct HostReconciler: Sendable {
     /// The texts that were last loaded.
     private var table = ""
     var tunnelText = ""
+    /// The endpoint that the leader last named for each peer, by its key.
+    private var endpoints: [String: String] = [:]
     /// The links that have their settings, by the kernel's index, which a link that is made again does not keep.
     var configured: Set<Int64> = []
     var filteredStrictly = false
@@ -70,18 +72,35 @@ package struct HostReconciler: Sendable {
     private mutating func tunnelSteps(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
         let name = HostNames.tunnel(of: plan.node)
         guard let link = host.links[name] else { return [] }
+        let whole = tunnelConfiguration(plan) { _, _ in true }
+        guard whole != tunnelText || host.handshakes.count != plan.peers.count || !configured.contains(link.index)
+        else {
+            return []
+        }
+        tunnelText = whole
+        // Behind a NAT, only the endpoint that WireGuard has learnt from the peer's packets works.
+        let text = tunnelConfiguration(plan) { [endpoints] key, endpoint in
+            !host.hasSession(with: key) || endpoints[key, default: endpoint] != endpoint
+        }
+        endpoints = Dictionary(plan.peers.map { (Base64.text($0.publicKey), $0.endpoint) }) { first, _ in first }
+        return [.run(HostCommand(["wg", "syncconf", name, "/dev/stdin"], text: text), subject: Self.tunnelSubject)]
+    }
+
+    /// - Parameter isSet: whether the peer with this key is given this endpoint; else it keeps the one that it has.
+    private func tunnelConfiguration(_ plan: NetworkPlan, isSet: (_ key: String, _ endpoint: String) -> Bool) -> String
+    {
         var text = "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(port)\n"
         for peer in plan.peers {
             let addresses = ([HostNames.address(ofNode: peer.number)] + peer.addresses).map { "\($0)/32" }
-            text += "[Peer]\nPublicKey = \(Base64.text(peer.publicKey))\n"
-            // The keepalive holds the way back open through a NAT.
-            if !peer.endpoint.isEmpty { text += "Endpoint = \(peer.endpoint)\nPersistentKeepalive = 25\n" }
+            let key = Base64.text(peer.publicKey)
+            text += "[Peer]\nPublicKey = \(key)\n"
+            if !peer.endpoint.isEmpty {
+                if isSet(key, peer.endpoint) { text += "Endpoint = \(peer.endpoint)\n" }
+                // The keepalive holds the way back open through a NAT.
+                text += "PersistentKeepalive = 25\n"
+            }
             text += "AllowedIPs = \(addresses.joined(separator: ","))\n"
         }
-        guard text != tunnelText || host.handshakes.count != plan.peers.count || !configured.contains(link.index) else {
-            return []
-        }
-        tunnelText = text
-        return [.run(HostCommand(["wg", "syncconf", name, "/dev/stdin"], text: text), subject: Self.tunnelSubject)]
+        return text
     }
 }

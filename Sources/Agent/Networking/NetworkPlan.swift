@@ -239,10 +239,8 @@ extension NetworkPlan {
             guard let address = task.networks.first?.address else { continue }
             for port in task.ports where port.isHostMode {
                 let backend = Backend(address: IPv4Address(address), port: port.target, node: nil)
-                ports.append(
-                    Published(
-                        port: HeldPort(port), service: task.serviceName, backends: task.stage == .ready ? [backend] : []
-                    ))
+                // No other task could take its clients, and members of a cluster may need each other to get healthy.
+                ports.append(Published(port: HeldPort(port), service: task.serviceName, backends: [backend]))
             }
         }
         var open: [UInt32: [PortConfig]] = [:]

@@ -43,6 +43,16 @@ package struct ObservedHost: Sendable {
     /// Whether the host checks reverse paths strictly on all links.
     package var filtersStrictly = false
     package var forwards = false
+    /// When the host was looked at, in seconds since 1970.
+    package var time: UInt64 = 0
+
+    /// WireGuard renews a session after two minutes, and gives it up after three.
+    private static let sessionSeconds: UInt64 = 180
+
+    /// - Parameter key: the peer's, in base64.
+    func hasSession(with key: String) -> Bool {
+        handshakes[key].map { $0 != 0 && $0 >= time - min(time, Self.sessionSeconds) } ?? false
+    }
 
     /// The command whose output `init(listing:)` reads.
     package static func listing(for plan: NetworkPlan) -> HostCommand {

@@ -5,21 +5,18 @@ package struct TunnelWatch: Sendable {
     /// Since when each such peer has had no session, by its number.
     private var silentSince: [UInt32: UInt64] = [:]
 
-    /// WireGuard renews a session after two minutes, and gives it up after three.
-    private static let sessionSeconds: UInt64 = 180
     /// A first handshake is tried every five seconds, and the peer may have yet to hear of this node.
     private static let patienceSeconds: UInt64 = 20
 
     package init() {}
 
     /// A sentence for each peer that has been silent for too long. A node that is down has no endpoint, and is left out.
-    ///
-    /// - Parameter now: seconds since 1970, as in `host.handshakes`.
-    package mutating func problems(_ plan: NetworkPlan, _ host: ObservedHost, at now: UInt64) -> [String] {
+    package mutating func problems(_ plan: NetworkPlan, _ host: ObservedHost) -> [String] {
+        let now = host.time
         let serving = Set(plan.ports.flatMap(\.backends).compactMap(\.node))
         let silent = plan.peers.filter {
             !$0.endpoint.isEmpty && (!$0.addresses.isEmpty || serving.contains($0.number))
-                && host.handshakes[Base64.text($0.publicKey), default: 0] < now - min(now, Self.sessionSeconds)
+                && !host.hasSession(with: Base64.text($0.publicKey))
         }
         silentSince = Dictionary(
             silent.map { ($0.number, min(silentSince[$0.number] ?? now, now)) }, uniquingKeysWith: min)

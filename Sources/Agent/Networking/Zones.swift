@@ -29,14 +29,17 @@ struct Zones {
         }
     }
 
-    /// Tasks must be added first: a service's name replaces a host name that equals it.
+    /// Tasks must be added first: a service's name replaces a host name that equals it, once a task is ready. Until then
+    /// the virtual address would refuse the peers without which the task can't get ready.
     mutating func addService(_ service: ServiceNames, tasks: [UInt32]) {
         guard let place = places[service.networkID] else { return }
         for name in Set(service.names.map { $0.lowercased() }) {
-            // Several services may share an alias.
-            if serviceNames.insert("\(place) \(name)").inserted { zones[place].records[name] = [] }
-            zones[place].records[name, default: []] += service.virtualAddress == 0 ? tasks : [service.virtualAddress]
             zones[place].records["tasks.\(name)", default: []] += tasks
+            let key = "\(place) \(name)"
+            if tasks.isEmpty, !serviceNames.contains(key), zones[place].records[name] != nil { continue }
+            // Several services may share an alias.
+            if serviceNames.insert(key).inserted { zones[place].records[name] = [] }
+            zones[place].records[name, default: []] += service.virtualAddress == 0 ? tasks : [service.virtualAddress]
         }
     }
 

@@ -27,7 +27,7 @@ struct TaskContainer {
     }
 
     var name: String { task.containerName }
-    var hostname: String { program.hostname.isEmpty ? String(id.prefix(12)) : program.hostname }
+    var hostname: String { program.hostname.isEmpty ? task.id.short : program.hostname }
     var created: Timestamp { task.meta?.created ?? .zero }
     /// A task that is starting runs already, and has yet to pass its health check.
     var isRunning: Bool { status.state == .running || status.state == .starting }

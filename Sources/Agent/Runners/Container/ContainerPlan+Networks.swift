@@ -70,12 +70,24 @@ extension ContainerPlan {
     /// Beside the secrets, where it has a label that SELinux lets a container read.
     var resolverPath: String { "\(launch.memoryFolder ?? launch.stateDirectory)/resolv.conf" }
 
-    /// Docker's resolver at 127.0.0.11, which many configurations of nginx name, then knows our names too.
+    /// Gives the engine the container's name servers. With our responder among them, Docker's resolver at 127.0.0.11, which
+    /// many configurations of nginx name, knows our names too; the responder asks the service's own servers for the others.
     func addResolver(to host: inout JSONObject) {
-        guard let server = TaskResolver.server(of: launch),
+        // Podman refuses name servers for a container without a network.
+        guard mode != "none" else { return }
+        var dns = program.dns
+        if let server = TaskResolver.server(of: launch),
             hasOwnResolver
                 || launch.networks.contains(where: { $0.address != 0 && $0.network?.name != Network.ingressName })
-        else { return }
-        host["Dns"] = [JSON("\(server)")]
+        {
+            dns = dns ?? DNSConfig()
+            dns?.servers = ["\(server)"]
+            // Once it is told ndots, Docker passes on no name without a dot.
+            if !isForPodman { dns?.options.removeAll { $0.hasPrefix("ndots:") } }
+        }
+        guard let dns else { return }
+        host["Dns"] = dns.servers.dockerJSON
+        if !dns.search.isEmpty { host["DnsSearch"] = dns.search.dockerJSON }
+        if !dns.options.isEmpty { host["DnsOptions"] = dns.options.dockerJSON }
     }
 }

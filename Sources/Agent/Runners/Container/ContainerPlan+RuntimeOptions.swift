@@ -4,7 +4,7 @@ import Platform
 import Text
 import Wire
 
-// MARK: - The log driver, kernel settings, devices and name servers
+// MARK: - The log driver, kernel settings and devices
 
 extension ContainerPlan {
     /// The drivers that Podman has under Docker's names. Its `json-file` does the work of `local` too.
@@ -25,12 +25,7 @@ extension ContainerPlan {
         if !program.devices.isEmpty { host["Devices"] = .array(program.devices.map(\.dockerJSON)) }
         if program.shmBytes > 0 { host["ShmSize"] = JSON(program.shmBytes) }
         if program.oomScoreAdjustment != 0 { host["OomScoreAdj"] = JSON(program.oomScoreAdjustment) }
-        // Podman refuses name servers for a container without a network.
-        if let dns = program.dns, mode != "none" {
-            host["Dns"] = dns.servers.dockerJSON
-            host["DnsSearch"] = dns.search.dockerJSON
-            host["DnsOptions"] = dns.options.dockerJSON
-        }
+
     }
 
     /// An engine's `json-file` has no bound of its own, so it gets ours unless the service sets one: two files, so that a

@@ -114,9 +114,12 @@ struct ContainerPlan {
 
     /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
     private var mounts: [JSON] {
-        program.mounts.filter { !isForPodman || PodmanMounts.bind($0) == nil }.map(\.engineJSON)
-            + (ContainerLayout(launch).binds + (hasOwnResolver ? [(resolverPath, TaskResolver.path)] : [])).map {
-                ["Type": "bind", "Source": JSON($0.source), "Target": JSON($0.target), "ReadOnly": true]
-            }
+        func bind(_ source: String, _ target: String, isReadOnly: Bool) -> JSON {
+            ["Type": "bind", "Source": JSON(source), "Target": JSON(target), "ReadOnly": JSON(isReadOnly)]
+        }
+        // The entry points of VPN clients write their own name servers.
+        let resolver = hasOwnResolver ? [bind(resolverPath, TaskResolver.path, isReadOnly: program.readOnly)] : []
+        return program.mounts.filter { !isForPodman || PodmanMounts.bind($0) == nil }.map(\.engineJSON)
+            + ContainerLayout(launch).binds.map { bind($0.source, $0.target, isReadOnly: true) } + resolver
     }
 }

@@ -60,7 +60,7 @@ final class NetworkPass {
     }
 
     private func configure(_ state: ObservedHost) {
-        silentPeers = networks.tunnelWatch.problems(plan, state, at: host.time.wallClock.seconds)
+        silentPeers = networks.tunnelWatch.problems(plan, state)
         perform(networks.reconciler.settings(plan, state)[...]) { [self] in finishPass() }
     }
 
@@ -218,6 +218,7 @@ final class NetworkPass {
             state.hasTable = answers[1].output.contains("meta mark")
             state.firewall = answers[2].failure == nil ? answers[2].output : nil
             state.readPeers(answers[3].output)
+            state.time = host.time.wallClock.seconds
             next(state)
         }
     }

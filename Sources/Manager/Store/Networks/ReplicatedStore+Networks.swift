@@ -49,6 +49,13 @@ extension ReplicatedStore {
                 .conflict, "the subnet and the driver of network \(spec.name) can't be changed",
                 try: "give the network another name, or remove the stack first")
         }
+        // An engine can't change that in a network which it has made.
+        guard !held.isLocal || spec.isInternal == held.spec?.isInternal || at.level < FeatureLevel.order else {
+            throw Failure(
+                .conflict, "internal can't be changed for the local network \(spec.name)",
+                why: "each node's engine has made it already",
+                try: "give the network another name, or remove the stack first")
+        }
         guard spec != held.spec || held.isImplicit else { return }
         try checkFootprint(of: spec, replacing: held.spec, at)
         held.spec = spec
