@@ -73,7 +73,7 @@ struct NetworkFaultsTests {
             \(create) --name asker --dns 10.0.0.1 --dns-option ndots:1 centos sleep 1d
             """)
         try rig.waitFor(1, "curl -sfm 1 \(rig.address(node)):8090/passwd")
-        try rig.waitFor(1, "conclave exec asker.1 busybox wget -T 1 -qO- peer/passwd")
+        try rig.waitFor(1, "conclave exec asker.1 timeout 2 busybox wget -qO- peer/passwd")
         try rig.waitFor(
             1, "conclave exec asker.1 busybox nslookup -type=a peer. 127.0.0.11 | grep -A1 ^Name: | grep 10.19")
         try rig.must(1, "conclave exec asker.1 sh -c 'echo options rotate >>/etc/resolv.conf'")

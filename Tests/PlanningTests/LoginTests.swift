@@ -193,6 +193,18 @@ struct LoginTests {
         #expect(leader.world.store.secret(named: "shop_login")?.lastCheck?.strangers == ["h7"])
     }
 
+    @Test func `an unknown login keeps the part of its name that it shares with the present one, but no password`()
+        throws
+    {
+        var leader = try Leader()
+        try leader.end(.succeeded, Obtained { $0.handle = "orders_new" })
+        func box(_ text: String) -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: text))) }
+        let output = CheckOutput(
+            of: leader.first, failure: nil, nil, ["output/handles": box("orders_old\nx_hunter22")],
+            hiding: [box("orders_new"), box("hunter22")], stores: [leader.world.store])
+        #expect(output.check.strangers == ["orders_old", "x_***"])
+    }
+
     @Test func `each manager that lacks a driver is a problem`() throws {
         var leader = try Leader()
         for names in [["other"], ["d"]] {

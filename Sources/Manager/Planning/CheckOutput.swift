@@ -41,10 +41,15 @@ package struct CheckOutput {
             unsafe list.borrow { unsafe String(decoding: $0, as: UTF8.self) }.split(separator: "\n").map(String.init)
         ).subtracting(own)
         for store in stores where !listed.isEmpty { listed.subtract(store.rotationRules.knownHandles) }
+        // A user's name that is a handle is no secret, and the strangers' names begin like it.
+        let handles = secret.versions.compactMap(\.obtained?.handle)
+        let hidden = values.filter { value in
+            !handles.contains { handle in unsafe value.borrow { unsafe $0.elementsEqual(handle.utf8) } }
+        }
         check.strangers = listed.sorted().prefix(Self.maxStrangers).map { handle in
             var tail = OutputTail()
             tail.appendOutput(Bytes(utf8: handle.prefix(bytes: StoreLimits.nameBytes)))
-            return tail.takeText(hiding: values)
+            return tail.takeText(hiding: hidden)
         }
     }
 }
