@@ -142,6 +142,9 @@ class Redis(Rotator, Case):
         task = {"variables": {"CONCLAVE_SERVICES": "cache=127.0.0.8"}, "valid": [first]}
         serve("127.0.0.8", "--user", "default", "on", "+@all", f">{first.value}", ">from-dot-env")
         self.assertIn("from before the driver", self.must("check", first, **task).warning)
+        earlier = SimpleNamespace(value="still-in-use", handle="")
+        self.must("check", first, **task | {"valid": [earlier, first]})
+        self.assertIn("PONG", ask("-a", earlier.value, "PING", host="127.0.0.8"))
         task["variables"] = {"CONCLAVE_SERVICES": "cache=127.0.0.9"}
         serve("127.0.0.9", "--requirepass", "after-the-backup")
         self.refused("service update --force", "check", first, code=REFUSED, **task)

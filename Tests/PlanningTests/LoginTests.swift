@@ -98,6 +98,33 @@ struct LoginTests {
         #expect(leader.first.driverName == "d")
     }
 
+    @Test func `a value from before the driver is kept for a server only while a client from that time runs`() throws {
+        var leader = try Leader(secrets: 0)
+        let plain = SecretSpec { $0.name = "s0" }
+        try leader.commit(.createSecret(CreateSecret { ($0.id, $0.spec) = (SecretID(high: 2, low: 0), plain) }), 1)
+        try leader.commit(leader.serviceCreation)
+        leader.world.pass(milliseconds: 3000)
+        try leader.changeSpec { $0.driver = Driver { $0.name = "d" } }
+        try leader.end(value: 2, Obtained { $0.handle = "h2" })
+        leader.world.pass(milliseconds: 10_000)
+        #expect(leader.world.store.inheritedVersion(of: leader.first) == 1)
+        leader.world.finish(leader.world.running, as: .failed)
+        leader.world.pass(milliseconds: 10_000)
+        #expect(leader.world.store.inheritedVersion(of: leader.first) == nil)
+    }
+
+    @Test func `a first migration that fails is not blamed on the login`() throws {
+        var leader = try Leader(secrets: 0)
+        var migrate = World.part("migrate", .fails, secrets: ["login"])
+        migrate.task?.restart = RestartPolicy { $0.condition = .none }
+        leader.world.deploy([migrate, World.part("db")], secrets: [Self.login()])
+        leader.world.settle()
+        leader.wait(0)
+        try leader.end(.succeeded, Obtained { ($0.handle, $0.prepares) = ("h1", true) })
+        leader.world.pass(milliseconds: 20_000)
+        #expect(leader.world.problemCodes == [.serviceBelowReplicas])
+    }
+
     @Test func `a service that is not told of the next lease is warned`() throws {
         var leader = try Leader()
         try leader.lease(1)

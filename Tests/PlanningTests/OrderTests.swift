@@ -119,6 +119,16 @@ struct OrderTests {
         #expect(world.service("nightly").spec?.task?.program?.environment == ["RELEASE=1"])
     }
 
+    @Test func `a migration that runs again after a long time has the usual time to start`() {
+        var world = World.withStacks()
+        world.deploy(Self.stack(1), configs: ["page": 1])
+        world.pass(milliseconds: 6000)
+        world.now = world.now.adding(milliseconds: 400_000)
+        world.deploy(Self.stack(2, migration: .hangs), configs: ["page": 1])
+        world.pass(milliseconds: 3000)
+        #expect(world.store.tasks(of: world.service("migrate").id).count == 2 && world.problems.isEmpty)
+    }
+
     @Test func `the same deploy again repeats a failed migration, and no other`() {
         var world = Self.afterFailedMigration()
         let before = world.taskIDs

@@ -23,6 +23,8 @@ package struct HookRun: Sendable {
     package private(set) var servers: [ServerState] = []
     /// Whether one of them has the secret itself, and so starts with one of its values.
     private var isServersOwn = false
+    /// The value from before the driver, which such a server must still take; 0: no client may have it.
+    private var inheritedVersion: UInt64 = 0
     /// `false`: the program has said for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
@@ -44,6 +46,7 @@ package struct HookRun: Sendable {
         let bound = isGenerating ? [] : secret.boundServices(in: program.options)
         servers = bound.map { ServerState($0, in: store, around.observed, leader: around.leader, at: time) }
         isServersOwn = bound.compactMap(store.service(boundAs:)).contains { store.startsWithValue($0, of: secret) }
+        if isServersOwn { inheritedVersion = store.inheritedVersion(of: secret) ?? 0 }
     }
 
     /// Whether the run makes the first value for a server that can't start without it.
@@ -72,7 +75,7 @@ package struct HookRun: Sendable {
     private var validVersions: [StoredVersion] {
         guard call.program == .check || isServersOwn else { return [] }
         return secret.versions.filter { version in
-            isServersOwn && version.number == secret.completed
+            isServersOwn && [secret.completed, inheritedVersion].contains(version.number)
                 || version.credential == .prepared && version.obtained?.prepares != false
                     && (version.obtained?.driver ?? program).options.hostText == program.options.hostText
         }

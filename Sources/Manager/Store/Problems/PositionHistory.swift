@@ -50,8 +50,14 @@ struct PositionHistory {
         return vacantSince.adding(milliseconds: isOrdinary ? Self.startMilliseconds : Self.failureMilliseconds) <= time
     }
 
-    /// When the last task that served left, or else when the oldest was created.
+    /// When the last task that served left, or else when the oldest was created. A program that has done its work leaves no
+    /// vacancy until it is run again.
     var vacantSince: Timestamp {
+        if let done = tasks.dropLast().lastIndex(where: { $0.state == .complete && $0.spec.isMeantToEnd }),
+            done >= lastServed ?? 0
+        {
+            return min(tasks[done + 1].meta?.created ?? time, time)
+        }
         guard let served = lastServed.map({ tasks[$0] }) else { return min(tasks[0].meta?.created ?? time, time) }
         return min((served.hasEnded ? served.status?.since : served.meta?.updated) ?? time, time)
     }

@@ -100,6 +100,9 @@ extension RotationRules {
             amendRotation(of: step.secretID) { $0.rolloutID = .none }
             switch rollout.state {
             case .completed: finishRotation(of: step.secretID, at)
+            // A first version has nothing to go back to, and stays in use.
+            case .rolledBack where step.from == step.to && at.level >= FeatureLevel.logins:
+                finishRotation(of: step.secretID, at)
             case .rolledBack:
                 let remark = (rollout.fault ?? Fault()).prefixed("version \(step.to) was rolled back: ")
                 amendRotation(of: step.secretID) { $0.storeRemark(remark, level: at.level) }

@@ -27,6 +27,17 @@ extension ReplicatedStore {
         }
     }
 
+    /// The last value from before a secret's driver, while a client from that time still runs.
+    package func inheritedVersion(of secret: Secret) -> UInt64? {
+        guard let last = secret.versions.last(where: { $0.obtained == nil }), !last.exposed,
+            let next = secret.versions.first(where: { $0.number > last.number })
+        else { return nil }
+        let isInUse = taskIDs(using: secret.source).compactMap { tasks[$0] }.contains { task in
+            task.isAlive && task.meta?.created ?? .zero < next.created && !isServed(secret.source, by: task.serviceName)
+        }
+        return isInUse ? last.number : nil
+    }
+
     /// The versions whose credentials stay for their readers. One that a compromised node has held never waits.
     package func openedCredentials(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [UInt64] {
         let old = object.oldCredentials.filter { !$0.exposed }.map(\.number)

@@ -37,8 +37,8 @@ struct RedisClient {
         throw Failure(
             "Redis at \(host) takes none of the secret's passwords",
             try: isTask
-                ? "restart it, so that it starts with the present one: conclave service update --force SERVICE. "
-                    + "That loses the data that it has not saved" : DatabaseAccess.loginAdvice, exit: .refused)
+                ? "make its command take --requirepass from this secret, and restart it with conclave service update --force; "
+                    + "that loses the data that it has not saved" : DatabaseAccess.loginAdvice, exit: .refused)
     }
 
     /// After a refused login, redis-cli goes on as the user `default`. So the first command changes nothing.

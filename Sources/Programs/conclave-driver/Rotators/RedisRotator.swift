@@ -25,8 +25,8 @@ struct RedisRotator: Driver {
     private let user: String
     /// Redis does not replicate its users, so `host` may list several servers, and a service stands for all its tasks.
     private var servers: [RedisClient] = []
-    /// The hashes of the values with which the driver may log in; empty: it has a seed.
-    private let sharedHashes: [String]
+    /// Whether the driver logs in with the secret's own values, for lack of a seed.
+    private let sharesLogin: Bool
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
@@ -37,7 +37,7 @@ struct RedisRotator: Driver {
         // A server that starts with the secret as its --requirepass has no other password.
         let passwords =
             access.admin.password.isEmpty && access.admin.name == user ? try run.validVersions().map(\.value) : []
-        sharedHashes = passwords.map { Self.hash($0.utf8) }
+        sharesLogin = !passwords.isEmpty
         for server in listed where !run.precedesServer {
             let addresses: [String?] = DriverRun.addresses(ofService: server.host)?.map { $0 } ?? [nil]
             for address in addresses {
@@ -90,7 +90,9 @@ struct RedisRotator: Driver {
     func check() throws(Failure) {
         guard !run.handle.isEmpty else { return }
         let present = Self.hash(try Login.readPassword().utf8)
-        let valid = try run.validVersions().filter { !$0.handle.isEmpty }.map { Self.hash($0.value.utf8) }
+        let valid = try run.validVersions().filter { sharesLogin || !$0.handle.isEmpty }.map {
+            Self.hash($0.value.utf8)
+        }
         var handles: Set<String> = []
         for server in servers {
             let (flags, hashes) = try findUser(at: server)
@@ -114,13 +116,11 @@ struct RedisRotator: Driver {
 
     /// A task that started before its secret had the driver keeps that password, which the driver may not remove.
     private func warnOfFirstPassword(among hashes: [String], at server: RedisClient) throws(Failure) {
-        guard server.isTask, !sharedHashes.isEmpty,
-            hashes.contains(where: { !$0.hasPrefix(Self.hashMark) && !sharedHashes.contains($0) })
-        else { return }
+        guard server.isTask, sharesLogin, hashes.contains(where: { !$0.hasPrefix(Self.hashMark) }) else { return }
         try run.report(
             .warning,
-            "Redis at \(server.host) still takes a password from before the driver; it ends when Redis restarts: "
-                + "conclave service update --force SERVICE")
+            "Redis at \(server.host) still takes a password from before the driver; to end that, restart its clients from "
+                + "that time and then Redis, each with conclave service update --force")
     }
 
     // MARK: - The user
