@@ -256,7 +256,7 @@ let targets: [Target] = [
     tests("Metrics", "Metrics", "Model", "Wire"),
     tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
-    tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Wire"),
+    tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Text", "Wire"),
     tests("NameService", "Bytes", "NameService"),
     tests(
         "NodeAgent", "Bytes", "Linux", "Model", "Node", "NodeAgent", "Platform", "Runners", "TestSupport", "Transport",

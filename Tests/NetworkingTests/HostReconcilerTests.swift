@@ -10,7 +10,9 @@ import Wire
 extension ObservedHost {
     /// A host with these links, all up, and with routes and rules as `ip` prints them.
     init(links names: [String], routes: String = "", rules: String = "") {
-        let links = names.enumerated().map { #"{"ifindex":\#($0 + 2),"ifname":"\#($1)","flags":["UP"],"mtu":1420}"# }
+        let links = names.enumerated().map {
+            #"{"ifindex":\#($0 + 2),"ifname":"\#($1)","flags":["UP"],"mtu":1420,"link_type":"ether"}"#
+        }
         self.init(listing: "[\(links.joined(separator: ","))]\n[\(routes)]\n[\(rules)]\n")!
         forwards = true
     }
@@ -55,7 +57,7 @@ extension ObservedHost {
         let rules = #"{"priority":91,"table":"4194313","protocol":"73"},{"priority":32766,"table":"main"}"#
         let text = Routing(scene.plan, ObservedHost(links: ["conclave0"], routes: routes, rules: rules)).steps.text
         #expect(!text.contains("10.1.0.0/25") && text.contains("route delete 10.7.0.0/25"))
-        #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x7401fff") && !text.contains("priority 90"))
+        #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x7401fff") && !text.contains("priority 92"))
     }
 
     @Test func `no node's mark has a bit for which Podman or Kubernetes masquerade or drop`() {
@@ -65,26 +67,12 @@ extension ObservedHost {
                 && marks.allSatisfy { $0 & (0xe000 | Mark.accepted | Mark.foreign | Mark.relayed) == 0 })
     }
 
-    @Test func `a needed peer without a session is reported after a while, and no longer once it answers`() throws {
-        var (scene, watch, host) = (Scene(), TunnelWatch(), ObservedHost(links: []))
-        scene.addService(2, ["web"], ports: [Scene.web])
-        scene.setTask(20, of: 2, on: 2)
-        let peer = try #require(scene.plan.peers.first { $0.number == 2 })
-        func problems(at time: UInt64) -> [String] {
-            host.time = time
-            return watch.problems(scene.plan, host)
-        }
-        #expect(problems(at: 1000) == [])
-        #expect(problems(at: 1020).map { $0.contains(peer.endpoint) } == [true])
-        host.readPeers("\(Base64.text(peer.publicKey))\t1021\n")
-        #expect([1025, 1200, 1205, 1225].map { problems(at: $0).count } == [0, 0, 0, 1])
-    }
-
     @Test mutating func `an endpoint that works is kept, until the peer moves`() throws {
         var host = ObservedHost(links: ["conclave0", tunnel])
         host.time = 1000
         host.readPeers(zip(scene.plan.peers, [990, 700]).map { "\(Base64.text($0.publicKey))\t\($1)\n" }.joined())
         let text = reconciler.settings(scene.plan, host).text
+        reconciler.finishPass(failed: [])
         #expect(!text.contains("Endpoint = 192.0.2.2") && text.contains("Endpoint = 192.0.2.3"))
         var moved = try #require(scene.view.rows[.peer(Scene.node(2))])
         moved.peer?.endpoint = "192.0.2.9:7377"
@@ -94,11 +82,66 @@ extension ObservedHost {
 
     @Test func `our rules are put first in iptables, and others' are never named`() {
         let accept = "FORWARD -m mark --mark 0x800000/0x800000 -m comment --comment conclave -j ACCEPT"
-        let listing = "-N DOCKER-USER\n-A FORWARD -j DOCKER-USER\n-A \(accept)\n-A FORWARD -j DROP\n"
-        let text = EngineFirewall(listing).steps(isWanted: true).text
+        let listing = "*filter\n:DOCKER-USER - [0:0]\n-A FORWARD -j DOCKER-USER\n-A \(accept)\n-A FORWARD -j DROP\n"
+        let text = EngineFirewall(listing).steps(for: scene.plan).text
         #expect(text.contains("-D \(accept)\n-I \(accept)\n-I FORWARD -m mark --mark 0x200000/0x200000"))
-        #expect(EngineFirewall(listing).steps(isWanted: false).text.hasSuffix("*filter\n-D \(accept)\nCOMMIT\n"))
-        #expect(EngineFirewall("-A \(accept)\n-A INPUT\(accept.dropFirst(7))\n").steps(isWanted: true).isEmpty)
+        #expect(EngineFirewall(listing).steps(for: nil).text.hasSuffix("*filter\n-D \(accept)\nCOMMIT\n"))
+        #expect(
+            EngineFirewall("*filter\n-A \(accept)\n-A INPUT\(accept.dropFirst(7))\n").steps(for: scene.plan).isEmpty)
+    }
+
+    @Test func `a newer Docker's drops for an older bridge are passed, and the operator's rules above them are not`() {
+        let drop = "-A PREROUTING -d 10.1.0.10/32 ! -i \(HostNames.bridge(of: Scene.network().id)) -j DROP\n"
+        let operators = "*raw\n-A PREROUTING -s 192.0.2.9/32 -j DROP\n"
+        let ours = HostNames.linkPrefixes.map {
+            "PREROUTING -d 10.1.0.0/24 -i \($0)+ -m comment --comment conclave -j ACCEPT\n"
+        }
+        func changes(_ listing: String) -> String { EngineFirewall(listing).steps(for: scene.plan).text }
+        #expect(changes(operators + drop).contains("-I PREROUTING 2 -d 10.1.0.0/24 -i conclave+"))
+        let loaded = operators + ours.map { "-A " + $0 }.joined()
+        #expect(!changes(loaded + drop).contains("*raw") && !changes(operators).contains("*raw"))
+        #expect(changes(loaded).hasSuffix("*raw\n" + ours.map { "-D " + $0 }.joined() + "COMMIT\n"))
+    }
+
+    @Test func `our subnets get rules of their own only beside somebody else's rule`() {
+        let host = ObservedHost(links: ["conclave0"], rules: #"{"priority":5270,"table":"52"}"#)
+        #expect(
+            Routing(scene.plan, host).steps.text.contains("rule add priority 92 to 10.1.0.0/24 lookup main proto 74"))
+    }
+
+    @Test mutating func `an endpoint that wg has refused is offered again`() throws {
+        var host = ObservedHost(links: ["conclave0", tunnel])
+        host.time = 1000
+        host.readPeers(scene.plan.peers.map { "\(Base64.text($0.publicKey))\t990\n" }.joined())
+        _ = reconciler.settings(scene.plan, host)
+        reconciler.finishPass(failed: [])
+        var moved = try #require(scene.view.rows[.peer(Scene.node(2))])
+        moved.peer?.endpoint = "192.0.2.9:7377"
+        scene.view.takeRows([moved], beginsSession: false)
+        for _ in 1...2 {
+            #expect(reconciler.settings(scene.plan, host).text.contains("Endpoint = 192.0.2.9"))
+            reconciler.finishPass(failed: [HostReconciler.tunnelSubject])
+        }
+    }
+
+    @Test mutating func `a new range for the nodes takes the former address from the host`() throws {
+        let host = ObservedHost(links: ["conclave0", tunnel, HostNames.bridge(of: Scene.network().id)])
+        #expect(reconciler.readdressing(scene.plan, host).isEmpty)
+        var own = try #require(scene.view.rows[.peer(Scene.node(1))])
+        own.peer?.poolBase = 172 << 24 | 31 << 16
+        scene.view.takeRows([own], beginsSession: false)
+        let text = reconciler.readdressing(scene.plan, host).text
+        #expect(text.contains("link delete conclave0") && text.contains("address delete 198.18.0.2/32 dev cnb"))
+        let after = RuleSet(scene.plan, held: []).text + reconciler.settings(scene.plan, host).text
+        #expect(after.contains("172.31.0.2") && !after.contains("198.18."))
+    }
+
+    @Test mutating func `links are put into firewalld's zone unless the operator has placed them`() throws {
+        let firewalld = try #require(
+            Firewalld(listing: #"{"type":"a{sa{sas}}","data":[{"work":{"interfaces":["cnt+"]}}]}"#))
+        var record = HostRecord()
+        #expect(firewalld.steps(&record).count == 2 && record.zoned == ["conclave+", "cnb+"])
+        #expect(firewalld.removal(record).isEmpty && HostRecord(record.text) == record)
     }
 
     @Test mutating func `a task that leaves keeps its established connections until it has ended`() {
@@ -108,8 +151,12 @@ extension ObservedHost {
         #expect(
             flows.steps(for: scene.plan).text.hasSuffix(
                 "10.1.0.20 -p udp\n-D --reply-src 10.1.0.20 -p tcp --state SYN_SENT\n"))
+        flows.finishPass(hasFailed: false)
         scene.view.takeRows([NetworkRow(removing: .task(TaskID(high: 4, low: 20)))], beginsSession: false)
         #expect(flows.steps(for: scene.plan).text.hasSuffix("-\n-D --reply-src 10.1.0.20\n"))
+        flows.finishPass(hasFailed: true)
+        #expect(flows.steps(for: scene.plan).text.hasSuffix("-\n-D --reply-src 10.1.0.20\n"))
+        flows.finishPass(hasFailed: false)
         #expect(flows.steps(for: scene.plan).isEmpty)
     }
 
@@ -132,6 +179,40 @@ extension ObservedHost {
             conclave0\t0000C00A\t00000000\t0001\t0\t0\t100\t00F0FFFF\t0
             """
         #expect(ObservedHost.ownRoutes(inKernelTable: table) == ["10.0.0.0/24 eth0"])
+    }
+
+    @Test(arguments: Effort.seeds(1...4))
+    func `no output of a host's program breaks a reader, or puts a shell's syntax into advice`(seed: Int) {
+        var random = SplitMix(seed: UInt64(seed))
+        let samples = [
+            "trace id 1 inet mine in packet: iif \"cnb-probe\" udp sport 1 udp dport 7380\ntrace id 1 inet mine in policy drop",
+            "*raw\n-A PREROUTING -d 10.1.0.10/32 ! -i cnb000000000001 -j DROP", "table ip nat {\n chain DOCKER {",
+            #"[]\#n[{"dst":"10.1.0.20","dev":"tun0","table":"52"}]\#n[{"priority":92,"protocol":"74","table":"9"}]"#,
+            #"{"data":[{"a":{"interfaces":["b"]}}]}"#, "opened eth0\naddress 10.0.0.1", "key\t1\t2",
+        ]
+        var found = 0
+        for _ in 0..<300 {
+            var bytes = Array(samples.randomElement(using: &random)!.utf8)
+            for _ in 0..<Int.random(in: 0...3, using: &random) {
+                bytes[bytes.indices.randomElement(using: &random)!] = Array(" \n$;`9-".utf8).randomElement(
+                    using: &random)!
+            }
+            let text = String(decoding: bytes, as: UTF8.self)
+            let host = ObservedHost(listing: text) ?? ObservedHost(links: [])
+            _ = (
+                EngineChains(listing: text), Firewalld(listing: text), EngineFirewall(text).steps(for: scene.plan),
+                Routing(scene.plan, host).steps
+            )
+            #expect(HostRecord(HostRecord(text).text) == HostRecord(text))
+            var trial = PathTrial(scene.plan, host, checking: [])
+            trial.readRoutes(text)
+            trial.readTransfer(text)
+            trial.drops = FirewallDrop.all(inTrace: text, port: 7377)
+            found += trial.drops.count
+            let commands = trial.report.faults.compactMap { $0.advice.split(separator: ": ").last }
+            #expect(!commands.joined().contains { "$;`\n".contains($0) }, "\(text)")
+        }
+        #expect(found > 0)
     }
 
     @Test(arguments: Effort.seeds(1...4))

@@ -10,6 +10,7 @@ struct Scene {
     var view = NetworkView()
     var tasks: [NetworkedTask] = []
     var own = NodeNetwork()
+    var circumstances = NetworkPlan.Circumstances()
 
     static func node(_ number: UInt64) -> NodeID { NodeID(high: 1, low: number) }
     static func address(_ last: UInt64, in network: UInt32 = 1) -> IPv4Address {
@@ -30,10 +31,11 @@ struct Scene {
         $0.target = 80
     }
 
-    init() {
-        let peers = (1...3).map { (number: UInt64) in
+    init(nodes: UInt64 = 3, answerProbes: Bool = true) {
+        let peers = (1...nodes).map { (number: UInt64) in
             var peer = NetworkPeer { $0.nodeID = Self.node(number) }
             peer.number = UInt32(number)
+            (peer.name, peer.answersProbes) = ("n\(number)", answerProbes)
             peer.publicKey = Bytes([UInt8](repeating: UInt8(number), count: 32))
             peer.endpoint = "192.0.2.\(number):7377"
             return NetworkRow { $0.peer = peer }
@@ -41,7 +43,7 @@ struct Scene {
         view.takeRows(peers + [NetworkRow { $0.network = Self.network() }, NetworkRow()], beginsSession: true)
     }
 
-    var plan: NetworkPlan { NetworkPlan(view, tasks, node: Self.node(1), own: own) }
+    var plan: NetworkPlan { NetworkPlan(view, tasks, node: Self.node(1), own: own, circumstances) }
 
     mutating func addService(_ number: UInt64, _ names: [String], ports: [PortConfig] = [], isVirtual: Bool = true) {
         var joined = ServiceNames { $0.networkID = Self.network().id }
@@ -99,7 +101,7 @@ extension [HostStep] {
         map { step in
             switch step {
             case .run(let command, _): command.words.joined(separator: " ") + "\n" + command.input
-            case .runAny(let commands, _): commands.map { $0.words.joined(separator: " ") + "\n" }.joined()
+            case .runOr(let first, _, _): first.words.joined(separator: " ") + "\n" + first.input
             case .set(let path, let value): "\(path)=\(value)\n"
             }
         }.joined()

@@ -33,12 +33,12 @@ need_packages() {
     [ $code -eq 0 ] || fail "apt-get could not install:$missing"
 }
 
-# Makes a minimal Debian 12 in the folder $1, with the comma-separated packages $2 and this machine's way to the mirrors.
-# The log is $3.
+# Makes a minimal Debian in the folder $1, with the comma-separated packages $2 and this machine's way to the mirrors.
+# The log is $3. It is Debian 12, unless $4 names another suite.
 bootstrap_debian() {
     need_packages debootstrap
     rm -rf --one-file-system "$1"
-    debootstrap --variant=minbase --include="$2" bookworm "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
+    debootstrap --variant=minbase --include="$2" "${4:-bookworm}" "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
     grep -rhsE '^ *Acquire::(https?|Check)' /etc/apt/apt.conf /etc/apt/apt.conf.d >"$1/etc/apt/apt.conf.d/90machine" || true
 }
 

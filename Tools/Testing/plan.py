@@ -18,7 +18,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
 # The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
-HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
+HEAVY = [*BOOTED, "NetworkFaults", "NetworkIsolation", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
 HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]

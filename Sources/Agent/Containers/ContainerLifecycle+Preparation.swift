@@ -71,7 +71,9 @@ extension ContainerLifecycle {
             work.result = image
             work.needs.insertStarter(before: fetch.command)
             let recipes = work.needs.networks.map { joined in
-                work.needs.recipes.first { $0.name == joined.network } ?? NetworkRecipe(joined.network)
+                var plain = NetworkRecipe(joined.network)
+                if work.needs.isForPodman { plain.dialect = .podman }
+                return work.needs.recipes.first { $0.name == joined.network } ?? plain
             }
             return [.dropCredentials] + enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(recipes))
         }

@@ -59,6 +59,8 @@ extension EngineError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .unreachable(let why): "the container engine does not answer: \(why)"
+        case .refused(_, let why) where why.contains("iptables") && why.contains("No chain/target/match"):
+            "\(why); the engine's firewall rules are gone, as after a reload of nftables: restart Docker on that host"
         case .refused(_, let why): why
         case .garbled(let why): "the container engine's answer is invalid: \(why)"
         }

@@ -10,6 +10,14 @@ struct FlowCleaner: Sendable {
     private var served: Set<IPv4Address> = []
     /// The UDP ports that lead to a task.
     private var openPorts: Set<UInt16> = []
+    /// The entries that the last pass was to remove, until it is known to have done so.
+    private var pending: [String] = []
+
+    static let subject = "the removal of stale connections"
+    /// While conntrack fails, the newest are kept.
+    private static let mostPending = 64
+
+    mutating func finishPass(hasFailed: Bool) { pending = hasFailed ? pending.suffix(Self.mostPending) : [] }
 
     mutating func steps(for plan: NetworkPlan) -> [HostStep] {
         let now = Set(plan.virtuals.values.joined()).union(plan.ports.flatMap(\.backends).map(\.address))
@@ -23,8 +31,18 @@ struct FlowCleaner: Sendable {
         serving = now
         served = served.subtracting(ended).union(now)
         openPorts = ports
-        guard !filters.isEmpty else { return [] }
-        // conntrack counts it as a failure if no entry matches.
-        return [.run(HostCommand(["conntrack", "--load-file", "-"], input: filters.map { "-D \($0)" }), subject: nil)]
+        pending += filters
+        guard !pending.isEmpty else { return [] }
+        // conntrack reads a list from version 1.4.7 on.
+        let list = HostCommand(["conntrack", "--load-file", "-"], input: pending.map { "-D \($0)" })
+        let singles = pending.map { HostCommand(["conntrack", "-D"] + $0.split(separator: " ").map { String($0) }) }
+        return [.runOr(first: Self.lenient(list), singles.map(Self.lenient), subject: Self.subject)]
+    }
+
+    /// conntrack counts it as a failure if no entry matches.
+    private static func lenient(_ command: HostCommand) -> HostCommand {
+        var command = command
+        command.harmless = "flow entries have been deleted"
+        return command
     }
 }

@@ -2,6 +2,8 @@
 package struct HostCommand: Equatable, Sendable {
     package var words: [String]
     package var input = ""
+    /// Words by which the program reports something as a failure that is none for us.
+    package var harmless: String?
 
     package init(_ words: [String], text: String = "") {
         self.words = words
@@ -18,10 +20,10 @@ package struct HostCommand: Equatable, Sendable {
 
 /// One thing that a driver does to its host.
 package enum HostStep: Equatable, Sendable {
-    /// A failure is reported as one to make `subject`; without a subject it does not matter.
-    case run(HostCommand, subject: String?)
-    /// Runs the first command that succeeds.
-    case runAny([HostCommand], subject: String)
+    /// A failure is reported as one to make `subject`.
+    case run(HostCommand, subject: String)
+    /// Runs all commands if `first` fails.
+    case runOr(first: HostCommand, [HostCommand], subject: String)
     /// Writes a value to a file below `/proc/sys/net`.
     case set(String, to: String)
 }

@@ -12,9 +12,18 @@ package enum HostNames {
     /// Marks our routes and routing rules; no routing daemon has this number.
     static let routeProtocol = 73
 
-    /// Where the responder listens, and where the relay sends what came over IPv6.
-    package static let ownAddress = IPv4Address(Subnet.transit.base.rawValue + 1)
+    /// Marks the routing rules that 0.8.0 does not know: after a way back it would try to delete them for ever.
+    static let ruleProtocol = 74
+
     package static let responderPort = 7380
+    /// A probe for this port goes through VXLAN, as a published port's client does.
+    static let ingressProbePort: UInt16 = 7382
+    /// The link to `conclave-net probes`. It is named like a bridge, so that a firewall's rules for those apply to it.
+    static let probeLink = "cnb-probe"
+    /// How the names of our links begin, but for the bridges of local networks.
+    static let linkPrefixes = ["conclave", "cnb", "cnt"]
+    /// How the names of the bridges of local networks begin under Podman.
+    package static let localPrefix = "cnp"
 
     /// What WireGuard leaves of 1500 bytes, over IPv6 too.
     package static let taskMTU = 1420
@@ -38,13 +47,27 @@ package enum HostNames {
     static func namespacePrefix(of node: NodeID) -> String { "conclave-\(node.description.suffix(6))-" }
     package static func namespace(of task: TaskID, on node: NodeID) -> String { namespacePrefix(of: node) + "\(task)" }
 
-    static func address(ofNode number: UInt32) -> IPv4Address { IPv4Address(ownAddress.rawValue + (number & 0xffff)) }
-
     static func hardwareAddress(ofNode number: UInt32) -> String {
         "02:63:00:00:"
             + [number >> 8 & 255, number & 255].map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
             .joined(separator: ":")
     }
+}
+
+/// The addresses that follow from the cluster's range for its nodes.
+package struct NodePool: Equatable, Sendable {
+    package let subnet: Subnet
+
+    /// - Parameter base: 0: the usual range.
+    package init(base: UInt32 = 0) { subnet = base == 0 ? .usualNodePool : Subnet(IPv4Address(base), prefix: 16) }
+
+    /// Where the responder listens, and where the relay sends what came over IPv6.
+    package var ownAddress: IPv4Address { subnet.gateway }
+    /// The prober's, and its gateway's: the same on every node, and above all nodes' addresses.
+    var prober: IPv4Address { IPv4Address(subnet.last.rawValue - 1) }
+    var proberGateway: IPv4Address { IPv4Address(subnet.last.rawValue - 2) }
+
+    func address(ofNode number: UInt32) -> IPv4Address { IPv4Address(ownAddress.rawValue &+ (number & 0xffff)) }
 }
 
 /// The bits that our rules set in a packet's mark.

@@ -14,13 +14,19 @@ extension HostReconciler {
         let tunnel = HostNames.tunnel(of: plan.node)
         if !plan.peers.isEmpty, host.links[tunnel] == nil {
             let ways = [["ip", "link", "add", tunnel, "type", "wireguard"], ["wireguard-go", tunnel]]
-            steps.append(.runAny(ways.map { HostCommand($0) }, subject: Self.tunnelSubject))
+            steps.append(.runOr(first: HostCommand(ways[0]), [HostCommand(ways[1])], subject: Self.tunnelSubject))
         }
         if plan.hasIngress, host.links[HostNames.ingress] == nil {
             let vxlan = "type vxlan id 1 dstport \(HostNames.ingressPort) local \(plan.address) nolearning"
             make(
                 ["link add \(HostNames.ingress) address \(HostNames.hardwareAddress(ofNode: plan.number)) \(vxlan)"],
                 "the link for other nodes' ports")
+        }
+        if let pid = host.prober, host.links[HostNames.probeLink] == nil {
+            let mtu = "mtu \(HostNames.taskMTU)"
+            make(
+                ["link add \(HostNames.probeLink) \(mtu) type veth peer name probe0 \(mtu) netns \(pid)"],
+                Self.passingSubject)
         }
         for bridge in plan.attached.compactMap(\.bridge) where makesBridges {
             let (port, peer) = HostNames.keeper(of: bridge)
@@ -37,6 +43,21 @@ extension HostReconciler {
             if own.members.contains(where: { host.links[$0.link] == nil }) { steps += namespace(for: own, plan, host) }
         }
         return steps
+    }
+
+    /// Takes the node's former address from the host, after the cluster has changed its range. The links that belong to no
+    /// task are made anew, which is simpler than to change them.
+    package mutating func readdressing(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
+        guard plan.number != 0, let former = exchange(&record.address, with: plan.address), former != plan.address
+        else {
+            return []
+        }
+        configured = []
+        let taskLinks = Set(plan.tasks.flatMap(\.members).map(\.link)).filter { host.links[$0] != nil }
+        let lines =
+            Self.sharedLinks(host).map { "link delete \($0)" }
+            + taskLinks.sorted().map { "address delete \(former)/32 dev \($0)" }
+        return HostCommand.batch("ip", lines).map { [.run($0, subject: Self.passingSubject)] } ?? []
     }
 
     /// A host program's namespace, with one routed link for each network.
@@ -86,8 +107,7 @@ extension HostReconciler {
         for name in host.namespaces where name.hasPrefix(prefix) && !awaited.contains(name) {
             if TaskID(String(name.dropFirst(prefix.count))) != nil { lines.append("netns delete \(name)") }
         }
-        // A link may go by itself meanwhile, with its namespace.
-        return HostCommand.batch("ip", lines).map { [.run($0, subject: nil)] } ?? []
+        return HostCommand.batch("ip", lines).map { [.run($0, subject: Self.passingSubject)] } ?? []
     }
 }
 
@@ -96,11 +116,11 @@ extension HostReconciler {
 extension HostReconciler {
     mutating func linkSettings(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
         let tunnel = HostNames.tunnel(of: plan.node)
-        let taskLinks = Set(plan.tasks.flatMap(\.members).map(\.link))
-        // WireGuard takes 80 bytes of a packet, and VXLAN 50 more.
-        let mtu = max(min(host.links[host.uplink]?.mtu ?? 1500, 1500), 760) - 80
-        let sizes = [tunnel: mtu, HostNames.ingress: mtu - 50]
-        var steps: [HostStep] = host.forwards || !plan.forwards ? [] : [.set("ipv4/ip_forward", to: "1")]
+        let taskLinks = Set(plan.tasks.flatMap(\.members).map(\.link) + [HostNames.probeLink])
+        // Whoever switches the host's forwarding off does so on every link.
+        if host.closedLinks.contains(HostNames.anchor) { configured = [] }
+        let sizes = [tunnel: host.tunnelMTU, HostNames.ingress: host.ingressMTU]
+        var steps: [HostStep] = []
         var (shared, passing): ([String], [String]) = ([], [])
         for (name, link) in host.links.sorted(by: { $0.key < $1.key }) {
             let isShared = name == HostNames.anchor || sizes[name] != nil
@@ -117,7 +137,9 @@ extension HostReconciler {
             guard isShared || taskLinks.contains(name) else { continue }
             steps += ["route_localnet", "forwarding"].map { .set("ipv4/conf/\(name)/\($0)", to: "1") }
             let lines = ["address replace \(plan.address)/32 dev \(name)", "link set \(name) up"]
-            if name == HostNames.anchor { shared.append("address replace \(HostNames.ownAddress)/32 dev \(name)") }
+            if name == HostNames.anchor { shared.append("address replace \(plan.pool.ownAddress)/32 dev \(name)") }
+            if name == HostNames.ingress { steps.append(.set("ipv4/conf/\(name)/src_valid_mark", to: "1")) }
+            if name == HostNames.probeLink, let pid = host.prober { steps.append(Self.proberSettings(pid, plan.pool)) }
             guard !isShared else {
                 shared += lines
                 continue
@@ -133,13 +155,28 @@ extension HostReconciler {
                 $0.key.hasPrefix("conclave") || taskLinks.contains($0.key) || taskLinks.contains($0.value.master)
             }.map(\.value.index))
         if let command = HostCommand.batch("ip", shared) { steps.append(.run(command, subject: Self.settingsSubject)) }
-        // A task's link goes when the task ends, which may be at any moment.
-        if let command = HostCommand.batch("ip", passing) { steps.append(.run(command, subject: nil)) }
+        if let command = HostCommand.batch("ip", passing) { steps.append(.run(command, subject: Self.passingSubject)) }
         return steps
     }
+
+    /// Every line names the prober's link, so none has an effect if the process's ID is another's by now.
+    private static func proberSettings(_ pid: Int32, _ pool: NodePool) -> HostStep {
+        let lines = [
+            "address replace \(pool.prober)/32 dev probe0", "link set probe0 up",
+            "route replace \(pool.subnet) via \(pool.proberGateway) dev probe0 onlink",
+        ]
+        let command = HostCommand(["nsenter", "--net=/proc/\(pid)/ns/net", "ip", "-batch", "-"], input: lines)
+        return .run(command, subject: passingSubject)
+    }
+}
+
+extension ObservedHost {
+    /// WireGuard takes 80 bytes of a packet, and VXLAN 50 more.
+    var tunnelMTU: Int64 { max(min(links[uplink]?.mtu ?? 1500, 1500), 760) - 80 }
+    var ingressMTU: Int64 { tunnelMTU - 50 }
 }
 
 extension NetworkPlan {
     /// Whether clients may be passed between this node and others.
-    var hasIngress: Bool { !peers.isEmpty && !ports.isEmpty }
+    var hasIngress: Bool { !peers.isEmpty && (!ports.isEmpty || isChecked) }
 }

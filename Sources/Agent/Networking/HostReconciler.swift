@@ -13,10 +13,14 @@ package struct HostReconciler: Sendable {
     var tunnelText = ""
     /// The endpoint that the leader last named for each peer, by its key.
     private var endpoints: [String: String] = [:]
+    /// The same, until it is known that `wg` has taken them.
+    private var offeredEndpoints: [String: String]?
     /// The links that have their settings, by the kernel's index, which a link that is made again does not keep.
     var configured: Set<Int64> = []
     var filteredStrictly = false
     private var flows = FlowCleaner()
+    /// The driver keeps it for the next daemon.
+    package var record = HostRecord()
 
     /// The private key in base64. It goes to `wg` through a pipe.
     let privateKey: String
@@ -28,15 +32,19 @@ package struct HostReconciler: Sendable {
     }
 
     /// The table comes first, so that no link exists without its rules.
-    package mutating func table(_ text: String, _ host: ObservedHost) -> [HostStep] {
+    package mutating func table(_ text: String, zoning: String = "", _ host: ObservedHost) -> [HostStep] {
         guard text != table || !host.hasTable else { return [] }
         table = text
-        return [.run(HostCommand(["nft", "-f", "-"], text: text), subject: Self.tableSubject)]
+        // A kernel may be built without zones.
+        let loads = [text + zoning, text].map { HostCommand(["nft", "-f", "-"], text: $0) }
+        return [.runOr(first: loads[0], [loads[1]], subject: Self.tableSubject)]
     }
 
     package static let tableSubject = "the firewall's table"
     static let tunnelSubject = "the tunnel"
     static let settingsSubject = "the links"
+    /// These steps fail also because a task has just ended, and its link has gone. Only a lasting failure counts.
+    package static let passingSubject = "the tasks' links"
     static let routesSubject = "the routes"
     /// Without these, a packet for a task could leave by the host's default route.
     package static let routeSubjects = [tableSubject, tunnelSubject, settingsSubject, routesSubject]
@@ -44,27 +52,37 @@ package struct HostReconciler: Sendable {
     /// The steps for existing links: their settings, peers and routes, and the engine's firewall.
     package mutating func settings(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
         let tunnel = tunnelSteps(plan, host)
+        let zone = host.firewalld?.steps(&record) ?? []
         return linkSettings(plan, host) + tunnel + Routing(plan, host).steps
-            + EngineFirewall(host.firewall).steps(isWanted: true) + flows.steps(for: plan)
+            + EngineFirewall(host.firewall).steps(for: plan) + zone + flows.steps(for: plan)
     }
 
     /// Forgets what was remembered as done, but has failed.
     package mutating func finishPass(failed subjects: Set<String>) {
         if subjects.contains(Self.tableSubject) { table = "" }
-        if subjects.contains(Self.tunnelSubject) { tunnelText = "" }
-        if subjects.contains(Self.settingsSubject) { configured = [] }
+        let offered = offeredEndpoints.take()
+        if subjects.contains(Self.tunnelSubject) { tunnelText = "" } else { endpoints = offered ?? endpoints }
+        flows.finishPass(hasFailed: subjects.contains(FlowCleaner.subject))
+        if !subjects.isDisjoint(with: [Self.settingsSubject, Self.passingSubject]) { configured = [] }
     }
 
     /// The steps that leave nothing of a node on its host.
     package mutating func removal(of plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
         finishPass(failed: [Self.tableSubject, Self.tunnelSubject, Self.settingsSubject])
         let nothing = NetworkPlan(NetworkView(), [], node: plan.node, own: NodeNetwork())
-        let shared = host.links.keys.filter { $0.hasPrefix("conclave") }.sorted().map { "link delete \($0)" }
-        let rules = host.ruleTables.sorted().map(Routing.deletion)
+        let shared = Self.sharedLinks(host).map { "link delete \($0)" }
+        let rules = host.rules.sorted().map(Routing.deletion)
+        let switches = Forwarding.removal(host, record) + (host.firewalld?.removal(record) ?? [])
+        (record.opened, record.isOpenedByPodman, record.zoned, record.address) = ([], false, [], nil)
         return flows.steps(for: nothing) + leftovers(nothing, host)
             + (HostCommand.batch("ip", shared + rules).map { [.run($0, subject: "the removal of the links")] } ?? [])
-            + EngineFirewall(host.firewall).steps(isWanted: false)
+            + EngineFirewall(host.firewall).steps(for: nil) + switches
             + [.run(HostCommand(["nft", "-f", "-"], text: RuleSet.removal), subject: "the removal of the table")]
+    }
+
+    /// The links that belong to no task.
+    static func sharedLinks(_ host: ObservedHost) -> [String] {
+        host.links.keys.filter { $0.hasPrefix("conclave") || $0 == HostNames.probeLink }.sorted()
     }
 
     // MARK: - The tunnel
@@ -82,7 +100,7 @@ package struct HostReconciler: Sendable {
         let text = tunnelConfiguration(plan) { [endpoints] key, endpoint in
             !host.hasSession(with: key) || endpoints[key, default: endpoint] != endpoint
         }
-        endpoints = Dictionary(plan.peers.map { (Base64.text($0.publicKey), $0.endpoint) }) { first, _ in first }
+        offeredEndpoints = Dictionary(plan.peers.map { (Base64.text($0.publicKey), $0.endpoint) }) { first, _ in first }
         return [.run(HostCommand(["wg", "syncconf", name, "/dev/stdin"], text: text), subject: Self.tunnelSubject)]
     }
 
@@ -91,7 +109,7 @@ package struct HostReconciler: Sendable {
     {
         var text = "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(port)\n"
         for peer in plan.peers {
-            let addresses = ([HostNames.address(ofNode: peer.number)] + peer.addresses).map { "\($0)/32" }
+            let addresses = ([plan.pool.address(ofNode: peer.number)] + peer.addresses).map { "\($0)/32" }
             let key = Base64.text(peer.publicKey)
             text += "[Peer]\nPublicKey = \(key)\n"
             if !peer.endpoint.isEmpty {

@@ -31,16 +31,34 @@ package struct NetworkPlan: Equatable, Sendable {
         var members: [Member]
         /// Whether it may reach what is outside its networks.
         var isOutward: Bool
+        /// Whether a release before 0.9.0 has started it. It keeps the rules that it began with.
+        var isEarlier = false
+        /// Whether it is outward only for that reason.
+        var leaks = false
+    }
+
+    /// What a plan depends on beside the view and the tasks.
+    package struct Circumstances: Equatable, Sendable {
+        package var earlierTasks: Set<TaskID> = []
+        /// The nodes that a check of the paths has named, with this one; `nil`: there was no check of late.
+        package var checked: [NetworkPeer]?
+
+        package init() {}
     }
 
     package struct Peer: Equatable, Sendable {
         package var number: UInt32
+        var nodeID: NodeID
+        var name: String
+        var answersProbes: Bool
         var publicKey: Bytes
         var endpoint: String
         /// Its host's own addresses.
         var hosts: [IPv4Address] = []
         /// Its tasks' addresses in the attached networks.
         package var addresses: [IPv4Address] = []
+        /// Whether this node needs a path to it.
+        var isNeeded = false
     }
 
     package struct Backend: Hashable, Sendable {
@@ -59,6 +77,14 @@ package struct NetworkPlan: Equatable, Sendable {
     let node: NodeID
     /// 0: the view does not have it.
     private(set) var number: UInt32 = 0
+    private(set) var name = ""
+    package private(set) var pool = NodePool()
+    /// Whether the host has its links for a check of the paths.
+    let isChecked: Bool
+    /// Whether a task is assigned to this node. Other nodes probe it from then on, also while it fetches an image.
+    private var expectsTasks = false
+    /// Whether there is a port that every node answers.
+    private(set) var sharesPorts = false
     private(set) var attached: [Attached] = []
     private(set) var tasks: [OwnTask] = []
     /// The subnets that the host routes: the attached ones, and those that a published port or a driver leads into.
@@ -74,17 +100,25 @@ package struct NetworkPlan: Equatable, Sendable {
     /// The addresses of the tasks that this manager's drivers connect to, and that its host has a route to.
     package private(set) var reached: Set<IPv4Address> = []
 
+    /// Whether a service needs anything of ours on the host.
+    package var isNeeded: Bool { !tasks.isEmpty || expectsTasks || !ports.isEmpty || !reached.isEmpty }
     /// Whether the host needs nothing of ours.
-    package var isEmpty: Bool { !forwards && reached.isEmpty }
+    package var isEmpty: Bool { !isNeeded && !isChecked }
     /// Whether the host passes packets on, and does not only send its own.
-    var forwards: Bool { !tasks.isEmpty || !ports.isEmpty }
-    var address: IPv4Address { HostNames.address(ofNode: number) }
+    package var forwards: Bool { !tasks.isEmpty || expectsTasks || !ports.isEmpty || isChecked }
+    var address: IPv4Address { pool.address(ofNode: number) }
 
     /// - Parameter own: the node's description, with the host's own routes and whether it has a tunnel.
-    package init(_ view: NetworkView, _ ownTasks: [NetworkedTask], node: NodeID, own: NodeNetwork) {
+    package init(
+        _ view: NetworkView, _ ownTasks: [NetworkedTask], node: NodeID, own: NodeNetwork,
+        _ circumstances: Circumstances = Circumstances()
+    ) {
         self.node = node
-        var reachable = choosePeers(view, hasTunnel: own.tunnelUnavailable.isEmpty)
-        attach(ownTasks, view)
+        isChecked = circumstances.checked != nil
+        let visitors = (circumstances.checked ?? []).filter { view.rows[.peer($0.nodeID)] == nil }
+        var reachable = choosePeers(view.peers + visitors, hasTunnel: own.tunnelUnavailable.isEmpty)
+        attach(ownTasks, view, earlier: circumstances.earlierTasks)
+        expectsTasks = view.rows.values.contains { $0.task?.nodeID == node }
         reachable[node] = number
         let endpoints = Self.endpoints(view, ownTasks, node: node).filter { reachable[$0.nodeID] != nil }
         let servers = Set(view.services.filter(\.isReached).map(\.serviceID))
@@ -101,6 +135,8 @@ package struct NetworkPlan: Equatable, Sendable {
             addVirtualAddresses(of: service, serving, &zones)
             publishPorts(of: service, serving, reachable)
         }
+        sharesPorts = !ports.isEmpty
+        findNeededPeers(endpoints)
         publishHostPorts(ownTasks)
         names = zones.table(for: tasks, attached)
         let used = reached.union(ports.flatMap(\.backends).map(\.address))
@@ -117,25 +153,29 @@ package struct NetworkPlan: Equatable, Sendable {
 
 extension NetworkPlan {
     /// - Returns: the number of each node that this one can send to.
-    private mutating func choosePeers(_ view: NetworkView, hasTunnel: Bool) -> [NodeID: UInt32] {
-        let all = view.peers
-        number = all.first { $0.nodeID == node }?.number ?? 0
+    private mutating func choosePeers(_ all: [NetworkPeer], hasTunnel: Bool) -> [NodeID: UInt32] {
+        if let own = all.first(where: { $0.nodeID == node }) {
+            (number, name, pool) = (own.number, own.name, NodePool(base: own.poolBase))
+        }
         guard hasTunnel, number != 0 else { return [:] }
         // WireGuard knows a peer by its key, so a node that repeats another's key is left out.
         var keys = Set(all.filter { $0.nodeID == node }.map(\.publicKey))
         var numbers: [NodeID: UInt32] = [:]
         for peer in all where peer.publicKey.count == 32 && keys.insert(peer.publicKey).inserted {
             let endpoint = peer.endpoint.utf8.allSatisfy { "0123456789abcdefABCDEF.:[]".utf8.contains($0) }
-            peers.append(Peer(number: peer.number, publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
+            peers.append(
+                Peer(
+                    number: peer.number, nodeID: peer.nodeID, name: peer.name, answersProbes: peer.answersProbes,
+                    publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
             peers[peers.count - 1].hosts = Set(peer.addresses.compactMap { IPv4Address($0) }).sorted()
             numbers[peer.nodeID] = peer.number
         }
         return numbers
     }
 
-    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView) {
+    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView, earlier: Set<TaskID>) {
         for task in ownTasks.sorted(by: { $0.id < $1.id }) {
-            var own = OwnTask(task: task, members: [], isOutward: task.hasLocalNetwork)
+            var own = OwnTask(task: task, members: [], isOutward: task.hasOpenLocalNetwork)
             for (place, joined) in task.networks.enumerated() {
                 // The view has the network as it is now; the task has it as it was.
                 guard let given = joined.network, let subnet = given.subnet else { continue }
@@ -144,8 +184,12 @@ extension NetworkPlan {
                 let link = task.isContainer ? HostNames.bridge(of: given.id) : HostNames.link(of: task.id, place)
                 if task.isContainer { attached[index].bridge = link }
                 own.members.append(Member(address: IPv4Address(joined.address), subnet: subnet, link: link))
-                if !attached[index].isInternal { own.isOutward = true }
+                // The network for its ports opens no way out of a task's internal local networks.
+                let isOpen = attached[index].isIngress ? !task.hasLocalNetwork : !attached[index].isInternal
+                if isOpen { own.isOutward = true }
             }
+            own.isEarlier = earlier.contains(task.id)
+            if own.isEarlier, task.hasLocalNetwork, !own.isOutward { (own.isOutward, own.leaks) = (true, true) }
             tasks.append(own)
         }
     }
@@ -185,6 +229,18 @@ extension NetworkPlan {
                 else { continue }
                 peers[place].addresses.append(IPv4Address(each.address))
             }
+        }
+    }
+
+    /// The nodes that this one shares a network or a port with. An earlier release has no tunnel before a task of it is
+    /// prepared, so only its ready tasks count.
+    private mutating func findNeededPeers(_ endpoints: [TaskEndpoint]) {
+        let ready = Set(endpoints.filter { $0.state == .ready }.map(\.nodeID))
+        let backends = ports.flatMap(\.backends)
+        let (serving, servesAll) = (Set(backends.compactMap(\.node)), backends.contains { $0.node == nil })
+        for (place, peer) in peers.enumerated() where !peer.endpoint.isEmpty {
+            let isUsed = !peer.addresses.isEmpty || serving.contains(peer.number)
+            peers[place].isNeeded = peer.answersProbes ? isUsed || servesAll : isUsed && ready.contains(peer.nodeID)
         }
     }
 

@@ -9,6 +9,19 @@ package struct ObservedHost: Sendable {
         var mtu: Int64
         /// The bridge that it is a port of; empty: none.
         var master: String
+        var isEthernet: Bool
+    }
+
+    /// A routing rule of ours; `Routing` derives its other parts from these.
+    struct Rule: Hashable, Comparable, Sendable {
+        var priority: Int64
+        /// 0: the main table.
+        var table: UInt32 = 0
+        var destination = ""
+
+        static func < (left: Rule, right: Rule) -> Bool {
+            (left.priority, left.table, left.destination) < (right.priority, right.table, right.destination)
+        }
     }
 
     /// A route of ours.
@@ -29,19 +42,27 @@ package struct ObservedHost: Sendable {
 
     private(set) var links: [String: Link] = [:]
     private(set) var routes: Set<Route> = []
-    /// The tables that our routing rules lead to; 0: the main one.
-    private(set) var ruleTables: Set<UInt32> = []
+    private(set) var rules: Set<Rule> = []
+    /// Whether somebody else has a rule that comes before the main table, as a VPN does.
+    private(set) var hasForeignRule = false
     /// The link by which the first peer is reached.
     private(set) var uplink = ""
     /// The names in `HostNames.namespaceFolder`.
     package var namespaces: [String] = []
     package var hasTable = false
-    /// The output of `iptables -S`; `nil`: the host has no such program.
+    /// The output of `iptables-save`; `nil`: the host has no such program, or it fails.
     package var firewall: String?
+    /// `nil`: it does not run.
+    package var firewalld: Firewalld?
+    /// The process of `conclave-net probes`, once it has a network namespace of its own.
+    package var prober: Int32?
+    /// Those of `routedLinks` whose packets are not forwarded.
+    package var closedLinks: Set<String> = []
     /// The time of each peer's latest handshake by its key in base64, in seconds since 1970; 0: there was none.
     private(set) var handshakes: [String: UInt64] = [:]
     /// Whether the host checks reverse paths strictly on all links.
     package var filtersStrictly = false
+    /// The switch for the whole host.
     package var forwards = false
     /// When the host was looked at, in seconds since 1970.
     package var time: UInt64 = 0
@@ -64,7 +85,7 @@ package struct ObservedHost: Sendable {
     }
 
     package static let tableQuery = HostCommand(["nft", "list", "chain", "inet", "conclave", RuleSet.witness])
-    package static let firewallQuery = HostCommand(["iptables", "--wait", "5", "--list-rules"])
+    package static let firewallQuery = HostCommand(["iptables-save"])
 
     package static func peersQuery(for plan: NetworkPlan) -> HostCommand {
         HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "latest-handshakes"])
@@ -86,7 +107,8 @@ package struct ObservedHost: Sendable {
         for link in linkList {
             links[link["ifname"]?.string ?? ""] = Link(
                 index: link["ifindex"]?.integer ?? 0, isUp: link["flags"]?.array?.contains("UP") == true,
-                mtu: link["mtu"]?.integer ?? 0, master: link["master"]?.string ?? "")
+                mtu: link["mtu"]?.integer ?? 0, master: link["master"]?.string ?? "",
+                isEthernet: link["link_type"]?.string == "ether")
         }
         for route in routeList {
             routes.insert(
@@ -94,15 +116,34 @@ package struct ObservedHost: Sendable {
                     destination: route["dst"]?.string ?? "", link: route["dev"]?.string ?? "",
                     metric: route["metric"]?.integer ?? 0, table: UInt32(route["table"]?.string ?? "") ?? 0))
         }
-        for rule in ruleList where rule["protocol"]?.string == "\(HostNames.routeProtocol)" {
-            ruleTables.insert(UInt32(rule["table"]?.string ?? "") ?? 0)
+        for rule in ruleList {
+            let priority = rule["priority"]?.integer ?? 0
+            guard [HostNames.routeProtocol, HostNames.ruleProtocol].contains(Int(rule["protocol"]?.string ?? "") ?? 0)
+            else {
+                if (1..<32_766).contains(priority) { hasForeignRule = true }
+                continue
+            }
+            let destination = rule["dst"]?.string.map { "\($0)/\(rule["dstlen"]?.integer ?? 32)" } ?? ""
+            rules.insert(
+                Rule(priority: priority, table: UInt32(rule["table"]?.string ?? "") ?? 0, destination: destination))
         }
         uplink = parts.dropFirst(3).first??.first?["dev"]?.string ?? ""
     }
 
     /// Whether a link is one that a node makes, or has its engine make.
     package static func isOurs(link name: some StringProtocol) -> Bool {
-        name.hasPrefix("conclave") || name.utf8.count == 15 && ["cnb", "cnk", "cnl", "cnt"].contains(name.prefix(3))
+        name.hasPrefix("conclave") || name == HostNames.probeLink
+            || name.utf8.count == 15 && ["cnb", "cnk", "cnl", "cnt"].contains(name.prefix(3))
+    }
+
+    static func isPodmans(link name: String) -> Bool {
+        ["podman", "cni-podman", HostNames.localPrefix].contains(where: name.hasPrefix)
+    }
+
+    /// The host's own links that are no ports of a bridge, and the anchor, which stands for all of ours.
+    package var routedLinks: [String] {
+        links.filter { $0.value.master.isEmpty && (!Self.isOurs(link: $0.key) || $0.key == HostNames.anchor) }.map(
+            \.key)
     }
 
     /// The host's own routes, for `NodeNetwork.routes`, from the text of `/proc/net/route`.

@@ -7,14 +7,27 @@ struct Routing {
 
     private static let proto = "proto \(HostNames.routeProtocol)"
 
+    /// Our routing rules, by their priorities.
+    enum Priority {
+        /// The outer packet of VXLAN inherits the inner one's mark. This rule keeps it from going in a circle.
+        static let first: Int64 = 90
+        static let steering: Int64 = 91
+        /// Our subnets are looked up in the main table before a VPN's table can take them.
+        static let subnets: Int64 = 92
+        /// After the main table. A host that checks reverse paths drops a client from another node unless it has some
+        /// route to that client, and it may have no default route.
+        static let reverse: Int64 = 32_800
+    }
+
     init(_ plan: NetworkPlan, _ host: ObservedHost) {
         self.plan = plan
         self.host = host
     }
 
-    /// The peers that clients are passed to and from.
-    private var entries: [NetworkPlan.Peer] {
-        plan.hasIngress && host.links[HostNames.ingress] != nil ? plan.peers : []
+    /// One table for each peer that clients are passed to and from, and the one for `Priority.reverse`.
+    private var tables: [UInt32] {
+        guard plan.hasIngress, host.links[HostNames.ingress] != nil else { return [] }
+        return [Mark.steered] + plan.peers.map { Mark.steered | $0.number }
     }
 
     /// The engine routes a whole subnet to its bridge. The two halves are longer, and so take what is not on this node;
@@ -25,18 +38,29 @@ struct Routing {
             [subnet.base, subnet.last].map { Subnet($0, prefix: subnet.prefix + 1) }
         }
         var routes: [ObservedHost.Route] = []
-        for subnet in [Subnet.transit] + plan.subnets.flatMap(halves) {
+        for subnet in [plan.pool.subnet] + plan.subnets.flatMap(halves) {
             routes.append(ObservedHost.Route(destination: "\(subnet)", link: HostNames.anchor, metric: 100))
             routes.append(ObservedHost.Route(destination: "\(subnet)", link: tunnel, metric: 50))
         }
         routes += plan.tasks.flatMap(\.members).map { ObservedHost.Route(destination: "\($0.address)", link: $0.link) }
+        routes.append(ObservedHost.Route(destination: "\(plan.pool.prober)", link: HostNames.probeLink))
         for network in plan.attached where network.isAttachable {
             routes.append(ObservedHost.Route(destination: "\(network.subnet.guests)", link: network.bridge ?? ""))
         }
-        routes += entries.map {
-            ObservedHost.Route(destination: "default", link: HostNames.ingress, table: Mark.steered | $0.number)
-        }
+        routes += tables.map { ObservedHost.Route(destination: "default", link: HostNames.ingress, table: $0) }
         return Set(routes.filter { host.links[$0.link] != nil })
+    }
+
+    private var wantedRules: Set<ObservedHost.Rule> {
+        var rules = [ObservedHost.Rule(priority: Priority.first, destination: "\(plan.pool.subnet)")]
+        rules += tables.map {
+            ObservedHost.Rule(priority: $0 == Mark.steered ? Priority.reverse : Priority.steering, table: $0)
+        }
+        // Each rule costs every packet a little.
+        for subnet in host.hasForeignRule ? [plan.pool.subnet] + plan.subnets : [] {
+            rules.append(ObservedHost.Rule(priority: Priority.subnets, destination: "\(subnet)"))
+        }
+        return Set(rules)
     }
 
     var steps: [HostStep] {
@@ -50,17 +74,20 @@ struct Routing {
                 continue
             }
             let number = route.table & 0xffff
-            let (address, hardware) = (HostNames.address(ofNode: number), HostNames.hardwareAddress(ofNode: number))
+            guard number != 0 else {
+                lines.append("route replace \(Self.words(route))")
+                continue
+            }
+            let (address, hardware) = (plan.pool.address(ofNode: number), HostNames.hardwareAddress(ofNode: number))
             neighbours.append("fdb replace \(hardware) dev \(route.link) dst \(address)")
             lines.append("neighbour replace \(address) lladdr \(hardware) dev \(route.link) nud permanent")
             lines.append("route replace \(Self.words(route)) via \(address) onlink")
         }
-        let tables = Set(entries.isEmpty ? [] : [0] + entries.map { Mark.steered | $0.number })
-        lines += host.ruleTables.subtracting(tables).sorted().map(Self.deletion)
-        lines += tables.subtracting(host.ruleTables).sorted().map { "rule add \(Self.rule($0))" }
-        // A task's link goes when the task ends, which may be at any moment.
+        let rules = wantedRules
+        lines += host.rules.subtracting(rules).sorted().map(Self.deletion)
+        lines += rules.subtracting(host.rules).sorted().map { "rule add \(Self.words($0))" }
         let batches = [
-            ("bridge", neighbours, HostReconciler.routesSubject), ("ip", passing, nil),
+            ("bridge", neighbours, HostReconciler.routesSubject), ("ip", passing, HostReconciler.passingSubject),
             ("ip", lines, HostReconciler.routesSubject),
         ]
         return batches.compactMap { program, lines, subject in
@@ -73,13 +100,12 @@ struct Routing {
             + (route.table == 0 ? "" : " table \(route.table)")
     }
 
-    /// The outer packet of VXLAN inherits the inner one's mark. The first rule keeps it from going in a circle.
-    private static func rule(_ table: UInt32) -> String {
-        table == 0
-            ? "priority 90 iif lo to \(Subnet.transit) lookup main \(proto)"
-            : "priority 91 fwmark \(Mark.text(Mark.steering(toNode: table & 0xffff)))/\(Mark.text(Mark.steeringMask)) "
-                + "lookup \(table) \(proto)"
+    private static func words(_ rule: ObservedHost.Rule) -> String {
+        let mark = "\(Mark.text(Mark.steering(toNode: rule.table & 0xffff)))/\(Mark.text(Mark.steeringMask))"
+        let match = rule.table == 0 ? "to \(rule.destination) lookup main" : "fwmark \(mark) lookup \(rule.table)"
+        let number = rule.priority <= Priority.steering ? HostNames.routeProtocol : HostNames.ruleProtocol
+        return "priority \(rule.priority) \(rule.priority == Priority.first ? "iif lo " : "")\(match) proto \(number)"
     }
 
-    static func deletion(_ table: UInt32) -> String { "rule delete \(rule(table))" }
+    static func deletion(_ rule: ObservedHost.Rule) -> String { "rule delete \(words(rule))" }
 }

@@ -44,6 +44,7 @@ extension AgentDriver {
         endExec(frame.stream)
         endLogs(frame.stream)
         endUsage(frame.stream)
+        endPathCheck(frame.stream)
     }
 
     /// The frame's message; `nil`: the link is gone, or is dropped now because the message is invalid.
@@ -65,7 +66,7 @@ extension AgentDriver {
         lostStreams()
     }
 
-    /// Ends all exec, log and usage streams, whose askers are lost. The askers are told if only the session is over and
+    /// Ends all streams, whose askers are lost. The askers are told if only the session is over and
     /// the connection to its manager is still open.
     package func lostStreams() {
         let failure = Failure(.notLeader, "the task's node lost its connection to the leader")
@@ -79,6 +80,9 @@ extension AgentDriver {
             sendLastFrame(.taskUsage, stream: stream, TaskUsage { $0.failure = failure })
         }
         usages = [:]
+        for stream in exchange(&pathChecks, with: [:]).keys.sorted() {
+            sendLastFrame(.pathReport, stream: stream, PathReport(failure: failure))
+        }
         streamTimer?.cancel()
         streamTimer = nil
     }

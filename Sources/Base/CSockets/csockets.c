@@ -9,6 +9,7 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -219,6 +220,8 @@ int cs_watch_folder(int folder) {
 }
 
 // The process.
+
+int cs_leave_network(void) { return (int)checked(unshare(CLONE_NEWNET)); }
 
 void cs_raise_descriptor_limit(void) {
     struct rlimit limit, wanted = {1 << 20, 1 << 20};

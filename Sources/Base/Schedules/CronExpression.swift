@@ -70,6 +70,9 @@ struct CronExpression: Equatable, Sendable {
         return nil
     }
 
+    /// Whether robfig/cron joins the two fields of the day in the other way.
+    var differsInRobfig: Bool { (day.isWildcard || weekday.isWildcard) != (day.hasPlainStar || weekday.hasPlainStar) }
+
     /// If both fields of the day are restricted, either one is enough.
     private func matches(day number: Int64, weekday name: Int64) -> Bool {
         let isWeekday = weekday.contains(name) || name == 0 && weekday.contains(7)

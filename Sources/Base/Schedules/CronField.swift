@@ -24,9 +24,12 @@ struct CronField: Equatable, Sendable {
     private var bits: UInt64 = 0
     /// Whether the field begins with `*` or `?`. Cron treats such a field as unrestricted, even with a step.
     let isWildcard: Bool
+    /// Whether the library robfig/cron treats it as unrestricted: some item is `*` or `?`, without a step above 1.
+    let hasPlainStar: Bool
 
     init(_ text: Substring, _ kind: Kind) throws(TextError) {
         isWildcard = text.first == "*" || text.first == "?"
+        hasPlainStar = text.split(separator: ",").contains { ["*", "?", "*/1", "?/1"].contains($0) }
         for item in text.split(separator: ",", omittingEmptySubsequences: false) {
             let parts = item.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
             let range = try Self.readRange(parts[0], kind, hasStep: parts.count == 2)

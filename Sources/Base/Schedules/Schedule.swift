@@ -42,6 +42,11 @@ package struct Schedule: Equatable, Sendable {
         }
     }
 
+    /// Whether the library robfig/cron, which swarm-cronjob uses, may find other days.
+    package var differsInRobfig: Bool {
+        if case .cron(let expression) = rule { expression.differsInRobfig } else { false }
+    }
+
     /// The time from which the schedule goes on, once a run has begun at `now` for everything that came due after
     /// `time`. An interval keeps its rhythm, however late the run is.
     package func resumption(after time: Int64, at now: Int64) -> Int64 {

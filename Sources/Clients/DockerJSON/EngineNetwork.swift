@@ -10,6 +10,10 @@ package struct EngineNetwork: Equatable {
     package var isOurs = false
     /// The ID of the cluster's network that it is a part of; empty: it is local.
     package var clusterID = ""
+    /// Whether it is a local network whose bridge has one of our names.
+    package var isFenced = false
+    /// Whether Docker 28 or later lets other links reach its containers.
+    package var isUnprotected = false
 
     /// Reads the known fields of a response and ignores the rest.
     package init(dockerJSON answer: JSON) {
@@ -18,6 +22,8 @@ package struct EngineNetwork: Equatable {
         created = (try? Moments.read(timestamp: answer["Created"]?.string ?? "")) ?? 0
         isOurs = answer["Labels"]?[EngineLabel.network] != nil
         clusterID = answer["Labels"]?[EngineLabel.clusterNetwork]?.string ?? ""
+        isFenced = answer["Labels"]?[EngineLabel.bridge] != nil
+        isUnprotected = answer["Options"]?["com.docker.network.bridge.gateway_mode_ipv4"]?.string == "nat-unprotected"
     }
 }
 

@@ -45,7 +45,10 @@ package struct Checks {
     package init(_ facts: HostFacts) { self.facts = facts }
 
     package var all: [Check] {
-        [kernel, noswap, bubblewrap, clock, ports, sync, space, swap, engines, networking, wireGuard, vxlan, udp]
+        [
+            kernel, noswap, bubblewrap, clock, ports, sync, space, swap, engines, networking, wireGuard, vxlan, udp,
+            tools,
+        ]
     }
 
     private var kernel: Check {

@@ -24,6 +24,36 @@ extension Checks {
             "\(losses.joined(separator: ", and ")) won't work; install \(packages)")
     }
 
+    /// Those of Debian 11, the oldest that were tried.
+    private static let leastVersions = [
+        ("nft", [0, 9, 8]), ("ip", [5, 10]), ("conntrack", [1, 4, 6]), ("wg", [1, 0]), ("iptables", [1, 8]),
+    ]
+
+    var tools: Check {
+        let old = Self.leastVersions.compactMap { program, least -> (name: String, advice: String)? in
+            // Up to version 5.7, ip printed a date after "ss".
+            let line = facts["version \(program)"]
+            let word = line.split { !$0.isNumber && $0 != "." }.first { $0.contains(".") } ?? ""
+            guard !line.isEmpty, word.split(separator: ".").compactMap({ Int($0) }).lexicographicallyPrecedes(least)
+            else { return nil }
+            let (found, wanted) = (
+                word.isEmpty ? "too old" : String(word), least.map { "\($0)" }.joined(separator: ".")
+            )
+            return (program, "\(program) is \(found), and networks need \(wanted)")
+        }
+        guard !old.isEmpty else { return Check("tools", "current") }
+        return Check(
+            "tools", "old " + old.map(\.name).joined(separator: ","), .warning,
+            old.map(\.advice).joined(separator: "; ") + "; install newer packages")
+    }
+
+    /// What the daemon's own probes have found; only `conclaved diagnose` has these facts.
+    package var paths: [Check] {
+        let faults = facts["path-faults"].split(separator: "\t")
+        guard faults.isEmpty else { return faults.map { Check("paths", "broken", .warning, String($0)) } }
+        return [Check("paths", facts["paths"].isEmpty ? "not tried" : facts["paths"])]
+    }
+
     var wireGuard: Check {
         guard !hasLink("wireguard") else { return Check("wireguard", "kernel") }
         let loss = "networks and published ports won't reach other nodes: the kernel has no WireGuard"

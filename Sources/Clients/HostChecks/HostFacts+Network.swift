@@ -20,6 +20,11 @@ extension HostFacts {
             has() { command -v "$1" >/dev/null; }
             say missing "$(for program in nft ip conntrack wg; do has $program || echo $program; done
                 [ -e /usr/share/zoneinfo/UTC ] || echo tzdata)"
+            ! has nft || say "version nft" "$(nft --version)"
+            ! has ip || say "version ip" "$(ip -V)"
+            ! has conntrack || say "version conntrack" "$(conntrack --version)"
+            ! has wg || say "version wg" "$(wg --version)"
+            ! has iptables || say "version iptables" "$(iptables --version)"
             ! has nft || say nftables "$(unshare --net nft add table inet check 2>&1 && echo works)"
             say links "$(unshare --net env \#(perlCommand(knownLinks, ["wireguard", "vxlan"])) 2>/dev/null)"
             say tun "$([ -c /dev/net/tun ] && (: <>/dev/net/tun) 2>/dev/null && echo yes)"
@@ -27,6 +32,18 @@ extension HostFacts {
             say tunnel "$(grep -q '^ *conclave-wg' /proc/net/dev && echo yes)"
             say udp-holders "$(cat /proc/net/udp /proc/net/udp6 2>/dev/null | grep -c "$(printf ':%04X [0:]* 07 ' \#(port))")"
             """#
+    }
+
+    /// A script that has the daemon at `socket` try its paths. It says nothing if the daemon is away or in no cluster.
+    ///
+    /// - Parameter client: the path of `conclave`.
+    package static func pathsScript(client: String, socket: String) -> String {
+        #"""
+        found=$(\#(client.shellQuoted) --host \#("unix://\(socket)".shellQuoted) network check --local --quiet 2>/dev/null) &&
+            say paths sound
+        say path-faults "$(printf %s "$found" | tr '\n' '\t')"
+
+        """#
     }
 
     /// A script that prints one line once it listens, and ends with its standard input. Then it says who was `heard`

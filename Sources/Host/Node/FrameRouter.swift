@@ -61,11 +61,14 @@ struct FrameRouter {
         case .execStart: routeOpening(.exec, frame, from: channelEnd) { $0.receiveExecStart(frame) }
         case .logsStart: routeOpening(.logs, frame, from: channelEnd) { $0.receiveLogsStart(frame) }
         case .getUsage: routeOpening(.usage, frame, from: channelEnd) { $0.receiveGetUsage(frame) }
+        case .checkPaths:
+            if daemon?.checkOwnPaths(frame, from: channelEnd) == true { return }
+            routeOpening(.paths, frame, from: channelEnd) { $0.receiveCheckPaths(frame) }
         case .execInput: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecInput(frame) }
         case .execResize: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecResize(frame) }
         case .execSignal: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecSignal(frame) }
         case .logsEnd: routeInput(.logs, frame, from: channelEnd) { $0.endLogs(frame.stream) }
-        case .execOutput, .execExit, .logsSource, .logsChunk, .taskUsage:
+        case .execOutput, .execExit, .logsSource, .logsChunk, .taskUsage, .pathReport:
             routeStream(frame, from: channelEnd) { _ in frame.wipeSecret() }
         case .failure:
             manager?.receiveStreamFailure(frame, from: channelEnd)
@@ -109,7 +112,7 @@ struct FrameRouter {
             return
         }
         let opening = manager == nil ? nil : try? StreamOpening(kind, decoding: frame.body)
-        if let manager, let opening, channelEnd.sender == .client || opening.taskID == .none {
+        if let manager, let opening, channelEnd.sender == .client || !opening.isRouted {
             manager.openRelay(opening, on: frame.stream, from: channelEnd)
         } else if let daemon {
             channelEnd.sendMessage(

@@ -23,6 +23,11 @@ package protocol TaskNetworks: AnyObject {
     /// The path of the network namespace that `connectTask` makes for a host program.
     func namespace(of task: TaskID) -> String
 
+    /// Tries the paths to `peers` now, and calls `done` in a later turn.
+    ///
+    /// - Parameter peers: they are checked at the same time; none: those that this node shares a network or a port with.
+    func checkPaths(among peers: [NetworkPeer], done: @escaping (PathReport) -> Void)
+
     /// Removes everything from the host; all tasks have ended. Nothing is called after this.
     func leaveNetworks(done: @escaping () -> Void)
 

@@ -17,8 +17,10 @@ struct NetworkDirectory {
     private var stale: Set<NetworkRow.Key> = []
     /// Whether the nodes have rows. A cluster without networks spends nothing on them.
     private var listsPeers = false
+    private var nodePool: Subnet
 
     init(_ store: ReplicatedStore) {
+        nodePool = store.nodePool
         (bindings, reached) = (store.boundServices, store.reachedServices)
         guard !store.networks.isEmpty else { return }
         stale.formUnion(store.networks.map { .network($0.key) })
@@ -32,7 +34,9 @@ struct NetworkDirectory {
         if !bindings.isEmpty || !store.boundServices.isEmpty {
             (bindings, reached) = (store.boundServices, store.reachedServices)
         }
+        let isPoolNew = exchange(&nodePool, with: store.nodePool) != nodePool
         guard listsPeers || !store.networks.isEmpty else { return }
+        if isPoolNew { stale.formUnion(store.nodes.map { .peer($0.key) }) }
         for object in objects {
             switch object {
             case .network(let id): stale.insert(.network(id))
@@ -72,7 +76,7 @@ struct NetworkDirectory {
     ) -> NetworkRow? {
         var row = NetworkRow()
         switch key {
-        case .peer(let id): row.peer = store.node(id).flatMap(peer)
+        case .peer(let id): row.peer = store.node(id).flatMap(store.networkPeer)
         case .network(let id): row.network = store.networks[id].flatMap { $0.isLocal ? nil : $0.forNodes }
         case .service(let id): row.service = store.service(id).flatMap { endpoint(of: $0, store) }
         case .task(let id):
@@ -80,28 +84,6 @@ struct NetworkDirectory {
             row.task = endpoint(of: task, state, store)
         }
         return row.key == nil ? nil : row
-    }
-
-    private static func peer(_ node: Node) -> NetworkPeer? {
-        guard let network = node.description?.network, network.unavailable.isEmpty, node.networkNumber != 0,
-            !node.pending
-        else { return nil }
-        var peer = NetworkPeer()
-        peer.nodeID = node.id
-        peer.number = node.networkNumber
-        guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
-        peer.publicKey = network.publicKey
-        peer.addresses = network.addresses
-        // Peers keep the endpoint that they have, but expect no answer.
-        guard node.status?.state != .down else { return peer }
-        // The address that the node advertises, unless that is a name: then the one that its session comes from.
-        let hosts = [node.address, node.status?.address ?? ""].compactMap { SocketAddress($0, defaultPort: 1) }
-        if let host = hosts.first(where: { !$0.isLoopback && IPAddress(endpoint: "\($0)") != nil })?.host,
-            let port = UInt16(exactly: network.port), port != 0
-        {
-            peer.endpoint = "\(SocketAddress.tcp(host: host, port: port))"
-        }
-        return peer
     }
 
     private static func endpoint(of service: Service, _ store: ReplicatedStore) -> ServiceEndpoint? {

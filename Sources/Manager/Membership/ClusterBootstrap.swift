@@ -68,6 +68,7 @@ package enum ClusterBootstrap {
             $0.leaseMilliseconds = spec.effectiveLease.milliseconds
             $0.certificateSeconds = spec.effectiveCertificateSeconds
             $0.auditDays = spec.auditDays
+            ($0.addressPools, $0.subnetPrefix, $0.nodePool) = (spec.addressPools, spec.subnetPrefix, spec.nodePool)
         }
         cluster.rootKey = identity.rootKey
         cluster.rootEpoch = 1

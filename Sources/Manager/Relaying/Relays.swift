@@ -3,7 +3,7 @@ import Model
 import Store
 import Wire
 
-/// The streams of `exec`, logs and resource usage that pass through one manager: client ↔ its manager ↔ leader ↔ worker.
+/// The streams of `exec`, logs, resource usage and path checks that pass through one manager: client ↔ its manager ↔ leader ↔ worker.
 ///
 /// The *asker* is the stream on the client's side; a *leg* is a stream that this manager opened on the task's side.
 /// Messages pass unchanged, and a sender gets credit when the other side has room. A lost channel ends its streams, and
@@ -141,6 +141,7 @@ extension Relays {
     private mutating func routePending(_ asker: StreamAddress, _ view: some ManagerView) {
         guard let relay = pending[asker] else { return }
         do throws(Failure) {
+            if relay.opening.kind == .paths { try CheckPaths.checkLevel(view.store.level) }
             if view.isLeading { return try routeToTask(relay.opening, asker, view) }
             // One hop only: another manager looks for the leader itself.
             guard relay.isClient, view.now < relay.deadline else {
@@ -176,6 +177,9 @@ extension Relays {
         case .usage(var start):
             (start.taskID, session) = try Self.runningTask(start.task, view)
             pending[asker]?.opening = .usage(start)
+        case .paths(var check):
+            session = try check.route(view)
+            pending[asker]?.opening = .paths(check)
         }
         let dial = dialLeg(for: asker, beside: session)
         pending[asker]?.wait = .connection(dial, isToLeader: false)

@@ -2,9 +2,9 @@ import Bytes
 import Model
 import Wire
 
-/// The purpose of a stream between an asker and a task, which decides what may travel on it and how it ends.
+/// The purpose of a stream between an asker and a task or its node, which decides what may travel on it and how it ends.
 package enum StreamKind: Sendable {
-    case exec, logs, usage
+    case exec, logs, usage, paths
 
     /// What the stream's asker must be allowed.
     package var permission: Permission {
@@ -12,6 +12,8 @@ package enum StreamKind: Sendable {
         case .exec: Permission(.exec, .task)
         case .logs: Permission(.read, .logs)
         case .usage: Permission(.read, .usage)
+        // The nodes set up their links for it.
+        case .paths: Permission(.update, .network)
         }
     }
 
@@ -20,7 +22,7 @@ package enum StreamKind: Sendable {
         switch self {
         case .exec: type == .execInput || type == .execResize || type == .execSignal
         case .logs: type == .logsEnd
-        case .usage: false
+        case .usage, .paths: false
         }
     }
 
@@ -31,7 +33,7 @@ package enum StreamKind: Sendable {
         switch self {
         case .exec: type == .execOutput || isFinal(type)
         case .logs: type == .logsChunk || isFinal(type) || isMerged && type == .logsSource
-        case .usage: isFinal(type)
+        case .usage, .paths: isFinal(type)
         }
     }
 
@@ -41,6 +43,7 @@ package enum StreamKind: Sendable {
         case .exec: type == .execExit || type == .failure
         case .logs: type == .logsEnd || type == .failure
         case .usage: type == .taskUsage || type == .failure
+        case .paths: type == .pathReport || type == .failure
         }
     }
 
@@ -59,6 +62,7 @@ package enum StreamKind: Sendable {
                 )
             case .logs: (.logsEnd, LogsEnd { $0.failure = failure }.encoded())
             case .usage: (.taskUsage, TaskUsage { $0.failure = failure }.encoded())
+            case .paths: (.pathReport, PathReport(failure: failure).encoded())
             }
         return FramedMessage(type: type, stream: stream, flags: [.end, .response], body: body)
     }
@@ -69,7 +73,7 @@ package enum StreamKind: Sendable {
         case .exec:
             FramedMessage(type: .execSignal, stream: stream, flags: .end, body: ExecSignal { $0.number = 9 }.encoded())
         case .logs: FramedMessage(type: .logsEnd, stream: stream, flags: .end, body: LogsEnd().encoded())
-        case .usage: nil
+        case .usage, .paths: nil
         }
     }
 }

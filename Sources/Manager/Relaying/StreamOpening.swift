@@ -2,26 +2,29 @@ import Bytes
 import Model
 import Wire
 
-/// The first message of a stream to a task.
+/// The first message of a stream to a task or its node.
 package enum StreamOpening: Equatable, Sendable {
     case exec(ExecStart)
     case logs(LogsStart)
     case usage(GetUsage)
+    case paths(CheckPaths)
 
     package init(_ kind: StreamKind, decoding body: Bytes) throws(WireError) {
         switch kind {
         case .exec: self = .exec(try ExecStart.decode(body))
         case .logs: self = .logs(try LogsStart.decode(body))
         case .usage: self = .usage(try GetUsage.decode(body))
+        case .paths: self = .paths(try CheckPaths.decode(body))
         }
     }
 
-    /// The task that the leader has found; none: the opening is still on its way to the leader.
-    package var taskID: TaskID {
+    /// Whether the leader has found the node that it is for; else the opening is still on its way to the leader.
+    package var isRouted: Bool {
         switch self {
-        case .exec(let start): start.taskID
-        case .logs(let start): start.taskID
-        case .usage(let start): start.taskID
+        case .exec(let start): start.taskID != .none
+        case .logs(let start): start.taskID != .none
+        case .usage(let start): start.taskID != .none
+        case .paths(let check): check.isRouted
         }
     }
 
@@ -30,6 +33,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .exec: .exec
         case .logs: .logs
         case .usage: .usage
+        case .paths: .paths
         }
     }
 
@@ -38,6 +42,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .exec(let start): FramedMessage(type: .execStart, stream: stream, flags: [], body: start.encoded())
         case .logs(let start): FramedMessage(type: .logsStart, stream: stream, flags: [], body: start.encoded())
         case .usage(let start): FramedMessage(type: .getUsage, stream: stream, flags: [], body: start.encoded())
+        case .paths(let check): FramedMessage(type: .checkPaths, stream: stream, flags: [], body: check.encoded())
         }
     }
 }

@@ -4,13 +4,13 @@ import Glibc
 
 @main
 struct Main {
-    private enum Work { case showVersion, serveNames, holdPorts, showSupportFile }
+    private enum Work { case showVersion, serveNames, holdPorts, probePaths, showSupportFile }
 
     private static let declaration = Command<Work>(
         "conclave-net", "Answers the DNS queries of a node's tasks, and holds its published ports",
         discussion: """
-            Answers the DNS queries of a node's tasks, and holds its published ports. conclaved starts it when a service \
-            needs it; there is no need to run it by hand.
+            Answers the DNS queries of a node's tasks, holds its published ports, and probes its paths. conclaved starts it \
+            when a service needs it; there is no need to run it by hand.
 
             It starts as root, and becomes the user conclave-net, or else nobody, before it reads from the network. It never \
             sees a secret. It outlives the daemon, follows a file in its FOLDER, and ends when that folder is removed.
@@ -33,6 +33,13 @@ struct Main {
                 every two seconds.
                 """,
             arguments: [Argument("FOLDER"), Argument("RELAY_ADDRESS")], action: .holdPorts),
+        Command(
+            "probes", "Send the probes in the file FOLDER/probes, and answer those of other nodes",
+            discussion: """
+                Stand in for a task, in a new network namespace that conclaved connects. Answer other nodes' probes, \
+                send those in the file FOLDER/probes, and list the ones that came back in FOLDER/status/probed.
+                """,
+            arguments: [Argument("FOLDER")], action: .probePaths),
     ])
 
     static func main() {
@@ -59,7 +66,7 @@ struct Main {
         let arguments = parsed.arguments
         switch parsed.command.action {
         case .showVersion, nil:
-            guard parsed.has("version") else { throw parsed.failure("a command is needed: names or ports") }
+            guard parsed.has("version") else { throw parsed.failure("a command is needed: names, ports or probes") }
             return "\(declaration.name) \(programVersion)\n"
         case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
         case .serveNames:
@@ -68,6 +75,7 @@ struct Main {
                 let local = Endpoint(String(parts[0]), port: port)
             else { throw parsed.failure("\(arguments[1]) is not an IPv4 address and a port", try: "10.0.0.1:5300") }
             serve { () throws(SystemError) in try NameServer.serve(folder: arguments[0], on: local) }
+        case .probePaths: serve { () throws(SystemError) in try Prober.serve(folder: arguments[0]) }
         case .holdPorts:
             guard let relay = Endpoint(arguments[1], port: 0), !relay.isIPv6 else {
                 throw parsed.failure("\(arguments[1]) is not an IPv4 address")

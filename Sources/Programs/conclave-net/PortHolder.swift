@@ -11,7 +11,7 @@ final class PortHolder {
 
     private let loop: EventLoop
     private let relayAddress: Endpoint
-    private let statusFolder: Int32
+    private let statusFolder: StatusFolder
     private let streams: StreamRelay
     private let datagrams: DatagramRelay
     private var request: PortRequest?
@@ -20,7 +20,7 @@ final class PortHolder {
     private var written: PortStatus?
     private var hasLoggedFailure = false
 
-    private init(_ loop: EventLoop, relayAddress: Endpoint, statusFolder: Int32) {
+    private init(_ loop: EventLoop, relayAddress: Endpoint, statusFolder: StatusFolder) {
         (self.loop, self.relayAddress, self.statusFolder) = (loop, relayAddress, statusFolder)
         (streams, datagrams) = (StreamRelay(loop), DatagramRelay(loop))
     }
@@ -28,9 +28,7 @@ final class PortHolder {
     static func serve(folder path: String, relayingTo relayAddress: Endpoint) throws(SystemError) -> Never {
         let (loop, account) = (try EventLoop(), Account())
         let folder = try Folder(path, loop)
-        let status = try SystemError.checkErrno(
-            unsafe openat(folder.descriptor, "status", O_RDONLY | O_DIRECTORY | O_NOFOLLOW), "open \(path)/status")
-        try SystemError.checkErrno(fchown(status, account.user, account.group), "take over \(path)/status")
+        let status = try StatusFolder(in: folder, for: account)
         try account.become(bindingLowPorts: true)
         let file = FollowedFile("ports", in: folder)
         let holder = PortHolder(loop, relayAddress: relayAddress, statusFolder: status)
@@ -58,21 +56,12 @@ final class PortHolder {
         }
         guard status != written else { return }
         do {
-            try write(status)
+            try statusFolder.replaceFile("held", with: status.text)
             (written, hasLoggedFailure) = (status, false)
         } catch {
             if !hasLoggedFailure { logProblem("\(error)") }
             hasLoggedFailure = true
         }
-    }
-
-    private func write(_ status: PortStatus) throws(SystemError) {
-        unsafe unlinkat(statusFolder, "held.new", 0)
-        let file = try SystemError.checkErrno(
-            unsafe openat(statusFolder, "held.new", O_WRONLY | O_CREAT | O_EXCL, 0o644), "create the status")
-        defer { close(file) }
-        guard writeText(status.text, to: file) else { throw SystemError(action: "write the status", code: errno) }
-        try SystemError.checkErrno(unsafe renameat(statusFolder, "held.new", statusFolder, "held"), "rename the status")
     }
 }
 

@@ -3,6 +3,7 @@ import Glibc
 import HostChecks
 import Linux
 import Platform
+import Runners
 import Text
 
 import struct Model.Failure
@@ -18,7 +19,9 @@ enum Diagnose {
             Check whether this host can be a node: its kernel, memory that can't be swapped, bubblewrap, clock, ports, \
             the disk's sync time and space, swap, container engines, and the programs and kernel features for networks. \
             It mounts a task's files, and runs a task in the sandbox and one in the engine, as the daemon would. \
-            With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. The daemon may be running. The exit code is 1 if a check has failed.
+            With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. \
+            If the daemon is running, it tries its network paths, as "conclave network check --local" does. The exit code is 1 \
+            if a check has failed.
             """,
         examples: [Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its way to two managers")],
         flags: DaemonOptions.settings.flags.filter { settingNames.contains($0.name) }
@@ -37,14 +40,16 @@ enum Diagnose {
         let managers = parsed.arguments.map { SocketAddress($0, defaultPort: 7377)?.description ?? $0 }
         let script =
             HostFacts.script(stateDirectory: options.stateDirectory, port: port) + HostFacts.dialScript(managers)
-            + "\n" + HostFacts.probeScript(managers)
+            + "\n" + HostFacts.probeScript(managers) + "\n"
+            + HostFacts.pathsScript(client: NetworkSupport.client, socket: options.socket)
         let shell: ChildProgram
         do throws(SystemError) { shell = try ChildProgram(loop, ["sh", "-c", script]) } catch {
             throw Failure(.unspecified, "the checks can't be started", why: "\(error)")
         }
-        guard loop.run(until: { shell.isDone }, limit: .seconds(60)) else {
+        guard loop.run(until: { shell.isDone }, limit: .seconds(120)) else {
             throw Failure(
-                .timedOut, "the checks did not end within a minute", try: "check the disk of \(options.stateDirectory)")
+                .timedOut, "the checks did not end within two minutes",
+                try: "check the disk of \(options.stateDirectory)")
         }
         var facts = HostFacts(shell.output)
         addTrials(to: &facts, options, on: host)
@@ -53,8 +58,10 @@ enum Diagnose {
         checks.dials = managers.map { ($0, checks.facts[$0]) }
         checks.datagrams = managers.map { ("to \($0)", checks.facts["udp \($0)"]) }
         var table = Table(["CHECK", "RESULT", "VERDICT"])
-        for check in checks.all { table.append([check.name, check.result, check.verdict.rawValue]) }
-        let advice = checks.all.filter { $0.verdict != .ok }.map { "\($0.name): \($0.advice)\n" }
+        for check in checks.all + checks.paths.prefix(1) {
+            table.append([check.name, check.result, check.verdict.rawValue])
+        }
+        let advice = (checks.all + checks.paths).filter { $0.verdict != .ok }.map { "\($0.name): \($0.advice)\n" }
         Tools.printText(table.text + (advice.isEmpty ? "" : "\n" + advice.joined()))
         return checks.all.contains { $0.verdict == .failed } ? 1 : 0
     }

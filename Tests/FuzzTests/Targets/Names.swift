@@ -82,6 +82,7 @@ extension FuzzTarget {
             return [
                 nameTable.text, PortRequest(serial: 1, ports: [port, HeldPort(port: 80)]).text,
                 PortStatus(serial: 1, refused: [port: 98]).text, "search a\nnameserver 10.0.0.1 # b\n",
+                ProbeList(serial: 1, probes: [PathProbe(address: 1, port: 53)]).text,
             ].map { Bytes(utf8: $0) }
         },
         run: { (input) throws(Broken) in
@@ -96,6 +97,11 @@ extension FuzzTarget {
             if let status = try? PortStatus(parsing: bytes) {
                 try Broken.unless((try? PortStatus(parsing: status.text)) == status, "the status comes back changed")
             }
+            if let list = try? ProbeList(parsing: bytes) {
+                try Broken.unless(
+                    (try? ProbeList(parsing: Array(list.text.utf8))) == list, "the probes come back changed")
+            }
+            try Broken.unless(PathProbe.answer(to: bytes).flatMap(PathProbe.answer) == nil, "an answer is answered")
             try Broken.unless(!HostResolvers.servers(in: bytes).contains(""), "a server has no address")
         })
 }

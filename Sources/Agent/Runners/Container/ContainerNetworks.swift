@@ -8,6 +8,8 @@ final class ContainerNetworks {
     private var core: LocalNetworks
     private var callers: [Int: (EngineAnswer) -> Void] = [:]
     private var submitted = 0
+    /// Called before a local network is made under Podman.
+    var willFence: () -> Void = {}
 
     init(node: String, time: any Time) {
         core = LocalNetworks(node: node)
@@ -19,6 +21,7 @@ final class ContainerNetworks {
 
     /// `done` is called inside the call if the job needs no request.
     func submitJob(_ job: LocalNetworks.Job, _ engine: Engine, done: @escaping (EngineAnswer) -> Void) {
+        if case .ensure(let recipes, _) = job, recipes.contains(where: { $0.fencedBridge != nil }) { willFence() }
         submitted += 1
         callers[submitted] = done
         stepCore(.submit(job, number: submitted), engine)

@@ -83,15 +83,18 @@ package final class ContainerRunner: Runner, TaskKeeper {
     /// Calls `body` once it is known whether there is an engine.
     func whenKnown(_ body: @escaping () -> Void) { finder.whenKnown(body) }
 
-    /// Calls `done`, if the engine answers, with the first names of its networks that no daemon has made.
-    func listForeignNetworks(done: @escaping ([String]) -> Void) {
+    /// Calls `done` if the engine answers.
+    func listNetworks(done: @escaping ([EngineNetwork]) -> Void) {
         guard unavailable == nil else { return }
         engine?.send(.listNetworks(name: "")) { answer in
-            guard case .success(let list) = answer else { return }
-            let names = (list.array ?? []).map { EngineNetwork(dockerJSON: $0) }.filter { !$0.isOurs }.map(\.name)
-            let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
-            // A node's description is bounded.
-            done(Array(Set(usable).sorted().prefix(96)))
+            if case .success(let list) = answer { done((list.array ?? []).map { EngineNetwork(dockerJSON: $0) }) }
+        }
+    }
+
+    /// Why a running container gets no names at Docker's address; `nil`: all do.
+    var resolverFault: Fault? {
+        tasks.values.filter { $0.liveProgram != nil }.compactMap(\.resolverFailure).min().map {
+            Fault(.linkFailed, text: "names at 127.0.0.11 can't be set up in a container: \($0)")
         }
     }
 

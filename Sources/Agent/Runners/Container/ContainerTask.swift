@@ -3,6 +3,7 @@ import Containers
 import DockerJSON
 import Glibc
 import Model
+import Networking
 import Platform
 import Text
 
@@ -16,6 +17,7 @@ final class ContainerTask: KeptTask {
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
     private var systemdForbidsSwap = false
+    private(set) var resolverFailure: String?
     /// The engine's IDs of the last programs that this daemon has run in the container.
     private(set) var ownExecs: [String] = []
     /// Whether the engine did not answer when the program ended. An engine stops its containers when it stops or returns.
@@ -131,8 +133,7 @@ final class ContainerTask: KeptTask {
         case .report(let event):
             if case .started = event { runner.doubt?.containerStarted() }
             if case .started(let pid) = event, let command = plan.loopbackResolver(pid: pid) {
-                // It fails only if the program has ended already.
-                HostPrograms(host: host).run(command) { _ in }
+                leadLoopbackResolver(command)
             }
             events(event)
         case .reportRefusedStart(let reason):
@@ -191,6 +192,17 @@ final class ContainerTask: KeptTask {
     }
 
     // MARK: - System calls
+
+    /// It fails also if the program has ended already, so a failure counts only for one that still runs a while later.
+    private func leadLoopbackResolver(_ command: HostCommand, isRetry: Bool = false) {
+        HostPrograms(host: host).run(command) { [weak self] outcome in
+            guard let self, let why = outcome.failure else { return }
+            host.time.after(.seconds(2)) { [weak self] in
+                guard let self, liveProgram != nil else { return }
+                if isRetry { resolverFailure = why } else { leadLoopbackResolver(command, isRetry: true) }
+            }
+        }
+    }
 
     /// Keeps the memory of a running container with secrets out of swap space, where the host allows that.
     func forbidSwap() {

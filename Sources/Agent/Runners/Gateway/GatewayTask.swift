@@ -1,9 +1,11 @@
+import Containers
 import Gateways
 import Glibc
 import HTTP
 import Model
 import Platform
 import Text
+import Wire
 
 /// The Docker socket of one task: carries out the effects of its `GatewayLifecycle`.
 final class GatewayTask {
@@ -25,7 +27,7 @@ final class GatewayTask {
     /// - Parameter done: gets the launch with the socket that the task is to have.
     func prepareSocket(done: @escaping (Result<TaskLaunch, SystemError>) -> Void) {
         prepared = done
-        runner.finder.whenKnown { [weak self] in self?.chooseSocket() }
+        runner.finder.whenKnown { [weak self, spec = launch.spec] in self?.inspectVolumes(of: spec) }
     }
 
     /// `false`: the task has no gateway, as when an earlier release has started it.
@@ -90,8 +92,35 @@ final class GatewayTask {
         prepared.take()?(.success(addingSocket(to: launch)))
     }
 
-    private func chooseSocket() {
-        let (spec, node) = (launch.spec, runner.finder.surroundings)
+    /// An existing volume keeps its own options, whatever the spec says, and those may bind the engine's folder.
+    private func inspectVolumes(of spec: TaskSpec, from place: Int = 0) {
+        let mounts = spec.dockerAPI == .discover && spec.container != nil ? spec.program?.mounts ?? [] : []
+        guard
+            let next = mounts.indices.dropFirst(place).first(where: {
+                mounts[$0].type == .volume && !mounts[$0].source.isEmpty
+            })
+        else { return chooseSocket(for: spec) }
+        let name = mounts[next].source
+        guard let engine = runner.finder.contact?.engine else { return refuseVolume(name, "there is no engine") }
+        engine.requestJSON(HTTPRequest(.get, "volumes", name)) { [weak self] answer in
+            var spec = spec
+            switch answer {
+            case .success(let volume):
+                spec.program?.mounts[next].volumeOptions["device"] = volume["Options"]?["device"]?.string
+            case .failure(let error): if !error.isMissing { return self?.refuseVolume(name, "\(error)") ?? () }
+            }
+            self?.inspectVolumes(of: spec, from: next + 1)
+        }
+    }
+
+    private func refuseVolume(_ name: String, _ why: String) {
+        runner.host.time.atEndOfTurn { [weak self] in
+            self?.stepCore(.chosen(.refused("the volume \(name) can't be inspected: \(why)")))
+        }
+    }
+
+    private func chooseSocket(for spec: TaskSpec) {
+        let node = runner.finder.surroundings
         // A mount's source may be on a file system that is slow to answer.
         runner.host.work.diskJob {
             SocketChoice(

@@ -37,7 +37,7 @@ struct HostPrograms {
             guard let path = Self.find(name) else { throw SystemError("run", name, detail: "it is not installed") }
             let environment = ["PATH=" + Self.folders.joined(separator: ":"), "LC_ALL=C"]
             let request = SpawnRequest(program: path, arguments: command.words, environment: environment)
-            try ProgramRun(name, done: done).startProgram(
+            try ProgramRun(name, harmless: command.harmless, done: done).startProgram(
                 request, input: command.input, within: Self.timeLimit, on: host)
         } catch {
             host.time.atEndOfTurn { done(Outcome(failure: "\(error)")) }
@@ -48,6 +48,7 @@ struct HostPrograms {
 /// One program from its start until it has ended and its outputs are read.
 private final class ProgramRun {
     private let name: String
+    private let harmless: String?
     private var done: ((HostPrograms.Outcome) -> Void)?
     private var outputs: [EndOfStream] = []
     private var streams: [any Connection] = []
@@ -58,8 +59,9 @@ private final class ProgramRun {
     /// The listing of a host with thousands of links fits.
     private static let outputBytes = 16 << 20
 
-    init(_ name: String, done: @escaping (HostPrograms.Outcome) -> Void) {
+    init(_ name: String, harmless: String?, done: @escaping (HostPrograms.Outcome) -> Void) {
         self.name = name
+        self.harmless = harmless
         self.done = done
     }
 
@@ -105,7 +107,9 @@ private final class ProgramRun {
         streams = []
         timer = nil
         let complaint = texts[1].split(separator: "\n").first.map { String($0.prefix(200)) }
-        let failure = status == .exited(0) ? nil : "\(name): \(complaint ?? "exit code \(status.code ?? -1)")"
+        let isHarmless = harmless.map { complaint?.contains($0) == true } == true
+        let failure =
+            status == .exited(0) || isHarmless ? nil : "\(name): \(complaint ?? "exit code \(status.code ?? -1)")"
         done(HostPrograms.Outcome(output: texts[0], failure: failure))
     }
 }

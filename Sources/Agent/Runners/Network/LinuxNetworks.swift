@@ -1,4 +1,5 @@
 import Bytes
+import DockerJSON
 import Glibc
 import Model
 import NameService
@@ -9,7 +10,7 @@ import Wire
 /// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
 package final class LinuxNetworks: TaskNetworks {
     package private(set) var description: NodeNetwork
-    package private(set) var faults: [Fault] = []
+    package var faults: [Fault] { passFaults + paths.faults + engineRules.faults }
 
     let host: any Host
     let containers: ContainerRunner
@@ -17,13 +18,23 @@ package final class LinuxNetworks: TaskNetworks {
     let driverUser: UInt32
     let names: NetworkHelper
     let ports: NetworkHelper
+    let prober: NetworkHelper
     var reconciler: HostReconciler
-    var tunnelWatch = TunnelWatch()
     /// What the helpers were last told, and the ports that are known to be ours.
     var toldNames: NameTable?
     var toldPorts: PortRequest?
     var heldPorts: Set<HeldPort> = []
 
+    private let support: NetworkSupport
+    private let paths: PathProber
+    private let engineRules: EngineRulesWatch
+    private var passFaults: [Fault] = []
+    /// Since when the steps for the tasks' links have failed in every pass.
+    private var failingSince: Moment?
+    private var savedRecord = HostRecord()
+    /// The checks that wait for a pass, and the nodes that checks have named of late.
+    private var checks: [Check] = []
+    private var checked: (peers: [NodeID: NetworkPeer], at: Moment)?
     private var node = NodeID.none
     private var view = NetworkView()
     private var tasks: [NetworkedTask] = []
@@ -41,6 +52,13 @@ package final class LinuxNetworks: TaskNetworks {
     /// When the host last needed anything of ours.
     private var neededAt: Moment
 
+    private struct Check {
+        var nodes: [NodeID]
+        var done: (PathReport) -> Void
+        /// The prober has its link only in the second pass after its start.
+        var passes = 20
+    }
+
     private static let pause = Duration.seconds(5)
     /// How long links and rules stay without a use, since a task that has failed is soon replaced.
     private static let linger = Duration.seconds(30)
@@ -48,6 +66,8 @@ package final class LinuxNetworks: TaskNetworks {
     /// The helpers' folder. While it exists, the host may have links and rules of ours.
     var sharedFolder: String { "\(folder)/shared" }
     private var viewPath: String { "\(folder)/view-\(node)" }
+    private var recordPath: String { "\(folder)/record" }
+    var helpers: [NetworkHelper] { [names, ports, prober] }
     private var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
 
     package init(
@@ -56,17 +76,16 @@ package final class LinuxNetworks: TaskNetworks {
         self.driverUser = driverUser
         self.host = host
         self.containers = containers
+        self.support = support
         description = support.description
         folder = support.folder
         neededAt = host.time.now
         reconciler = HostReconciler(privateKey: support.privateKey, port: support.description.port)
-        func helper(_ verb: String, _ address: String) -> NetworkHelper {
-            NetworkHelper(
-                [verb, "\(support.folder)/shared", address], recordPath: "\(support.folder)/\(verb).process",
-                version: version, host: host)
-        }
-        names = helper("names", "\(HostNames.ownAddress):\(HostNames.responderPort)")
-        ports = helper("ports", "\(HostNames.ownAddress)")
+        names = NetworkHelper("names", in: folder, version: version, host: host)
+        ports = NetworkHelper("ports", in: folder, version: version, host: host)
+        prober = NetworkHelper("probes", in: folder, version: version, host: host)
+        paths = PathProber(host: host, folder: "\(folder)/shared", port: description.port)
+        engineRules = EngineRulesWatch(host: host)
         if description.unavailable.isEmpty { Self.observe(host, into: &description) }
     }
 
@@ -82,17 +101,63 @@ package final class LinuxNetworks: TaskNetworks {
         self.node = node
         self.tasks = tasks
         self.changed = changed
-        guard description.unavailable.isEmpty else { return }
-        if let saved = try? host.files.read(viewPath, limit: 1 << 28) {
+        if description.unavailable.isEmpty { takeOverHost() } else { awaitSupport() }
+    }
+
+    private func awaitSupport() {
+        host.time.after(Self.pause) { [weak self] in
+            guard let self, !isShut else { return }
+            support.lookAgain(host)
+            describe { $0 = support.description }
+            guard description.unavailable.isEmpty else { return awaitSupport() }
+            reconciler = HostReconciler(privateKey: support.privateKey, port: description.port)
+            takeOverHost()
+        }
+    }
+
+    private func takeOverHost() {
+        savedRecord = HostRecord(SmallFile.text(recordPath) ?? "")
+        reconciler.record = savedRecord
+        if names.isOfEarlierRelease { reconciler.record.earlierTasks = Set(tasks.map(\.id)) }
+        engineRules.owners = savedRecord.rulesOwners
+        saveRecord()
+        if !view.isKnown, let saved = try? host.files.read(viewPath, limit: 1 << 28) {
             view = (try? NetworkView(encoded: saved)) ?? NetworkView()
         }
         toldPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
-        for helper in [names, ports] {
+        ports.isIdle = { [weak self] in self?.relaysConnections == false }
+        paths.changed = { [weak self] in self?.describeFaults() }
+        engineRules.changed = { [weak self] in
+            guard let self, !isShut else { return }
+            reconciler.record.rulesOwners = engineRules.owners
+            saveRecord()
+            describeFaults()
+        }
+        containers.networks.willFence = { [weak self] in self?.engineRules.raiseFence() }
+        for helper in helpers {
             // The pause keeps a helper that can't run from taking the processor.
             helper.ended = { [weak self] in self?.host.time.after(.milliseconds(200)) { self?.requestPass() } }
         }
         containers.whenKnown { [weak self] in self?.listEngineNetworks() }
         tick()
+    }
+
+    /// While the run directory is full, this is tried again in each pass.
+    func saveRecord() {
+        guard reconciler.record != savedRecord,
+            (try? SmallFile.replace(recordPath, Array(reconciler.record.text.utf8))) != nil
+        else { return }
+        savedRecord = reconciler.record
+    }
+
+    /// Whether an IPv6 client has a connection with a published port. It would end with the helper that relays it.
+    private var relaysConnections: Bool {
+        let endings = (toldPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
+        return (SmallFile.text("/proc/net/tcp6") ?? "").split(separator: "\n").contains { line in
+            let words = line.split(separator: " ")
+            return words.count > 3 && words[3] == "01"
+                && UInt16(words[1].suffix(4), radix: 16).map(endings.contains) == true
+        }
     }
 
     package func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {
@@ -115,13 +180,43 @@ package final class LinuxNetworks: TaskNetworks {
         requestPass()
     }
 
+    package func checkPaths(among peers: [NetworkPeer], done: @escaping (PathReport) -> Void) {
+        if let refusal = refusal(ofCheckAmong: peers) { return host.time.atEndOfTurn { done(refusal) } }
+        checks.append(Check(nodes: peers.map(\.nodeID), done: done))
+        guard !peers.isEmpty else { return requestPass() }
+        let known = checked?.peers ?? [:]
+        checked = (known.merging(peers.map { ($0.nodeID, $0) }) { _, new in new }, host.time.now)
+        noteChange()
+    }
+
+    private func refusal(ofCheckAmong peers: [NetworkPeer]) -> PathReport? {
+        guard description.unavailable.isEmpty else {
+            return PathReport(failure: Failure(.unavailable, description.unavailable))
+        }
+        guard view.isKnown, left == nil, checks.count < 8 else {
+            return PathReport(
+                failure: Failure(.unavailable, "the node is not ready for a check", try: "again in a moment"))
+        }
+        // A check must not take addresses from a host that has not lost them yet.
+        guard !isMade, let base = peers.first?.poolBase,
+            let fault = NetworkPlan.overlapFault(of: NodePool(base: base), description)
+        else { return nil }
+        return PathReport {
+            ($0.faults, $0.failure) = ([fault], Failure(.conflict, "the host needs the nodes' addresses"))
+        }
+    }
+
     package func namespace(of task: TaskID) -> String {
         "\(HostNames.namespaceFolder)/\(HostNames.namespace(of: task, on: node))"
     }
 
     package func leaveNetworks(done: @escaping () -> Void) {
-        guard description.unavailable.isEmpty else { return done() }
-        left = done
+        guard description.unavailable.isEmpty else {
+            isShut = true
+            return done()
+        }
+        left = { [engineRules] in engineRules.removeFence(done: done) }
+        checked = nil
         view = NetworkView()
         tasks = []
         noteChange()
@@ -134,13 +229,32 @@ package final class LinuxNetworks: TaskNetworks {
     private func tick() {
         guard !isShut else { return }
         describe { Self.observe(host, into: &$0) }
+        if let at = checked?.at, host.time.now > at + Self.linger, checks.isEmpty {
+            checked = nil
+            noteChange()
+        }
         listEngineNetworks()
         requestPass()
         host.time.after(Self.pause) { [weak self] in self?.tick() }
     }
 
     private func listEngineNetworks() {
-        containers.listForeignNetworks { [weak self] names in self?.describe { $0.engineNetworks = names } }
+        containers.listNetworks { [weak self] networks in
+            guard let self, !isShut else { return }
+            let names = networks.filter { !$0.isOurs }.map(\.name)
+            let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
+            // A node's description is bounded.
+            describe { $0.engineNetworks = Array(Set(usable).sorted().prefix(96)) }
+            engineRules.lookIfDue(networks, isPodman: containers.engine?.isPodman == true)
+        }
+    }
+
+    /// The sentences are for the log, and for a leader of an earlier release.
+    private func describeFaults() {
+        let sentences = faults.map {
+            [$0.text, $0.advice].filter { !$0.isEmpty }.joined(separator: ": on that host, ")
+        }
+        describe { $0.problems = sentences }
     }
 
     private func describe(_ change: (inout NodeNetwork) -> Void) {
@@ -168,11 +282,14 @@ package final class LinuxNetworks: TaskNetworks {
         isPassDue = false
         guard !isShut, view.isKnown || left != nil else { return }
         isPassing = true
-        let (waiting, isLeaving) = (exchange(&waiting, with: []), left != nil)
+        let (waiting, checks, isLeaving) = (exchange(&waiting, with: []), exchange(&checks, with: []), left != nil)
         makePlan { [self] plan in
-            if !plan.isEmpty { neededAt = host.time.now }
+            if plan.isNeeded { neededAt = host.time.now }
             let isUnused = plan.isEmpty && (isLeaving || !isMade || host.time.now > neededAt + Self.linger)
-            let pass = NetworkPass(plan, for: self) { [self] in finishPass($0, waiting, isLeaving: isLeaving) }
+            let pass = NetworkPass(plan, for: self) { [self] in
+                finishPass($0, waiting, isLeaving: isLeaving)
+                tryPaths(after: $0, checks)
+            }
             if !isUnused { pass.applyPlan() } else if isMade { pass.removeAll() } else { pass.finishPass() }
         }
     }
@@ -181,9 +298,13 @@ package final class LinuxNetworks: TaskNetworks {
     private func makePlan(done: @escaping (NetworkPlan) -> Void) {
         if let plan { return done(plan) }
         let (view, tasks, node, own, path, changes) = (view, tasks, node, description, viewPath, changes)
-        host.work.job {
+        reconciler.record.earlierTasks.formIntersection(tasks.map(\.id))
+        var circumstances = NetworkPlan.Circumstances()
+        circumstances.earlierTasks = reconciler.record.earlierTasks
+        circumstances.checked = checked?.peers.values.sorted { $0.number < $1.number }
+        host.work.job { [circumstances] in
             if view.rows.isEmpty { _ = unsafe unlink(path) } else { try? SmallFile.replace(path, view.encoded.array) }
-            return NetworkPlan(view, tasks, node: node, own: own)
+            return NetworkPlan(view, tasks, node: node, own: own, circumstances)
         } done: { [self] made in
             if changes == self.changes { plan = made }
             done(made)
@@ -201,10 +322,17 @@ package final class LinuxNetworks: TaskNetworks {
     ) {
         isPassing = false
         guard !isShut else { return }
-        faults = pass.faults
+        failingSince = pass.hasPassingFailure ? failingSince ?? host.time.now : nil
+        passFaults = pass.faults(isLasting: failingSince.map { host.time.now > $0 + Self.pause * 2 } == true)
         reached = pass.reached
-        if !faults.contains(where: { $0.reason == .networkFailed }), let full = lackOfSpace { faults.append(full) }
-        describe { $0.problems = faults.map(\.text) }
+        if !passFaults.contains(where: { $0.reason == .networkFailed }), let full = lackOfSpace {
+            passFaults.append(full)
+        }
+        if let fault = containers.resolverFault { passFaults.append(fault) }
+        if pass.plan.isNeeded, let overlap = NetworkPlan.overlapFault(of: pass.plan.pool, description) {
+            passFaults.append(overlap)
+        }
+        describeFaults()
         for (task, done) in waiting {
             let obstacle = tasks.first { $0.id == task }.flatMap(pass.obstacle)
             done(
@@ -217,5 +345,33 @@ package final class LinuxNetworks: TaskNetworks {
         } else if isPassDue {
             host.time.atEndOfTurn { [self] in beginPass() }
         }
+    }
+
+    private func tryPaths(after pass: NetworkPass, _ asked: [Check]) {
+        guard !isShut else { return }
+        guard !pass.plan.isEmpty, let state = pass.state, pass.canProbe else {
+            if pass.plan.isEmpty || !passFaults.isEmpty { paths.forgetPaths() }
+            for check in asked { deferCheck(check, isUnused: pass.plan.isEmpty) }
+            return
+        }
+        for check in asked {
+            paths.checkPaths(pass.plan, state, to: check.nodes) { [weak self] report in
+                var report = report
+                report.faults += (self?.passFaults ?? []) + (self?.engineRules.faults ?? [])
+                check.done(report)
+            }
+        }
+        paths.takeTurn(pass.plan, state)
+    }
+
+    private func deferCheck(_ check: Check, isUnused: Bool) {
+        guard !isUnused else { return check.done(PathReport { $0.faults = faults }) }
+        guard check.passes > 0, !passFaults.contains(where: { [.networkFailed, .linkFailed].contains($0.reason) })
+        else {
+            let failure = Failure(.unavailable, "its links can't be set up")
+            return check.done(PathReport { ($0.faults, $0.failure) = (faults, failure) })
+        }
+        checks.append(Check(nodes: check.nodes, done: check.done, passes: check.passes - 1))
+        host.time.after(.milliseconds(100)) { [weak self] in self?.requestPass() }
     }
 }

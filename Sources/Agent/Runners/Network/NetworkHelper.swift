@@ -5,64 +5,77 @@ import Platform
 /// when its folder is removed.
 final class NetworkHelper {
     private let host: any Host
-    private let arguments: [String]
-    /// Has the process's ID and start time, and the version that started it.
+    private let words: [String]
+    /// Has the process's ID and start time, and its `signature`.
     private let recordPath: String
     private let version: String
-    private var process: (any ProcessHandle)?
+    private var process: (handle: any ProcessHandle, signature: String)?
+    /// The last argument; empty: none. A process that was started with another is replaced.
+    var address = ""
+    /// Whether a process of another version may be replaced now.
+    var isIdle: () -> Bool = { true }
     /// Called when the process has ended.
     var ended: () -> Void = {}
 
     /// Beside the daemon's own program; `nil`: it is missing.
     static var program: String? { HostPath.besideDaemon("conclave-net") }
 
-    init(_ arguments: [String], recordPath: String, version: String, host: any Host) {
-        self.arguments = arguments
-        self.recordPath = recordPath
+    init(_ verb: String, in folder: String, version: String, host: any Host) {
+        words = ["conclave-net", verb, "\(folder)/shared"]
+        recordPath = "\(folder)/\(verb).process"
         self.version = version
         self.host = host
     }
 
+    var pid: Int32? { process?.handle.pid }
+
+    private var signature: String { "\(version),\(address)" }
+
+    /// Whether a release before 0.9.0, which recorded only its version, has started the last process.
+    var isOfEarlierRelease: Bool { SmallFile.text(recordPath)?.contains(",") == false }
+
     /// Finds the process of an earlier daemon, or starts one.
     func ensureRunning() throws(SystemError) {
-        guard process == nil else { return }
-        if let (found, version) = findRecorded() {
-            guard version != self.version else { return watch(found) }
-            // Its end frees its sockets, and has this version's started.
-            watch(found)
-            try found.signal(SIGKILL)
-            return
-        }
+        if process == nil, let (found, signature) = findRecorded() { watch(found, signature) }
+        guard let (running, startedAs) = process else { return try startProcess() }
+        let hasOtherAddress = startedAs.contains(",") && !startedAs.hasSuffix(",\(address)")
+        // Its end frees its sockets, and has the right one started.
+        if startedAs != signature, hasOtherAddress || isIdle() { try running.signal(SIGKILL) }
+    }
+
+    private func startProcess() throws(SystemError) {
         guard let program = Self.program else {
             throw SystemError("start", "conclave-net", detail: "it is not installed")
         }
-        var request = SpawnRequest(program: program, arguments: ["conclave-net"] + arguments, environment: [])
+        var request = SpawnRequest(
+            program: program, arguments: words + (address.isEmpty ? [] : [address]), environment: [])
         let nothing = try host.processes.openFile("/dev/null", append: true)
         defer { nothing.close() }
         request.directory = "/"
         request.descriptors = [(0, nothing), (1, nothing), (2, nothing)]
         let started = try host.processes.spawn(request)
-        watch(started)
-        try? SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(version)".utf8))
+        watch(started, signature)
+        try? SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(signature)".utf8))
     }
 
     func killProcess() {
-        _ = try? (process ?? findRecorded()?.0)?.signal(SIGKILL)
+        _ = try? (process?.handle ?? findRecorded()?.0)?.signal(SIGKILL)
         process = nil
+        _ = unsafe unlink(recordPath)
     }
 
-    private func findRecorded() -> (any ProcessHandle, version: Substring)? {
+    private func findRecorded() -> (any ProcessHandle, signature: String)? {
         let words = (SmallFile.text(recordPath) ?? "").split(separator: " ")
         guard words.count == 3, let pid = Int32(words[0]), let start = UInt64(words[1]),
             let found = try? host.processes.adoptProcess(pid: pid, startTime: start)
         else { return nil }
-        return (found, words[2])
+        return (found, String(words[2]))
     }
 
-    private func watch(_ handle: any ProcessHandle) {
-        process = handle
+    private func watch(_ handle: any ProcessHandle, _ signature: String) {
+        process = (handle, signature)
         handle.onExit { [weak self, pid = handle.pid] _ in
-            guard let self, process?.pid == pid else { return }
+            guard let self, self.pid == pid else { return }
             process = nil
             _ = unsafe unlink(recordPath)
             ended()

@@ -10,11 +10,12 @@ import Wire
 ///
 ///     helpers ──▶ look ──▶ table, links ──▶ look ──▶ settings
 final class NetworkPass {
-    private let plan: NetworkPlan
+    let plan: NetworkPlan
     private let networks: LinuxNetworks
     private var done: ((NetworkPass) -> Void)?
     private var failures: [(subject: String, reason: String)] = []
-    private var silentPeers: [String] = []
+    /// The host as it was last looked at; `nil`: the pass has not come to its settings.
+    private(set) var state: ObservedHost?
     /// The ports that could not be opened, with the kernel's error.
     private var refused: [HeldPort: Int32] = [:]
 
@@ -34,12 +35,26 @@ final class NetworkPass {
 
     func applyPlan() {
         instructHelpers { [self] in
-            let (plan, held, user) = (plan, networks.heldPorts, networks.driverUser)
-            host.work.job {
-                RuleSet(plan, held: held, upstreams: Self.hostResolvers, driverUser: user).text
-            } done: { [self] rules in
-                look { [self] in makeLinks(rules, $0) }
+            look { [self] state in
+                let steps = networks.reconciler.readdressing(plan, state)
+                guard !steps.isEmpty else { return makeRules(state) }
+                perform(steps[...]) { [self] in look(makeRules) }
             }
+        }
+    }
+
+    private var isPodman: Bool { networks.containers.engine?.isPodman == true }
+
+    private func makeRules(_ state: ObservedHost) {
+        let (plan, held, user) = (plan, networks.heldPorts, networks.driverUser)
+        let forwarding = Forwarding(plan, state, &networks.reconciler.record, isPodman: isPodman)
+        networks.saveRecord()
+        host.work.job {
+            let rules = RuleSet(
+                plan, held: held, upstreams: Self.hostResolvers, driverUser: user, forwarding: forwarding)
+            return (rules.text, rules.zoning)
+        } done: { [self] text, zoning in
+            makeLinks(networks.reconciler.table(text, zoning: zoning, state), forwarding, state)
         }
     }
 
@@ -49,25 +64,26 @@ final class NetworkPass {
         return Set(files.flatMap(HostResolvers.servers).compactMap { IPv4Address($0) })
     }
 
-    private func makeLinks(_ rules: String, _ state: ObservedHost) {
-        let links = networks.reconciler.links(plan, state, makesBridges: networks.containers.engine?.isPodman == true)
-        perform(networks.reconciler.table(rules, state)[...]) { [self] in
+    private func makeLinks(_ table: [HostStep], _ forwarding: Forwarding, _ state: ObservedHost) {
+        let links = networks.reconciler.links(plan, state, makesBridges: isPodman)
+        perform(table[...]) { [self] in
             // A link without the table's rules would open its network to everybody.
             guard !failures.contains(where: { $0.subject == HostReconciler.tableSubject }) else { return finishPass() }
-            guard !links.isEmpty else { return configure(state) }
-            perform(links[...]) { [self] in look(configure) }
+            perform((forwarding.steps + links)[...]) { [self] in
+                if links.isEmpty { configure(state) } else { look(configure) }
+            }
         }
     }
 
     private func configure(_ state: ObservedHost) {
-        silentPeers = networks.tunnelWatch.problems(plan, state)
+        self.state = state
         perform(networks.reconciler.settings(plan, state)[...]) { [self] in finishPass() }
     }
 
     func removeAll() {
         look { [self] state in
             perform(networks.reconciler.removal(of: plan, state)[...]) { [self] in
-                for helper in [networks.names, networks.ports] { helper.killProcess() }
+                for helper in networks.helpers { helper.killProcess() }
                 networks.toldNames = nil
                 networks.toldPorts = nil
                 networks.heldPorts = []
@@ -79,25 +95,36 @@ final class NetworkPass {
 
     func finishPass() {
         networks.reconciler.finishPass(failed: Set(failures.map(\.subject)))
+        networks.saveRecord()
         done.take()?(self)
     }
 
     // MARK: - Results
 
+    var hasPassingFailure: Bool { failures.contains { $0.subject == HostReconciler.passingSubject } }
+
+    /// Whether the host has all that a probe needs, so that a lost one has another cause than those in `faults`.
+    var canProbe: Bool {
+        !failures.contains { HostReconciler.routeSubjects.contains($0.subject) || $0.subject == Self.helperSubject }
+            && (!plan.forwards || state?.prober != nil)
+    }
+
     /// For the node's description, whose size is bounded.
-    var faults: [Fault] {
+    ///
+    /// - Parameter isLasting: whether the steps for the tasks' links have been failing for a while.
+    func faults(isLasting: Bool) -> [Fault] {
         let taken = plan.ports.compactMap { published -> Fault? in
             guard let why = refusal(of: published.port) else { return nil }
             var fault = Fault(.portRefused, text: "\(why), so service \(published.service) does not answer there")
             fault.subject = PortConfig(published.port).publishedText
             return fault
         }
-        let failed = failures.map {
+        let failed = failures.filter { isLasting || $0.subject != HostReconciler.passingSubject }.map {
             Fault(
                 Self.neededByAll.contains($0.subject) ? .networkFailed : .linkFailed,
                 text: "\($0.subject) can't be set up: \($0.reason)")
         }
-        return Array(failed.prefix(4)) + silentPeers.prefix(3).map { Fault(.peerSilent, text: $0) } + taken.prefix(9)
+        return Array(failed.prefix(4)) + taken.prefix(9) + (state.map(plan.leakFaults) ?? [])
     }
 
     /// The tasks that drivers can connect to after this pass.
@@ -147,7 +174,10 @@ final class NetworkPass {
             networks.toldPorts = request
         }
         attempt { () throws(SystemError) in
+            networks.names.address = "\(plan.pool.ownAddress):\(HostNames.responderPort)"
+            networks.ports.address = "\(plan.pool.ownAddress)"
             try networks.names.ensureRunning()
+            if plan.forwards { try networks.prober.ensureRunning() }
             if !wanted.isEmpty || !networks.heldPorts.isEmpty { try networks.ports.ensureRunning() }
         }
         awaitPorts(tries: Self.polls.count, done)
@@ -189,10 +219,11 @@ final class NetworkPass {
 
     /// Calls `next` with the host's state, or ends the pass.
     private func look(_ next: @escaping (ObservedHost) -> Void) {
-        let queries = [
-            ObservedHost.listing(for: plan), ObservedHost.tableQuery, ObservedHost.firewallQuery,
-            ObservedHost.peersQuery(for: plan),
-        ]
+        let queries =
+            [
+                ObservedHost.listing(for: plan), ObservedHost.tableQuery, ObservedHost.firewallQuery,
+                ObservedHost.peersQuery(for: plan),
+            ] + (HostPrograms.find("firewall-cmd") == nil ? [] : [Firewalld.query])
         var answers: [Int: HostPrograms.Outcome] = [:]
         for (place, query) in queries.enumerated() {
             programs.run(query) { [self] outcome in
@@ -203,12 +234,18 @@ final class NetworkPass {
     }
 
     private func read(_ answers: [HostPrograms.Outcome], _ next: @escaping (ObservedHost) -> Void) {
-        let (listing, files) = (answers[0].output, host.files)
+        let (listing, files, prober) = (answers[0].output, host.files, networks.prober.pid)
         host.work.job { () -> ObservedHost? in
             var state = ObservedHost(listing: listing)
             state?.namespaces = (try? files.list(HostNames.namespaceFolder)) ?? []
             state?.filtersStrictly = SmallFile.text("/proc/sys/net/ipv4/conf/all/rp_filter") == "1\n"
             state?.forwards = SmallFile.text("/proc/sys/net/ipv4/ip_forward") == "1\n"
+            let closed = state?.routedLinks.filter {
+                SmallFile.text("/proc/sys/net/ipv4/conf/\($0)/forwarding") == "0\n"
+            }
+            state?.closedLinks = Set(closed ?? [])
+            let namespace = prober.flatMap { NetworkLock.namespace(of: "\($0)") }
+            if namespace != nil, namespace != NetworkLock.namespace(of: "self") { state?.prober = prober }
             return state
         } done: { [self] found in
             guard var state = found else {
@@ -218,6 +255,7 @@ final class NetworkPass {
             state.hasTable = answers[1].output.contains("meta mark")
             state.firewall = answers[2].failure == nil ? answers[2].output : nil
             state.readPeers(answers[3].output)
+            state.firewalld = answers.dropFirst(4).first.flatMap { Firewalld(listing: $0.output) }
             state.time = host.time.wallClock.seconds
             next(state)
         }
@@ -227,33 +265,33 @@ final class NetworkPass {
     private func perform(_ steps: ArraySlice<HostStep>, done: @escaping () -> Void) {
         var rest = steps
         while case .set(let path, let value)? = rest.first {
-            Self.set("/proc/sys/net/\(path)", to: value)
+            if let why = Self.set("/proc/sys/net/\(path)", to: value) {
+                failures.append((HostReconciler.passingSubject, why))
+            }
             rest.removeFirst()
         }
         switch rest.popFirst() {
         case .run(let command, let subject)?:
             programs.run(command) { [self, rest] outcome in
-                if let subject, let reason = outcome.failure { failures.append((subject, reason)) }
+                if let reason = outcome.failure, !failures.contains(where: { $0 == (subject, reason) }) {
+                    failures.append((subject, reason))
+                }
                 perform(rest, done: done)
             }
-        case .runAny(let commands, let subject)?:
-            guard commands.count > 1 else {
-                return perform((commands.map { .run($0, subject: subject) } + rest)[...], done: done)
-            }
-            programs.run(commands[0]) { [self, rest] outcome in
-                let others: [HostStep] =
-                    outcome.failure == nil ? [] : [.runAny(Array(commands.dropFirst()), subject: subject)]
-                perform((others + rest)[...], done: done)
+        case .runOr(let first, let others, let subject)?:
+            programs.run(first) { [self, rest] outcome in
+                let steps = outcome.failure == nil ? [] : others.map { HostStep.run($0, subject: subject) }
+                perform((steps + rest)[...], done: done)
             }
         case .set?, nil: done()
         }
     }
 
-    /// The file is missing if its link has just gone.
-    private static func set(_ path: String, to value: String) {
+    /// - Returns: why the file takes no value. It is missing if its link has just gone, or has no IPv4.
+    private static func set(_ path: String, to value: String) -> String? {
         let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
-        guard file >= 0 else { return }
-        _ = unsafe Glibc.write(file, value, value.utf8.count)
-        close(file)
+        defer { if file >= 0 { close(file) } }
+        let isWritten = unsafe file >= 0 && Glibc.write(file, value, value.utf8.count) >= 0
+        return isWritten || errno == ENOENT ? nil : "\(RunnerError.system("write \(path)", errno))"
     }
 }

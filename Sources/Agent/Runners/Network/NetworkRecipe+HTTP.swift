@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import Cryptography
 import DockerJSON
 import HTTP
 import Model
@@ -11,6 +12,7 @@ extension NetworkRecipe {
     func creation(node: String) -> HTTPRequest {
         var labels: JSONObject = [EngineLabel.network: JSON(name), EngineLabel.node: JSON(node)]
         if !clusterID.isEmpty { labels[EngineLabel.clusterNetwork] = JSON(clusterID) }
+        if let fencedBridge { labels[EngineLabel.bridge] = JSON(fencedBridge) }
         guard dialect == .podman, let network, !network.isLocal, let subnet = network.subnet else {
             return HTTPRequest(.post, "networks", "create", body: Bytes(utf8: dockerBody(labels).text))
         }
@@ -26,10 +28,17 @@ extension NetworkRecipe {
         return HTTPRequest(.post, "libpod", "networks", "create", body: Bytes(utf8: body.text))
     }
 
+    /// The name of a local network's bridge under Podman, by which `EngineChains.fence` knows it.
+    var fencedBridge: String? {
+        guard dialect == .podman, clusterID.isEmpty else { return nil }
+        return HostNames.localPrefix + Hex.text(BLAKE2b.digest(Bytes(utf8: name)).bytes).prefix(12)
+    }
+
     private func dockerBody(_ labels: JSONObject) -> JSON {
         var body: JSONObject = [
             "Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": .object(labels),
         ]
+        if let fencedBridge { body["Options"] = ["com.docker.network.bridge.name": JSON(fencedBridge)] }
         guard let network else { return .object(body) }
         guard !network.isLocal, let subnet = network.subnet else {
             if network.spec?.isInternal == true { body["Internal"] = true }

@@ -6,22 +6,36 @@ import Platform
 import Text
 import Wire
 
-/// What a daemon finds out about its host's networking once, when it starts. Nothing is made on the host for that.
-package struct NetworkSupport {
+/// What a daemon finds out about its host's networking when it starts, and again while something is lacking. Nothing is
+/// made on the host for that.
+package final class NetworkSupport {
     /// Without the routes, the engine's networks and the problems.
     private(set) var description = NodeNetwork()
     /// WireGuard's, in base64.
     private(set) var privateKey = ""
     /// In memory; it outlasts the daemon, but not the host.
     let folder: String
+    private let isOn: Bool
+    private var hasLock = false
 
     /// - Parameter port: the UDP port of the tunnel.
     package init(isOn: Bool, runDirectory: String, port: UInt16, host: any Host) {
         folder = "\(runDirectory)/network"
+        self.isOn = isOn
         description.port = UInt32(port)
-        description.unavailable = (isOn ? Self.lack() : "networking is turned off (conclaved --networking off)") ?? ""
+        description.unavailable = "networking is turned off (conclaved --networking off)"
+        lookAgain(host)
+    }
+
+    /// The program `conclave`, which is installed beside the daemon.
+    package static var client: String { HostPath.besideDaemon("conclave") ?? "conclave" }
+
+    /// Takes up networking if what it lacked has come.
+    func lookAgain(_ host: any Host) {
+        guard isOn, !description.unavailable.isEmpty else { return }
+        description.unavailable = lack() ?? ""
         guard description.unavailable.isEmpty else { return }
-        description.tunnelUnavailable = Self.lackOfTunnel(port: port) ?? ""
+        description.tunnelUnavailable = Self.lackOfTunnel(port: UInt16(description.port)) ?? ""
         do throws(SystemError) { try loadKey(host) } catch { description.unavailable = "\(error)" }
     }
 
@@ -34,12 +48,13 @@ package struct NetworkSupport {
             ? nil : "this node's networks can't reach other hosts: \(description.tunnelUnavailable)"
     }
 
-    private static func lack() -> String? {
+    private func lack() -> String? {
         for (program, package) in [("nft", "nftables"), ("ip", "iproute2")] where HostPrograms.find(program) == nil {
             return "\(program) is not installed (package \(package))"
         }
         guard NetworkHelper.program != nil else { return "conclave-net is not installed beside conclaved" }
-        return claimNamespace() ? nil : "another conclaved has the networks of this host"
+        hasLock = hasLock || NetworkLock.take(for: folder)
+        return hasLock ? nil : "another conclaved has the networks of this host"
     }
 
     private static func lackOfTunnel(port: UInt16) -> String? {
@@ -58,24 +73,8 @@ package struct NetworkSupport {
         return unsafe access("/dev/net/tun", F_OK) == 0 ? nil : "the kernel has neither WireGuard nor /dev/net/tun"
     }
 
-    /// Two daemons in one network namespace would fight over the same table and subnets. An abstract socket's name
-    /// belongs to that namespace, and is held until this process ends.
-    private static func claimNamespace() -> Bool {
-        let socket = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: "\0conclave-networks".utf8) }
-        let isBound = unsafe withUnsafePointer(to: &address) {
-            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                unsafe bind(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
-            }
-        }
-        if !isBound { close(socket) }
-        return isBound
-    }
-
     /// The key is drawn once in each boot: peers must know it while the daemon restarts and no manager answers.
-    private mutating func loadKey(_ host: any Host) throws(SystemError) {
+    private func loadKey(_ host: any Host) throws(SystemError) {
         let path = "\(folder)/key"
         if try host.files.status(folder) == nil { try host.files.makeDirectory(folder, mode: 0o700) }
         if try host.files.status(path)?.size != 32 {

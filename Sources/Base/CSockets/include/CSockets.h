@@ -44,6 +44,8 @@ int cs_epoll_wait(int set, cs_ready *out, int milliseconds);
 
 // A descriptor that becomes readable when a file is written or renamed into `folder`, or `folder` may have been removed.
 int cs_watch_folder(int folder);
+// Moves the process into a new network namespace.
+int cs_leave_network(void);
 // Raises the limit of descriptors as far as the process may.
 void cs_raise_descriptor_limit(void);
 // Becomes `uid` and `gid` for good: no other group, no capability but perhaps that to bind low ports, not dumpable.

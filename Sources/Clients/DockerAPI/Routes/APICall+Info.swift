@@ -81,6 +81,10 @@ extension ClusterStatus {
         object["RootRotationInProgress"] = .bool(keys.map { $0.nodesOnRoot < $0.nodes } ?? false)
         object["DefaultAddrPool"] = JSON.null
         object.fill("SubnetSize DataPathPort", with: 0)
+        if !settings.addressPools.isEmpty || settings.subnetPrefix != 0 {
+            object["DefaultAddrPool"] = .array(settings.effectiveAddressPools.map { JSON("\($0)") })
+            object["SubnetSize"] = JSON(settings.effectiveSubnetPrefix)
+        }
         return object
     }
 }

@@ -33,9 +33,11 @@ extension APICall {
         (wish.advertise, wish.availability) = try Self.readEntry(&fields)
         var settings = try Self.readSettings(fields.object("Spec"), held: ClusterStatus())
         if try fields.bool("AutoLockManagers") { settings.autolock = true }
+        settings.addressPools = try fields.strings("DefaultAddrPool")
+        // Clients always send a size, which counts only beside a pool.
+        let size = try fields.number("SubnetSize") ?? 0
+        if !settings.addressPools.isEmpty { settings.subnetPrefix = UInt32(clamping: size) }
         if settings != ChangeCluster() { wish.settings = settings }
-        // Clients always send a size, which counts only beside a pool; and a pool is refused.
-        fields.ignore("SubnetSize")
         try fields.finish()
         guard case .joined(let joined)? = try askDaemon(.initCluster(wish)).result else { throw Failure.unexpected }
         return .json(200, "\(joined.nodeID)")

@@ -1,4 +1,5 @@
 import Model
+import Schedules
 import Wire
 
 extension Caveats {
@@ -33,6 +34,11 @@ extension Caveats {
                 : "\(ignored), so it never runs: \(labels.fault(in: spec))"
         }
         guard job.schedule == labels.schedule else { return "\(ignored), since the job has a schedule of its own" }
+        guard (try? Schedule(job.schedule))?.differsInRobfig != true else {
+            return
+                "the schedule \(job.schedule.quoted) of service \(spec.name) is read as cron reads it, and swarm-cronjob "
+                + "would run it on other days; to keep those, write a step in a day field with its range, such as 0-6/2"
+        }
         guard job.isFromLabels else { return nil }
         let hasZone = job.schedule.hasPrefix("TZ=") || job.schedule.hasPrefix("CRON_TZ=") || !job.timeZone.isEmpty
         return "the labels \(CronLabels.prefix)* make service \(spec.name) a job that runs only at "

@@ -8,13 +8,6 @@ import Wire
 // MARK: - Subnets
 
 extension AddressRules {
-    /// The pools, in order. Clouds, engines and people prefer the low end of 10.0.0.0/8.
-    private static let pools = ["10.192.0.0/10", "10.128.0.0/10", "10.0.0.0/9", "100.64.0.0/10"].compactMap {
-        Subnet($0)
-    }
-    /// Room for 7,934 tasks and services.
-    private static let poolPrefix: UInt32 = 19
-
     /// Gives the network the subnet of its spec, or else a free one.
     func allocateSubnet(of network: inout Network, beside others: [Network]) throws(Failure) {
         let (id, name) = (network.id, network.name)
@@ -48,6 +41,7 @@ extension AddressRules {
     }
 
     private func freeSubnet(for name: String, avoiding taken: [Subnet]) throws(Failure) -> Subnet {
+        let settings = store.cluster?.spec ?? ClusterSpec()
         var routes: Set<Subnet> = []
         for (_, node) in store.nodes {
             routes.formUnion(node.description?.network?.routes.compactMap { Subnet($0.prefix { $0 != " " }) } ?? [])
@@ -55,9 +49,9 @@ extension AddressRules {
         }
         // A route for a whole site is avoided too, as long as some pool lies outside all of them.
         for obstacles in [Array(routes), routes.filter { $0.prefix >= 16 }] {
-            let all = (taken + obstacles).sorted()
-            for pool in Self.pools {
-                if let found = Self.firstGap(in: pool, between: all) { return found }
+            let all = (taken + obstacles + [store.nodePool]).sorted()
+            for pool in settings.effectiveAddressPools {
+                if let found = Self.firstGap(settings.effectiveSubnetPrefix, in: pool, between: all) { return found }
             }
         }
         throw Failure(
@@ -65,12 +59,12 @@ extension AddressRules {
             try: "conclave network prune, or give the network a subnet")
     }
 
-    private static func firstGap(in pool: Subnet, between sorted: [Subnet]) -> Subnet? {
-        var candidate = Subnet(pool.base, prefix: poolPrefix)
+    private static func firstGap(_ prefix: UInt32, in pool: Subnet, between sorted: [Subnet]) -> Subnet? {
+        var candidate = Subnet(pool.base, prefix: prefix)
         for other in sorted where other.overlaps(candidate) {
             let last = max(other.last, candidate.last)
             guard last < pool.last else { return nil }
-            candidate = Subnet(IPv4Address(last.rawValue + 1), prefix: poolPrefix)
+            candidate = Subnet(IPv4Address(last.rawValue + 1), prefix: prefix)
         }
         return candidate
     }
@@ -103,6 +97,7 @@ extension AddressRules {
         for network in networks where !network.isLocal {
             let needsTunnel = store.nodes.count > 1 && network.name != Network.ingressName
             if let why = node.lackOfNetworks(needsTunnel: needsTunnel) { return why }
+            if needsTunnel, let why = store.lackOfPool(store.nodePool, on: node) { return why }
             if let subnet = network.subnet, let route = node.description?.network?.route(overlapping: subnet) {
                 return "network \(network.name) (\(subnet)) overlaps \(route.prefix(bytes: 100).printable)"
             }

@@ -4,12 +4,11 @@ import Wire
 
 /// The rules for a network's spec and for a service's ports. The messages are Swarm's where it has them.
 enum NetworkRules {
-    /// Addresses that no network can have: this host, the tunnel, link-local ones, and multicast and above.
-    private static let reserved =
-        [Subnet.transit] + ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].compactMap { Subnet($0) }
+    /// Addresses that no network and no pool can have: this host, link-local ones, and multicast and above.
+    static let reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].compactMap { Subnet($0) }
 
     /// Checks the spec, and writes its subnet in the usual form.
-    static func normalised(_ spec: NetworkSpec) throws(Failure) -> NetworkSpec {
+    static func normalised(_ spec: NetworkSpec, nodePool: Subnet) throws(Failure) -> NetworkSpec {
         guard Names.isNetwork(spec.name) else {
             throw Failure(
                 .invalid, "invalid network name: '\(spec.name.prefix(bytes: 200).printable)'",
@@ -26,17 +25,17 @@ enum NetworkRules {
         try Names.checkLabels(labels: spec.labels)
         try Names.checkLabels(labels: spec.options)
         var spec = spec
-        if !spec.subnet.isEmpty { spec.subnet = "\(try subnet(spec.subnet))" }
+        if !spec.subnet.isEmpty { spec.subnet = "\(try subnet(spec.subnet, nodePool))" }
         return spec
     }
 
-    private static func subnet(_ text: String) throws(Failure) -> Subnet {
+    private static func subnet(_ text: String, _ nodePool: Subnet) throws(Failure) -> Subnet {
         guard let subnet = Subnet(text), Subnet.networkPrefixes.contains(subnet.prefix) else {
             throw Failure(
                 .invalid, "invalid subnet \(text.prefix(bytes: 200).printable)",
                 why: "a network has IPv4 addresses, and a prefix from /8 to /28", try: "a subnet such as 10.9.0.0/24")
         }
-        if let taken = reserved.first(where: subnet.overlaps) {
+        if let taken = ([nodePool] + reserved).first(where: subnet.overlaps) {
             throw Failure(.invalid, "invalid subnet \(subnet)", why: "it overlaps \(taken), which is reserved")
         }
         return subnet

@@ -79,7 +79,7 @@ extension ReplicatedStore {
         _ name: String, for service: ServiceID, beside others: [Network], _ at: ApplyContext
     ) throws(Failure) -> Network? {
         guard !isNamedByServices(name) else { return nil }
-        let spec = try NetworkRules.normalised(NetworkSpec { $0.name = name })
+        let spec = try NetworkRules.normalised(NetworkSpec { $0.name = name }, nodePool: nodePool)
         var network = try makeNetwork(Self.derivedID(name, service, at), spec, beside: others)
         network.isImplicit = true
         return network
@@ -108,7 +108,7 @@ extension ReplicatedStore {
 // MARK: - The nodes' numbers
 
 extension ReplicatedStore {
-    /// The largest number that leaves a node an address in `Subnet.transit`.
+    /// The largest number that leaves a node an address in the `nodePool`.
     private static let lastNodeNumber: UInt32 = 65_000
 
     /// Gives a node the number from which its address in the tunnel follows.

@@ -7,7 +7,7 @@ import Wire
 
 extension ReplicatedStore {
     mutating func createNetwork(_ command: CreateNetwork, _ at: ApplyContext) throws(Failure) -> Outcome {
-        var spec = try NetworkRules.normalised(command.spec ?? NetworkSpec())
+        var spec = try NetworkRules.normalised(command.spec ?? NetworkSpec(), nodePool: nodePool)
         spec.labels.followStack(of: nil, at)
         guard network(named: spec.name) == nil else {
             throw Failure(.conflict, "network with name \(spec.name) already exists").because(.networkNameTaken)
@@ -35,7 +35,7 @@ extension ReplicatedStore {
     /// Creates a stack's network, or brings it up to date. A network that services use as a bridge of each node stays
     /// one: its services must move together.
     mutating func publishNetwork(_ staged: CreateNetwork, _ stack: String, _ at: ApplyContext) throws(Failure) {
-        var spec = try NetworkRules.normalised(staged.spec ?? NetworkSpec())
+        var spec = try NetworkRules.normalised(staged.spec ?? NetworkSpec(), nodePool: nodePool)
         spec.labels.followStack(of: nil, at)
         guard var held = network(named: spec.name) else {
             try checkFootprint(of: spec, replacing: nil, at)

@@ -168,7 +168,9 @@ extension ReplicatedStore {
         var command = command
         // A leader of level 3 passes on this field without knowing it, and so does not apply it.
         if level < FeatureLevel.audit { command.auditDays = 0 }
+        if level < FeatureLevel.paths { (command.addressPools, command.subnetPrefix, command.nodePool) = ([], 0, "") }
         try spec.applyChange(command)
+        if spec.effectiveNodePool != nodePool { try checkNodePool(spec.effectiveNodePool) }
         let before = cluster.lock ?? LockPolicy()
         var lock = before
         try lock.applyChange(command)
@@ -247,6 +249,7 @@ extension ClusterSpec {
             }
             auditDays = change.auditDays
         }
+        try applyPools(of: change)
     }
 }
 

@@ -23,12 +23,30 @@ extension ProblemFinder {
                 Problem(.nodeDown, object, since: node.status?.since ?? .zero, "node \(name) is down", try: journal)
             ]
         }
-        return (node.description?.problems(of: object, try: journal) ?? []).map { problem in
+        let reported = (node.description?.problems(of: object, try: journal) ?? []).filter { !isTold($0, of: node) }
+        return reported.map { problem in
             // A node chooses its own words and times, and may be hostile.
             var problem = problem
             problem.fault = "node \(name): \(problem.sentence.prefix(bytes: 400).printable)"
             problem.since = min(problem.since, time)
             return problem
+        }
+    }
+
+    /// Whether a broken path, for which `node` knows no cause, is better told by the node at its other end.
+    @inline(never)
+    private func isTold(_ problem: Problem, of node: Node) -> Bool {
+        guard let fault = problem.fault, [.peerSilent, .pathBroken].contains(fault.reason),
+            let other = NodeID(fault.subject).flatMap(store.node)
+        else { return false }
+        guard other.status?.state != .down else { return true }
+        return (other.description?.faults ?? []).contains { theirs in
+            if [.firewallDrops, .wrongRoute, .networkFailed].contains(theirs.reason) { return true }
+            guard [.peerSilent, .pathBroken].contains(theirs.reason) else { return false }
+            guard theirs.subject == node.id.description else {
+                return theirs.subject.isEmpty && theirs.reason == fault.reason
+            }
+            return theirs.reason == fault.reason ? other.id < node.id : theirs.reason == .peerSilent
         }
     }
 }
@@ -57,9 +75,10 @@ extension ProblemFinder {
 
     static func nodesLackingNetworks(in store: ReplicatedStore) -> [Problem] {
         store.nodes.compactMap { _, node in
-            guard node.hasRegistered, let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1) else {
-                return nil
-            }
+            guard node.hasRegistered,
+                let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1)
+                    ?? store.lackOfPool(store.nodePool, on: node)
+            else { return nil }
             let name = store.shownName(node)
             return Problem(
                 .nodeLacksNetworks, .node(name, node.id),

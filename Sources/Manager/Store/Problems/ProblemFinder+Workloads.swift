@@ -15,10 +15,13 @@ extension ProblemFinder {
         } + store.heldServices.compactMap(store.service).compactMap(heldDeploy)
     }
 
+    /// A migration that hangs never fails, so a deploy that waits for this long is a problem too.
+    private static let longestHoldMilliseconds: UInt64 = 15 * 60_000
+
     private func heldDeploy(of service: Service) -> Problem? {
-        guard let reason = DeployOrder(store, observed, at: time).reason(toHold: service), reason.hasFailed else {
-            return nil
-        }
+        guard let reason = DeployOrder(store, observed, at: time).reason(toHold: service),
+            reason.hasFailed || time >= (service.hold?.since ?? time).adding(milliseconds: Self.longestHoldMilliseconds)
+        else { return nil }
         let state = service.hold?.spec == nil ? "has not started" : "keeps its old version"
         return Problem(
             .deployHeld, ProblemObject(service), since: service.hold?.since ?? .zero,

@@ -277,6 +277,15 @@ final class Provisioner {
         }
     }
 
+    /// The output of `network check` if it has found a fault. A version without that command prints no matrix.
+    private func brokenPaths() -> String {
+        let script = #"found=$(conclave network check 2>/dev/null) || printf %s "$found""#
+        let checked = try? shell.runEach(Array(file.hosts.filter(\.isManager).prefix(1))) { host throws(Failure) in
+            try shell.startScript(script, on: host)
+        }
+        return checked?.first?.program.output ?? ""
+    }
+
     private func conclude(_ goal: Plan.Goal, _ plan: Plan, _ states: [Host: HostState], isChanged: Bool) {
         if case .remove(let name, _) = goal {
             warnOfMissingTasks(states)
@@ -286,8 +295,10 @@ final class Provisioner {
         func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
         let managers = file.hosts.count(where: \.isManager)
         let size = "\(count(managers, "manager")) and \(count(file.hosts.count - managers, "worker"))"
-        session.print(
-            "\(isChanged ? "\n" : "")The cluster is healthy, with \(size).\(isChanged ? "" : " Nothing was changed.")")
+        let broken = brokenPaths()
+        let state = broken.isEmpty ? "is healthy, with \(size)" : "runs with \(size), but its network check fails"
+        session.print("\(isChanged ? "\n" : "")The cluster \(state).\(isChanged ? "" : " Nothing was changed.")")
+        if !broken.isEmpty { session.printText("\n\(broken.printableText)\n") }
         // Every manager repeats the cluster's warnings.
         var told: Set<String> = []
         for host in file.hosts {

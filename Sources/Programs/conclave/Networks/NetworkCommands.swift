@@ -14,7 +14,7 @@ enum NetworkCommands {
             The services of one network find each other by name, on whichever nodes their tasks run. Traffic between \
             nodes is always encrypted. A network with the driver bridge is separate on each node.
             """,
-        commands: [NetworkCreate.verb, inspect, list, move, NetworkPrune.verb, remove],
+        commands: [NetworkCheck.verb, NetworkCreate.verb, inspect, list, move, NetworkPrune.verb, remove],
         refusedCommands: DockerHabits.network)
 
     private static let list: Verb = Verb(

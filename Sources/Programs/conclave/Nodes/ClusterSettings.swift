@@ -17,6 +17,12 @@ enum ClusterSettings {
         .text("passphrase-file", nil, "path", "Read that passphrase from a file"),
         certificateExpiry, .number("task-history-limit", nil, "How many tasks to keep for each replica, up to 100"),
         .number("audit-days", nil, "How many days to keep audit records, up to 3660; a new cluster has 90"),
+        .list(
+            "default-addr-pool", nil, "range", "Range that new networks get their subnets from, such as 10.20.0.0/16"),
+        .number("default-addr-pool-mask-length", nil, "Prefix of those subnets; 19 in the usual ranges, else 24"),
+        .text(
+            "node-addr-pool", nil, "range",
+            "The /16 of the nodes' addresses in the tunnel; a new cluster has 198.18.0.0/16"),
     ]
 
     /// The change that the options ask for; `nil`: none. Everything is checked before a passphrase is prompted for.
@@ -32,8 +38,16 @@ enum ClusterSettings {
             guard days > 0 else { throw session.invalid("0", "audit-days", "records are kept for at least 1 day") }
             change.auditDays = UInt32(clamping: days)
         }
-        var spec = ClusterSpec()
-        try spec.applyChange(change)
+        change.addressPools = parsed.list("default-addr-pool").flatMap { $0.split(separator: ",") }.map { String($0) }
+        change.nodePool = parsed.text("node-addr-pool") ?? ""
+        if let length = parsed.number("default-addr-pool-mask-length") {
+            guard length > 0 else { throw session.invalid("0", "default-addr-pool-mask-length", "it is from 8 to 28") }
+            change.subnetPrefix = UInt32(clamping: length)
+        }
+        // The size of the subnets may be one that the cluster has already, so only the managers can check a pool.
+        var (spec, known) = (ClusterSpec(), change)
+        if !isNewCluster { (known.addressPools, known.subnetPrefix) = ([], 0) }
+        try spec.applyChange(known)
         if parsed.isGiven("autolock") { change.autolock = parsed.has("autolock") }
         if parsed.isGiven("peer-unlock") { change.peerUnlock = parsed.has("peer-unlock") }
         change.removePassphrase = parsed.has("remove-passphrase")

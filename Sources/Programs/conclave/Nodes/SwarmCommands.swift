@@ -74,7 +74,8 @@ enum SwarmCommands {
             Change the cluster's settings; those that no option names stay as they are.
 
             When autolock is turned on, the command prints the unlock key. A passphrase unlocks managers too, and is \
-            never stored. A new life of certificates applies to those that are issued from now on.
+            never stored. A new life of certificates applies to those that are issued from now on, and new address pools to \
+            networks that are created from now on. A new --node-addr-pool cuts traffic between nodes for a few seconds.
             """,
         examples: [
             Example("conclave swarm update --autolock=true", "Lock the managers' keys on disk"),

@@ -154,6 +154,10 @@ public struct ChangeCluster: Message {
     public var accept: Acceptance?
     /// An acceptance to withdraw; nothing else changes. Level 11.
     public var reopen: Acceptance?
+    /// As in `ClusterSpec`; none, 0 and empty: unchanged. Ignored below level 11.
+    public var addressPools: [String] = []
+    public var subnetPrefix: UInt32 = 0
+    public var nodePool = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -174,6 +178,9 @@ public struct ChangeCluster: Message {
         try coder.string(11, "compromised", &compromised)
         try coder.message(12, "accept", &accept)
         try coder.message(13, "reopen", &reopen)
+        try coder.strings(14, "address_pools", &addressPools)
+        try coder.uint32(15, "subnet_prefix", &subnetPrefix)
+        try coder.string(16, "node_pool", &nodePool)
         try coder.unknown(&unknown)
     }
 }

@@ -276,7 +276,8 @@ extension ListObjects {
 
 extension ChangeCluster {
     fileprivate var level: UInt32? {
-        accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets
+        if concernsPools { return FeatureLevel.paths }
+        return accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets
     }
 }
 

@@ -13,6 +13,8 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
     public var subject = ""
     /// For a fault of a node: when it began, by the node's clock.
     public var since = Timestamp.zero
+    /// For a fault of a node: what mends it on that host, with the commands last; empty: the node does not know.
+    public var advice = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -26,6 +28,11 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
         self.output = output
     }
 
+    package init(_ reason: FaultReason, text: String, subject: String = "", advice: String) {
+        self.init(reason, text: text)
+        (self.subject, self.advice) = (subject, advice)
+    }
+
     @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "reason", &reason)
@@ -33,6 +40,7 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
         try coder.string(3, "output", &output.text)
         try coder.string(4, "subject", &subject)
         try coder.uint64(5, "since", &since)
+        try coder.string(6, "advice", &advice)
         try coder.unknown(&unknown)
     }
 
@@ -56,6 +64,8 @@ extension Fault {
     /// The fault cut to the size that is kept, about one sentence in all: its sender may be hostile.
     package var bounded: Fault {
         var fault = Fault(reason, text: text.abridged(to: Limits.sentenceBytes / 2))
+        // Half a command would be worse than none.
+        if advice.utf8.count <= Limits.sentenceBytes / 2, output.revealed.isEmpty { fault.advice = advice }
         fault.output = ProgramOutput(output.revealed.abridged(to: Limits.sentenceBytes - fault.text.utf8.count))
         fault.subject = subject.prefix(bytes: StoreLimits.nameBytes)
         fault.since = since

@@ -40,6 +40,22 @@ public struct FaultReason: WireEnum {
     public static let portRefused = FaultReason(rawValue: 33)
     /// The node can't set up one of its links or settings.
     public static let linkFailed = FaultReason(rawValue: 34)
+    /// A firewall of the host drops the packets of the networks.
+    public static let firewallDrops = FaultReason(rawValue: 35)
+    /// The node's probes are lost for no cause that it knows. `subject` is the other node's ID, if there is one.
+    public static let pathBroken = FaultReason(rawValue: 36)
+    /// A route or routing rule of the host leads the packets of the networks elsewhere.
+    public static let wrongRoute = FaultReason(rawValue: 37)
+    /// Only small packets get through to another node.
+    public static let packetsTooLarge = FaultReason(rawValue: 38)
+    /// The container engine's own firewall rules are gone.
+    public static let engineRulesLost = FaultReason(rawValue: 39)
+    /// Docker keeps other nodes from a network that an earlier Docker has made.
+    public static let bridgeClosed = FaultReason(rawValue: 40)
+    /// Tasks from before an upgrade reach more than their networks allow. `subject` is their service, if they have one.
+    public static let notIsolated = FaultReason(rawValue: 41)
+    /// The host has a route of its own in the range of the nodes' addresses.
+    public static let rangeOverlaps = FaultReason(rawValue: 42)
     public static let names: [(Int32, String)] = [
         (0, "FAULT_REASON_UNSPECIFIED"),
         (1, "FAULT_REASON_UNHEALTHY"),
@@ -59,6 +75,14 @@ public struct FaultReason: WireEnum {
         (32, "FAULT_REASON_PEER_SILENT"),
         (33, "FAULT_REASON_PORT_REFUSED"),
         (34, "FAULT_REASON_LINK_FAILED"),
+        (35, "FAULT_REASON_FIREWALL_DROPS"),
+        (36, "FAULT_REASON_PATH_BROKEN"),
+        (37, "FAULT_REASON_WRONG_ROUTE"),
+        (38, "FAULT_REASON_PACKETS_TOO_LARGE"),
+        (39, "FAULT_REASON_ENGINE_RULES_LOST"),
+        (40, "FAULT_REASON_BRIDGE_CLOSED"),
+        (41, "FAULT_REASON_NOT_ISOLATED"),
+        (42, "FAULT_REASON_RANGE_OVERLAPS"),
     ]
 }
 

@@ -25,18 +25,34 @@ extension NodeDescription {
     ///
     /// - Parameter journal: the command that shows its log.
     package func problems(of node: ProblemObject, try journal: String) -> [Problem] {
-        let found = faults.map { fault in
-            let (code, advice): (ProblemCode, String) =
-                switch fault.reason {
-                case .engineFailed:
-                    (.engineDown, "start Docker or Podman on that host; conclaved diagnose there tests it")
-                case .diskFailed: (.nodeDiskFailed, "make room for the daemon's state directory on that host")
-                case .portRefused: (.nodePortRefused, "free the port on that host, or publish another")
-                case .networkFailed, .linkFailed, .peerSilent: (.nodeNetworkFailed, "conclaved diagnose on that host")
-                default: (.unclassified, journal)
-                }
-            return Problem(code, node, since: fault.since, fault, try: advice)
-        }
-        return found + warnings.map { Problem(.nodeUsers, node, Fault(text: $0), try: journal) }
+        faults.map { $0.problem(of: node, try: journal) }
+            + warnings.map { Problem(.nodeUsers, node, Fault(text: $0), try: journal) }
+    }
+}
+
+extension Fault {
+    /// A node's fault as a problem. The node may be hostile, so its own advice is always for its own host.
+    package func problem(of node: ProblemObject, try journal: String) -> Problem {
+        let drain = "conclave node update --availability drain \(node.name), and active once its tasks have left"
+        let isName = !subject.isEmpty && subject.allSatisfy { $0.isLetter || $0.isNumber || "-_".contains($0) }
+        let (code, usual): (ProblemCode, String) =
+            switch reason {
+            case .engineFailed: (.engineDown, "start Docker or Podman on that host; conclaved diagnose there tests it")
+            case .diskFailed: (.nodeDiskFailed, "make room for the daemon's state directory on that host")
+            case .portRefused: (.nodePortRefused, "free the port on that host, or publish another")
+            case .networkFailed, .linkFailed: (.nodeNetworkFailed, "conclaved diagnose on that host")
+            case .peerSilent, .firewallDrops, .pathBroken, .wrongRoute, .packetsTooLarge:
+                (.networkPathBroken, "conclave network check")
+            case .bridgeClosed: (.networkPathBroken, drain)
+            case .engineRulesLost: (.engineRulesLost, journal)
+            case .notIsolated: (.networkNotIsolated, isName ? "conclave service update --force \(subject)" : drain)
+            case .rangeOverlaps:
+                (.networkRangeOverlaps, "name a free /16, as in conclave swarm update --node-addr-pool 198.19.0.0/16")
+            default: (.unclassified, journal)
+            }
+        var fault = self
+        fault.advice = ""
+        let isPlain = !advice.isEmpty && advice.utf8.allSatisfy { (0x20..<0x7f).contains($0) }
+        return Problem(code, node, since: since, fault, try: isPlain ? "on that host, \(advice)" : usual)
     }
 }

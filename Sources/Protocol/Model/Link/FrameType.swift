@@ -62,6 +62,11 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case getUsage = 58
     case taskUsage = 59
 
+    // MARK: Network paths
+
+    case checkPaths = 61
+    case pathReport = 62
+
     // MARK: Backups and requests
 
     case backupChunk = 60
@@ -172,6 +177,8 @@ extension FrameType {
         case .logsEnd: Row("LogsEnd", .bulk, .normal, from: .anyone)
         case .getUsage: Row("GetUsage", .bulk, .normal, from: .anyone, .opening)
         case .taskUsage: Row("TaskUsage", .bulk, .normal, from: .nodes)
+        case .checkPaths: Row("CheckPaths", .bulk, .normal, from: .anyone, .opening)
+        case .pathReport: Row("PathReport", .bulk, .normal, from: .nodes)
         case .backupChunk: Row("BackupChunk", .bulk, .normal, from: .client, .streamed)
         case .request: Row("Request", .control, .normal, from: .anyone, .secretOpening)
         case .reply: Row("Reply", .control, .normal, from: .nodes, .secret)

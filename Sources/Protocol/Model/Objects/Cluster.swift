@@ -19,6 +19,12 @@ public struct ClusterSpec: Message {
     public var snapshotEntries: UInt64 = 0
     /// How long the records of the audit trail are kept; 0: 90 days.
     public var auditDays: UInt32 = 0
+    /// The ranges that new networks get their subnets from, in order; none: the usual ones. Level 11.
+    public var addressPools: [String] = []
+    /// The prefix of those subnets; 0: 19 in the usual pools, and 24 in others. Level 11.
+    public var subnetPrefix: UInt32 = 0
+    /// The /16 of the nodes' addresses in the tunnel; empty: 198.18.0.0/16. Level 11.
+    public var nodePool = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -35,6 +41,9 @@ public struct ClusterSpec: Message {
         try coder.uint64(7, "certificate_seconds", &certificateSeconds)
         try coder.uint64(8, "snapshot_entries", &snapshotEntries)
         try coder.uint32(9, "audit_days", &auditDays)
+        try coder.strings(10, "address_pools", &addressPools)
+        try coder.uint32(11, "subnet_prefix", &subnetPrefix)
+        try coder.string(12, "node_pool", &nodePool)
         try coder.unknown(&unknown)
     }
 }

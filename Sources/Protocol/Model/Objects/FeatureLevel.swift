@@ -4,7 +4,7 @@
 /// user IDs of the first release's services, level 6 keeps sets together, level 7 has networks, ports and jobs,
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
 /// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
-/// homes of volumes, rollbacks to what has worked, ordered deploys, and drivers that reach services.
+/// homes of volumes, rollbacks to what has worked, ordered deploys, drivers that reach services, and address pools.
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
@@ -38,4 +38,6 @@ package enum FeatureLevel {
     package static let order: UInt32 = 11
     /// Drivers reach services by name, credentials are tried again, and one that a task has opened last stays.
     package static let logins: UInt32 = 11
+    /// Nodes probe their paths, and the ranges of addresses are settings.
+    package static let paths: UInt32 = 11
 }

@@ -80,6 +80,24 @@ extension NodeNetwork {
     }
 }
 
+extension ClusterSpec {
+    /// Clouds, engines and people prefer the low end of 10.0.0.0/8.
+    private static let usualPools = ["10.192.0.0/10", "10.128.0.0/10", "10.0.0.0/9", "100.64.0.0/10"]
+
+    package var effectiveAddressPools: [Subnet] {
+        (addressPools.isEmpty ? Self.usualPools : addressPools).compactMap { Subnet($0) }
+    }
+
+    /// A /19 has room for 7,934 tasks and services. An operator's pool is smaller, and gets Swarm's /24.
+    package var effectiveSubnetPrefix: UInt32 { subnetPrefix != 0 ? subnetPrefix : addressPools.isEmpty ? 19 : 24 }
+
+    package var effectiveNodePool: Subnet { Subnet(nodePool) ?? .usualNodePool }
+}
+
+extension ChangeCluster {
+    package var concernsPools: Bool { !addressPools.isEmpty || subnetPrefix != 0 || !nodePool.isEmpty }
+}
+
 extension NetworkRow {
     /// Names a row.
     package enum Key: Hashable, Comparable, Sendable {

@@ -15,8 +15,9 @@ package struct NetworkedTask: Equatable, Sendable {
     package var networks: [TaskNetwork]
     package var ports: [PortConfig]
     package var isContainer: Bool
-    /// Whether it is also on a bridge of its engine.
+    /// Whether it is also on a bridge of its engine, and whether one of those is not internal.
     package var hasLocalNetwork: Bool
+    package var hasOpenLocalNetwork: Bool
     /// The servers for names that are not the cluster's; empty: the host's.
     package var nameServers: [String]
     package var stage: Stage
@@ -29,7 +30,10 @@ package struct NetworkedTask: Equatable, Sendable {
         ports = task.ports
         isContainer = task.spec?.container != nil
         let names = networks.compactMap(\.network?.name)
-        hasLocalNetwork = isContainer && task.spec?.networks.contains { !names.contains($0.network) } == true
+        let local = isContainer ? (task.spec?.networks ?? []).map(\.network).filter { !names.contains($0) } : []
+        let closed = task.networks.compactMap(\.network).filter { $0.spec?.isInternal == true }.map(\.name)
+        hasLocalNetwork = !local.isEmpty
+        hasOpenLocalNetwork = local.contains { !closed.contains($0) }
         nameServers = task.spec?.program?.dns?.servers ?? []
         self.stage = stage
     }

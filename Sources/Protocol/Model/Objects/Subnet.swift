@@ -56,9 +56,9 @@ package struct Subnet: Hashable, Comparable, Sendable, CustomStringConvertible {
 // MARK: - The parts of a network's subnet
 
 extension Subnet {
-    /// The nodes' own addresses in the tunnel. The range is reserved for tests of network devices (RFC 2544), so sites
-    /// don't route it.
-    package static let transit = Subnet(IPv4Address(198 << 24 | 18 << 16), prefix: 16)
+    /// The nodes' own addresses in the tunnel, unless the cluster has others. The range is reserved for tests of network
+    /// devices (RFC 2544), so sites don't route it.
+    package static let usualNodePool = Subnet(IPv4Address(198 << 24 | 18 << 16), prefix: 16)
 
     /// The prefixes that a network of the cluster may have.
     package static let networkPrefixes: ClosedRange<UInt32> = 8...28

@@ -21,6 +21,10 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case nodeNetworkFailed = "node-network-failed"
     case nodePortRefused = "node-port-refused"
     case nodeLacksNetworks = "node-lacks-networks"
+    case engineRulesLost = "engine-rules-lost"
+    case networkPathBroken = "network-path-broken"
+    case networkNotIsolated = "network-not-isolated"
+    case networkRangeOverlaps = "network-range-overlaps"
     case networkLocal = "network-local"
     case serviceBelowReplicas = "service-below-replicas"
     case updatePaused = "update-paused"
@@ -59,10 +63,12 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         switch self {
         case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
-            .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused:
+            .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused,
+            .engineRulesLost, .networkPathBroken:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
-            .nodeUsers, .nodeLacksNetworks, .networkLocal, .updatePaused, .jobFailed, .grantNeedsUpgrade,
+            .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,
+            .jobFailed, .grantNeedsUpgrade,
             .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,

@@ -37,6 +37,11 @@ public struct NetworkPeer: Message {
     public var endpoint = ""
     /// As in `NodeNetwork`.
     public var addresses: [String] = []
+    public var name = ""
+    /// Whether it answers probes while it has tasks of a network, or published ports. From level 11 on.
+    public var answersProbes = false
+    /// The first address of `ClusterSpec.nodePool`, as a number; 0: the usual one.
+    public var poolBase: UInt32 = 0
 
     @inlinable
     public init() {}
@@ -48,6 +53,9 @@ public struct NetworkPeer: Message {
         try coder.bytes(3, "public_key", &publicKey)
         try coder.string(4, "endpoint", &endpoint)
         try coder.strings(5, "addresses", &addresses)
+        try coder.string(6, "name", &name)
+        try coder.bool(7, "answers_probes", &answersProbes)
+        try coder.uint32(8, "pool_base", &poolBase)
         coder.dropUnknown()
     }
 }

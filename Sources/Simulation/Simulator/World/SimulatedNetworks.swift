@@ -37,6 +37,10 @@ final class SimulatedNetworks: TaskNetworks {
         process.time.after(.milliseconds(20)) { done(.success(())) }
     }
 
+    func checkPaths(among peers: [NetworkPeer], done: @escaping (PathReport) -> Void) {
+        process.time.after(.milliseconds(20)) { done(PathReport()) }
+    }
+
     func namespace(of task: TaskID) -> String { "" }
     func leaveNetworks(done: @escaping () -> Void) { done() }
     func shutDown() {}

@@ -1,0 +1,27 @@
+import Model
+
+extension NetworkPlan {
+    /// - Parameter own: the node's description, with the host's own routes and addresses.
+    package static func overlapFault(of pool: NodePool, _ own: NodeNetwork) -> Fault? {
+        let route = own.routes.first { route in
+            Subnet(route.prefix { $0 != " " }).map { $0.overlaps(pool.subnet) && $0.prefix >= 15 } == true
+        }
+        guard let words = route?.split(separator: " "), words.count == 2 else { return nil }
+        return Fault(
+            .rangeOverlaps,
+            text: "the nodes' addresses \(pool.subnet) hide the host's own route \(words[0]) on \(words[1])")
+    }
+
+    /// The services whose tasks from before 0.9.0 reach more than their networks allow.
+    package func leakFaults(_ host: ObservedHost) -> [Fault] {
+        let hasBridge = host.links.keys.contains { $0.hasPrefix("podman") }
+        var seen: Set<String> = []
+        let leaking = tasks.filter { $0.leaks || $0.isEarlier && $0.isOutward && hasBridge }
+        return leaking.filter { seen.insert($0.task.serviceName).inserted }.prefix(4).map { own in
+            let (name, target) = (own.task.serviceName, own.leaks ? "the outside" : "Podman's other networks")
+            return Fault(
+                .notIsolated, text: "the tasks of \(name) were started before the upgrade, and still reach \(target)",
+                subject: name, advice: "")
+        }
+    }
+}

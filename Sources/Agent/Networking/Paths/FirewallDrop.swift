@@ -1,0 +1,156 @@
+import Model
+import NameService
+
+/// A place where somebody else's firewall has dropped one of our packets, as the kernel's own trace tells it.
+///
+/// The trace covers nftables, and iptables and ufw where they run on it.
+package struct FirewallDrop: Hashable, Sendable {
+    /// What the packet was.
+    enum Packet: Hashable, Sendable {
+        case query, probe, ingress
+        /// WireGuard's, with the cluster's port.
+        case tunnel(port: UInt32, isIncoming: Bool)
+    }
+
+    /// The line that lets the packet pass.
+    enum Remedy: Hashable, Sendable {
+        /// Our table had accepted it, and has said so in its mark.
+        case mark
+        case port(UInt32)
+        case links(isIncoming: Bool)
+    }
+
+    var family: String
+    var table: String
+    var chain: String
+    var packet: Packet
+    var remedy: Remedy
+    /// Whether it had passed a chain of ufw.
+    var hasUFW = false
+
+    /// A dropped probe explains every step that needs the same way.
+    func explains(_ step: PathStep) -> Bool {
+        switch (packet, step) {
+        case (.query, .names), (.ingress, .ports), (.probe, .forwarding), (.probe, .tasks), (.probe, .tunnel),
+            (.tunnel, .tunnel), (.tunnel, .tasks):
+            true
+        default: false
+        }
+    }
+
+    // MARK: - Tracing
+
+    private static let traceTable = "inet conclave_trace"
+    private static let removal = "table \(traceTable)\ndelete table \(traceTable)\n"
+
+    /// Has a few of our packets each second traced.
+    package static func beginning(_ plan: NetworkPlan, port: UInt32) -> HostCommand {
+        let echo = "{ \(PathProbe.echoPort), \(HostNames.ingressProbePort) }"
+        let matches = [
+            "ip saddr \(plan.pool.prober) udp dport 53",
+            "ip daddr \(plan.pool.prober) udp sport \(HostNames.responderPort)",
+            "ip daddr \(plan.pool.subnet) udp dport \(echo)", "ip daddr \(plan.pool.subnet) udp sport \(echo)",
+            "ip daddr \(plan.pool.subnet) udp dport \(HostNames.ingressPort)", "udp dport \(port)",
+        ]
+        let rules = matches.map { "  \($0) limit rate 8/second burst 8 packets meta nftrace set 1\n" }.joined()
+        let chains = ["prerouting", "output"].map {
+            " chain \($0) { type filter hook \($0) priority -450;\n\(rules) }\n"
+        }
+        return HostCommand(["nft", "-f", "-"], text: removal + "table \(traceTable) {\n\(chains.joined())}\n")
+    }
+
+    /// It lasts longer than the pauses between WireGuard's handshakes, and between other nodes' probes.
+    package static let trace = HostCommand(["timeout", "6", "nft", "monitor", "trace"])
+    package static let ending = HostCommand(["nft", "-f", "-"], text: removal)
+
+    /// The drops in the output of `trace`, each once.
+    ///
+    /// - Parameter port: the cluster's UDP port.
+    package static func all(inTrace output: String, port: UInt32) -> [FirewallDrop] {
+        var packets: [Substring: (words: [Substring], isAccepted: Bool, hasUFW: Bool)] = [:]
+        var drops: [FirewallDrop] = []
+        for line in output.split(separator: "\n") {
+            // trace id ID FAMILY TABLE CHAIN KIND …
+            let words = line.split(separator: " ")
+            guard words.count > 7, words[0] == "trace" else { continue }
+            var packet = packets[words[2]] ?? ([], false, false)
+            defer { packets[words[2]] = packet }
+            if words[6] == "packet:" { packet.words = words }
+            if words[5].hasPrefix("ufw") { packet.hasUFW = true }
+            guard !words[4].hasPrefix("conclave") else {
+                if words[4] == "conclave_trace" { packet.isAccepted = false }
+                if words[5] == RuleSet.witness { packet.isAccepted = true }
+                continue
+            }
+            let isDrop =
+                words[6] == "rule" ? words.suffix(2) == ["(verdict", "drop)"] : words[6...7] == ["policy", "drop"]
+            guard isDrop, words[3...5].allSatisfy(\.isPlainName),
+                var drop = FirewallDrop(at: words, of: packet.words, isAccepted: packet.isAccepted, port: port)
+            else { continue }
+            drop.hasUFW = packet.hasUFW
+            if !drops.contains(drop) { drops.append(drop) }
+        }
+        return drops
+    }
+
+    private init?(at place: [Substring], of words: [Substring], isAccepted: Bool, port: UInt32) {
+        func value(_ key: Substring) -> Substring { words.drop { $0 != key }.dropFirst().first ?? "" }
+        let ports = [value("sport"), value("dport")].compactMap { Int($0) }
+        let isIncoming = ObservedHost.isOurs(link: value("iif").filter { $0 != "\"" })
+        (family, table, chain) = (String(place[3]), String(place[4]), String(place[5]))
+        remedy = isAccepted ? .mark : .links(isIncoming: isIncoming)
+        if ports.last == Int(port) {
+            packet = .tunnel(port: port, isIncoming: !value("iif").isEmpty)
+            remedy = .port(port)
+        } else if ports.contains(53) || ports.contains(HostNames.responderPort) {
+            packet = .query
+        } else if ports.contains(HostNames.ingressPort) || ports.contains(Int(HostNames.ingressProbePort))
+            || words.contains("\"\(HostNames.ingress)\"")
+        {
+            packet = .ingress
+        } else if ports.contains(Int(PathProbe.echoPort)) {
+            packet = .probe
+        } else {
+            return nil
+        }
+    }
+
+    // MARK: - Words
+
+    var place: String { "chain \(chain) of table \(family) \(table)" }
+
+    /// What mends it, with the commands last.
+    var advice: String {
+        let keep = "run this, and add it to the firewall's saved rules: "
+        if case .tunnel(let port, let isIncoming) = packet {
+            if hasUFW { return "run: ufw allow \(isIncoming ? "" : "out ")\(port)/udp" }
+            if table == "firewalld", isIncoming {
+                return "run: firewall-cmd --add-port=\(port)/udp && firewall-cmd --permanent --add-port=\(port)/udp"
+            }
+        }
+        let isOfIPTables =
+            family != "inet" && ["filter", "mangle", "raw"].contains(table)
+            && (hasUFW || chain.first?.isUppercase == true)
+        let commands =
+            isOfIPTables
+            ? iptablesMatches.map { "\(family == "ip6" ? "ip6" : "ip")tables -t \(table) -I \(chain) \($0) -j ACCEPT" }
+            : nftMatches.map { "nft 'insert rule \(family) \(table) \(chain) \($0) accept'" }
+        return keep + commands.joined(separator: " && ")
+    }
+
+    private var nftMatches: [String] {
+        switch remedy {
+        case .mark: ["meta mark & \(Mark.text(Mark.accepted)) != 0"]
+        case .port(let port): ["udp dport \(port)"]
+        case .links(let isIncoming): HostNames.linkPrefixes.map { "\(isIncoming ? "i" : "o")ifname \"\($0)*\"" }
+        }
+    }
+
+    private var iptablesMatches: [String] {
+        switch remedy {
+        case .mark: ["-m mark --mark \(Mark.text(Mark.accepted))/\(Mark.text(Mark.accepted))"]
+        case .port(let port): ["-p udp --dport \(port)"]
+        case .links(let isIncoming): HostNames.linkPrefixes.map { "-\(isIncoming ? "i" : "o") \($0)+" }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import Model
+import Wire
+
+/// A step of a path that fails, with its likely cause.
+struct PathBreak: Sendable {
+    enum Cause: Hashable, Sendable {
+        case firewall(FirewallDrop)
+        case route(RouteCheck.Detour)
+        case closedPort
+        /// - Parameter mtu: the largest that works; `nil`: not known.
+        case size(mtu: Int64?, link: String)
+        case unknown
+    }
+
+    /// `nil`: the step stays on this host.
+    var peer: NetworkPlan.Peer?
+    var step: PathStep
+    var cause: Cause
+
+    var number: UInt32 { peer?.number ?? 0 }
+
+    /// A node's description is bounded.
+    private static let mostFaults = 4
+
+    /// One fault for each cause.
+    static func faults(of breaks: [PathBreak]) -> [Fault] {
+        var causes: [Cause] = []
+        for cause in breaks.map(\.shownCause) where !causes.contains(cause) { causes.append(cause) }
+        return causes.prefix(mostFaults).map { cause in fault(of: breaks.filter { $0.shownCause == cause }, cause) }
+    }
+
+    /// The same for all packets that one rule would let pass.
+    private var shownCause: Cause {
+        guard case .firewall(var drop) = cause else { return cause }
+        if case .tunnel = drop.packet {} else { drop.packet = .probe }
+        return .firewall(drop)
+    }
+
+    private static func fault(of breaks: [PathBreak], _ cause: Cause) -> Fault {
+        let text = PathStep.allCases.flatMap { step -> [String] in
+            let failed = breaks.filter { $0.step == step }
+            let peers = failed.compactMap(\.peer)
+            return (failed.count > peers.count ? [symptom(of: step, [])] : [])
+                + (peers.isEmpty ? [] : [symptom(of: step, peers)])
+        }.joined(separator: "; ")
+        let subject = breaks.count == 1 ? breaks[0].peer.map { "\($0.nodeID)" } ?? "" : ""
+        switch cause {
+        case .firewall(let drop):
+            return Fault(
+                .firewallDrops, text: "\(text), since the host's firewall drops the packets in \(drop.place)",
+                advice: drop.advice)
+        case .route(let detour): return fault(text, detour)
+        case .closedPort:
+            let port = breaks.first?.peer?.endpoint.split(separator: ":").last ?? ""
+            return Fault(
+                .peerSilent, text: "\(text); UDP port \(port) is likely closed between the hosts", subject: subject,
+                advice: "at the other end and in any firewall between them, open UDP port \(port) in both directions")
+        case .size(let mtu?, let link) where link.isPlainName:
+            return Fault(
+                .packetsTooLarge, text: "\(text), since the way has an MTU of about \(mtu), less than that of \(link)",
+                advice: "run this, and set the same MTU in the network's configuration: ip link set \(link) mtu \(mtu)")
+        case .size: return Fault(.packetsTooLarge, text: "\(text); the way likely has a lower MTU than the host's link")
+        case .unknown:
+            let hint = breaks.contains { $0.peer != nil } ? "; the cause is likely on the other host" : ""
+            return Fault(.pathBroken, text: text + hint, subject: subject, advice: "")
+        }
+    }
+
+    private static func fault(_ text: String, _ detour: RouteCheck.Detour) -> Fault {
+        let way = detour.link.isPlainName ? "by \(detour.link)" : "nowhere"
+        guard !detour.table.isEmpty || detour.link.isEmpty else {
+            return Fault(
+                .wrongRoute, text: "\(text), since a route of the host leads \(detour.address) \(way)",
+                advice:
+                    "remove that route, or give the network another subnet; this shows it: ip route get fibmatch \(detour.address)"
+            )
+        }
+        let matches = detour.ranges.prefix(4).map { range in
+            range.map { "to \($0)" } ?? "fwmark \(Mark.text(Mark.steered))/\(Mark.text(Mark.steered))"
+        }
+        let table = detour.table.isPlainName ? " (table \(detour.table))" : ""
+        return Fault(
+            .wrongRoute, text: "\(text), since a routing rule of the host leads \(detour.address) \(way)\(table)",
+            advice: "run this, now and after each boot: "
+                + matches.map { "ip rule add priority 1 \($0) goto \(Routing.Priority.first)" }.joined(
+                    separator: " && "))
+    }
+
+    private static func symptom(of step: PathStep, _ peers: [NetworkPlan.Peer]) -> String {
+        // A leader of an earlier release tells no names.
+        let names = peers.prefix(3).map { peer in
+            peer.name.isEmpty
+                ? peer.endpoint : peer.name.prefix(bytes: 40) + (step == .tunnel ? " (\(peer.endpoint))" : "")
+        }
+        let others = names.joined(separator: ", ") + (peers.count > 3 ? " and \(peers.count - 3) more" : "")
+        return switch step {
+        case .names: "tasks get no answer from the name responder"
+        case .forwarding: "the host does not forward its tasks' packets"
+        case .route: "packets for \(peers.isEmpty ? "its own tasks" : "the tasks of \(others)") take a wrong route"
+        case .tunnel: "WireGuard gets no answer from \(others)"
+        case .tasks: "packets don't get through to the tasks of \(others)"
+        case .ports: "published ports don't lead to or from \(others)"
+        case .size: "packets of full size don't get through to \(others)"
+        }
+    }
+}

@@ -1,0 +1,155 @@
+import Model
+import NameService
+import Text
+import Wire
+
+/// One try of a node's paths: the probes to send, and what has become of them.
+///
+///     routes ──▶ probes ⟲ ──all are answered──▶ no breaks
+///                   └──▶ WireGuard's counters, the firewall's trace, smaller probes ──▶ `breaks`, with their causes
+package struct PathTrial: Sendable {
+    private struct Item: Sendable {
+        /// The other node's number; 0: the step stays on this host.
+        var peer: UInt32
+        var step: PathStep
+        var probe: PathProbe
+    }
+
+    let plan: NetworkPlan
+    let peers: [NetworkPlan.Peer]
+    private let host: ObservedHost
+    private var items: [Item] = []
+    private var answered: Set<PathProbe> = []
+    private var routes: RouteCheck
+    /// The bytes that WireGuard had received from each peer, by its key, when the path first failed; and by now.
+    var receivedBefore: [String: UInt64] = [:]
+    private var received: [String: UInt64] = [:]
+    /// The probes that look for the largest packet that gets through, each with the MTU that it stands for.
+    private var smaller: [(peer: UInt32, mtu: Int64, probe: PathProbe)] = []
+    package var drops: [FirewallDrop] = []
+
+    /// Those of PPPoE, tunnels, clouds' networks and IPv6, and some below.
+    private static let usualMTUs: [Int64] = [
+        1492, 1480, 1460, 1450, 1440, 1420, 1400, 1380, 1350, 1300, 1280, 1200, 1000, 760,
+    ]
+    /// The smaller probes go to so many peers.
+    private static let mostMeasured = 3
+
+    init(_ plan: NetworkPlan, _ host: ObservedHost, peers: [NetworkPlan.Peer], triesPorts: Bool) {
+        (self.plan, self.host, self.peers) = (plan, host, peers)
+        routes = RouteCheck(plan, peers: peers, triesPorts: triesPorts)
+        // A manager that only its drivers connect from has no tasks to stand in for.
+        guard plan.forwards else { return }
+        func add(_ peer: UInt32, _ step: PathStep, _ address: IPv4Address, _ port: UInt16, _ bytes: Int64? = nil) {
+            let size = bytes.map { UInt16(clamping: $0) } ?? PathProbe.smallBytes
+            items.append(
+                Item(peer: peer, step: step, probe: PathProbe(address: address.rawValue, port: port, bytes: size)))
+        }
+        add(0, .names, plan.pool.ownAddress, 53)
+        add(0, .forwarding, plan.pool.ownAddress, PathProbe.echoPort)
+        for peer in peers where peer.answersProbes {
+            let address = plan.pool.address(ofNode: peer.number)
+            add(peer.number, .tasks, address, PathProbe.echoPort)
+            add(peer.number, .size, address, PathProbe.echoPort, host.tunnelMTU)
+            guard triesPorts else { continue }
+            add(peer.number, .ports, address, HostNames.ingressProbePort)
+            add(peer.number, .size, address, HostNames.ingressProbePort, host.ingressMTU)
+        }
+    }
+
+    /// The trial of a check that somebody has asked for.
+    ///
+    /// - Parameter nodes: none: those that this node needs.
+    package init(_ plan: NetworkPlan, _ host: ObservedHost, checking nodes: [NodeID]) {
+        // An earlier release sets up no links for a check.
+        let peers = plan.peers.filter {
+            $0.isNeeded && nodes.isEmpty || nodes.contains($0.nodeID) && ($0.answersProbes || $0.isNeeded)
+        }
+        self.init(
+            plan, host, peers: Array(peers.prefix(CheckPaths.mostPeers)), triesPorts: plan.sharesPorts || !nodes.isEmpty
+        )
+    }
+
+    // MARK: - What the driver does
+
+    package var routeQuery: HostCommand? { routes.query }
+    package mutating func readRoutes(_ output: String) { routes.readRoutes(output) }
+
+    package var openProbes: [PathProbe] {
+        (items.map(\.probe) + smaller.map(\.probe)).filter { !answered.contains($0) }
+    }
+    package var isAnswered: Bool { items.allSatisfy { answered.contains($0.probe) } }
+    package mutating func takeAnswers(_ probes: [PathProbe]) { answered.formUnion(probes) }
+
+    package var transferQuery: HostCommand { HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "transfer"]) }
+
+    package mutating func readTransfer(_ output: String) {
+        for words in output.split(separator: "\n").map({ $0.split(separator: "\t") }) where words.count == 3 {
+            received[String(words[0])] = UInt64(words[1]) ?? 0
+        }
+        receivedBefore.merge(received) { before, _ in before }
+    }
+
+    /// Adds smaller probes for the paths that only small packets pass.
+    package mutating func measureSizes() {
+        guard smaller.isEmpty else { return }
+        for peer in peers.filter({ failedStep(to: $0) == .size }).prefix(Self.mostMeasured) {
+            let address = plan.pool.address(ofNode: peer.number).rawValue
+            // Over IPv4, WireGuard adds 60 bytes to a packet that it has padded to a multiple of 16.
+            for mtu in Self.usualMTUs where mtu - 60 < host.tunnelMTU {
+                let probe = PathProbe(address: address, port: PathProbe.echoPort, bytes: UInt16((mtu - 60) / 16 * 16))
+                smaller.append((peer.number, mtu, probe))
+            }
+        }
+    }
+
+    // MARK: - Results
+
+    private func hasFailed(_ step: PathStep, _ peer: UInt32) -> Bool {
+        items.contains { $0.peer == peer && $0.step == step && !answered.contains($0.probe) }
+    }
+
+    private func failedStep(to peer: NetworkPlan.Peer) -> PathStep? {
+        let key = Base64.text(peer.publicKey)
+        if routes.detour(to: peer.number) != nil { return .route }
+        guard peer.answersProbes, plan.forwards else { return host.hasSession(with: key) ? nil : .tunnel }
+        if hasFailed(.tasks, peer.number) {
+            return received[key] == receivedBefore[key] && !hasFailed(.forwarding, 0) ? .tunnel : .tasks
+        }
+        return [.ports, .size].first { hasFailed($0, peer.number) }
+    }
+
+    /// The host's own steps that fail, and the first on the path to each peer.
+    var breaks: [PathBreak] {
+        let own =
+            [PathStep.names, .forwarding].filter { hasFailed($0, 0) } + (routes.detour(to: 0) == nil ? [] : [.route])
+        return own.map { PathBreak(peer: nil, step: $0, cause: cause(of: $0, to: 0)) }
+            + peers.compactMap { peer in
+                failedStep(to: peer).map { PathBreak(peer: peer, step: $0, cause: cause(of: $0, to: peer.number)) }
+            }
+    }
+
+    private func cause(of step: PathStep, to peer: UInt32) -> PathBreak.Cause {
+        if step == .route, let detour = routes.detour(to: peer) { return .route(detour) }
+        if let drop = drops.first(where: { $0.explains(step) }) { return .firewall(drop) }
+        guard step == .size else { return step == .tunnel ? .closedPort : .unknown }
+        // A peer that was not measured most likely lies behind the same link as those that were.
+        let measured = smaller.contains { $0.peer == peer } ? smaller.filter { $0.peer == peer } : smaller
+        // Of two MTUs that one probe stands for, only the lower is sure.
+        let largest = measured.filter { answered.contains($0.probe) }.map(\.probe.bytes).max()
+        return .size(mtu: measured.filter { $0.probe.bytes == largest }.map(\.mtu).min(), link: host.uplink)
+    }
+
+    package var report: PathReport {
+        let breaks = breaks
+        func path(_ node: NodeID, _ name: String, _ number: UInt32) -> TriedPath {
+            var path = TriedPath { ($0.nodeID, $0.name) = (node, name) }
+            path.brokenStep = breaks.first { $0.number == number }?.step.rawValue ?? ""
+            return path
+        }
+        var report = PathReport()
+        report.paths = [path(plan.node, plan.name, 0)] + peers.map { path($0.nodeID, $0.name, $0.number) }
+        report.faults = PathBreak.faults(of: breaks)
+        return report
+    }
+}

@@ -1,0 +1,84 @@
+import Model
+import Text
+
+/// Decides which paths a node tries by itself, and when one of them counts as broken.
+///
+/// A turn has at most `CheckPaths.mostPeers` peers: those that fail, and then the next of the others. So its cost does not
+/// grow with the cluster.
+package struct PathWatch: Sendable {
+    private struct Failing: Sendable {
+        /// In seconds of a clock that never goes back.
+        var since: UInt64
+        var received: UInt64?
+        /// As of the last turn that has looked for causes.
+        var breaks: [PathBreak] = []
+    }
+
+    /// By the peer's number; 0: the host's own steps.
+    private var failing: [UInt32: Failing] = [:]
+    /// The number of the last peer that had its turn.
+    private var cursor: UInt32 = 0
+    private var lastTurn: UInt64?
+    private var lastSearch: UInt64?
+
+    private static let pauseSeconds: UInt64 = 9
+    /// WireGuard takes 15 s to notice that a peer has lost its session, and tries a handshake every 5 s.
+    private static let patienceSeconds: UInt64 = 20
+    /// The search for causes takes some seconds, and costs more than the probes.
+    private static let searchSeconds: UInt64 = 12
+
+    package init() {}
+
+    /// The next trial; `nil`: none is due.
+    package mutating func beginTurn(_ plan: NetworkPlan, _ host: ObservedHost, at now: UInt64) -> PathTrial? {
+        let needed = plan.peers.filter(\.isNeeded)
+        let numbers = Set(needed.map(\.number) + (plan.isNeeded ? [0] : []))
+        failing = failing.filter { numbers.contains($0.key) }
+        guard plan.isNeeded, lastTurn.map({ now >= $0 + (failing.isEmpty ? Self.pauseSeconds : 4) }) ?? true else {
+            return nil
+        }
+        lastTurn = now
+        let failed = needed.filter { failing[$0.number] != nil }.prefix(CheckPaths.mostPeers * 7 / 8)
+        let others = needed.filter { peer in !failed.contains { $0.number == peer.number } }
+        let next = (others.filter { $0.number > cursor } + others.filter { $0.number <= cursor })
+            .prefix(CheckPaths.mostPeers - failed.count)
+        cursor = next.last?.number ?? cursor
+        var trial = PathTrial(
+            plan, host, peers: (failed + next).sorted { $0.number < $1.number }, triesPorts: plan.sharesPorts)
+        for peer in trial.peers { trial.receivedBefore[Base64.text(peer.publicKey)] = failing[peer.number]?.received }
+        return trial
+    }
+
+    /// Whether the turn that begins now is to look for the causes of what fails.
+    package func searchesCauses(at now: UInt64) -> Bool {
+        guard let first = failing.values.map(\.since).min(), now >= first + Self.searchSeconds else { return false }
+        return lastSearch.map { now >= $0 + Self.searchSeconds } ?? true
+    }
+
+    package mutating func finishTurn(_ trial: PathTrial, hasSearched: Bool, at now: UInt64) {
+        let breaks = Dictionary(grouping: trial.breaks, by: \.number)
+        let keys = Dictionary(trial.peers.map { ($0.number, Base64.text($0.publicKey)) }) { first, _ in first }
+        if hasSearched { lastSearch = now }
+        for number in [0] + trial.peers.map(\.number) {
+            guard let found = breaks[number] else {
+                failing[number] = nil
+                continue
+            }
+            var state = failing[number] ?? Failing(since: now)
+            state.received = keys[number].flatMap { trial.receivedBefore[$0] }
+            if hasSearched { state.breaks = found }
+            // A step that works again is no longer told; one that fails since is told once its cause was looked for.
+            state.breaks.removeAll { known in
+                !found.contains {
+                    $0.step == known.step || known.peer != nil && $0.step == .tasks && known.step == .tunnel
+                }
+            }
+            failing[number] = state
+        }
+    }
+
+    package func faults(at now: UInt64) -> [Fault] {
+        let broken = failing.sorted { $0.key < $1.key }.map(\.value).filter { now >= $0.since + Self.patienceSeconds }
+        return PathBreak.faults(of: broken.flatMap(\.breaks))
+    }
+}

@@ -1,0 +1,120 @@
+import DockerJSON
+import Glibc
+import Model
+import Networking
+import Platform
+
+/// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster, and keeps
+/// the fence around Podman's local networks.
+final class EngineRulesWatch {
+    private(set) var faults: [Fault] = []
+    /// Who has made the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew without
+    /// rules is meant to have none.
+    var owners: Set<String> = []
+    /// Called when `faults` or `owners` may have changed.
+    var changed: () -> Void = {}
+    private let host: any Host
+    private var dueAt: Moment?
+    private var isLooking = false
+    /// firewalld takes Docker's rules away for a moment when it is reloaded.
+    private var wasLost = false
+    private var fenceNeededAt: Moment?
+    private var fenceFailure: String?
+
+    private static let pause = Duration.seconds(14)
+    /// Podman makes a network's bridge only when a container starts.
+    private static let linger = Duration.seconds(30)
+
+    init(host: any Host) { self.host = host }
+
+    /// Called before Podman is asked for a local network.
+    func raiseFence() {
+        if exchange(&fenceNeededAt, with: host.time.now) == nil { changeFence(EngineChains.fence) }
+    }
+
+    func removeFence(done: @escaping () -> Void) {
+        guard fenceNeededAt.take() != nil else { return done() }
+        changeFence(EngineChains.fenceRemoval, done: done)
+    }
+
+    private func changeFence(_ command: HostCommand, done: @escaping () -> Void = {}) {
+        HostPrograms(host: host).run(command) { [self] in
+            fenceFailure = $0.failure
+            done()
+        }
+    }
+
+    /// - Parameter networks: the engine's, as it has just listed them.
+    func lookIfDue(_ networks: [EngineNetwork], isPodman: Bool) {
+        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || fenceNeededAt != nil else { return }
+        (isLooking, dueAt) = (true, host.time.now + Self.pause)
+        HostPrograms(host: host).run(EngineChains.query) { [self] outcome in
+            let (files, owners) = (host.files, owners)
+            host.work.diskJob {
+                let chains = EngineChains(listing: outcome.output)
+                let isAlive = !owners.isEmpty && owners.allSatisfy(Self.isDocker)
+                let docker =
+                    isPodman || !chains.hasDockerRules || isAlive
+                    ? nil : ((try? files.list("/proc")) ?? []).filter(Self.isDocker)
+                return (chains, isAlive, docker, isPodman ? (try? files.list("/sys/class/net")) ?? [] : [])
+            } done: { [self] chains, isAlive, docker, links in
+                isLooking = false
+                // The node's own table can't be loaded either then, which is reported.
+                guard outcome.failure == nil else { return }
+                if let docker { self.owners = Set(docker) }
+                faults = isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks)
+                changed()
+            }
+        }
+    }
+
+    private static func isDocker(_ pid: String) -> Bool {
+        SmallFile.text("/proc/\(pid)/comm") == "dockerd\n"
+            && NetworkLock.namespace(of: pid) == NetworkLock.namespace(of: "self")
+    }
+
+    private func lossFault(isLost: Bool, of product: String, advice: String) -> [Fault] {
+        guard exchange(&wasLost, with: isLost), isLost else { return [] }
+        let text =
+            "\(product)'s firewall rules are gone, as after a reload of nftables with flush ruleset, so its own networks "
+            + "have no way out, and tasks of new networks may be rejected"
+        return [Fault(.engineRulesLost, text: text, advice: advice)]
+    }
+
+    private func judgeDocker(_ chains: EngineChains, _ isAlive: Bool, _ networks: [EngineNetwork]) -> [Fault] {
+        let closed = networks.filter { chains.hasDockerTable && !$0.clusterID.isEmpty && !$0.isUnprotected }
+        return lossFault(
+            isLost: isAlive && !chains.hasDockerRules, of: "Docker", advice: "restart Docker: systemctl restart docker")
+            + closed.prefix(1).map {
+                Fault(
+                    .bridgeClosed,
+                    text:
+                        "Docker's nftables rules keep other nodes from network \($0.name), which an earlier Docker has made"
+                )
+            }
+    }
+
+    private func judgePodman(_ chains: EngineChains, _ links: [String], _ networks: [EngineNetwork]) -> [Fault] {
+        if links.contains(where: { $0.hasPrefix(HostNames.localPrefix) }) { fenceNeededAt = host.time.now }
+        if fenceNeededAt.map({ host.time.now > $0 + Self.linger }) == true { fenceNeededAt = nil }
+        if chains.hasFence != (fenceNeededAt != nil) {
+            changeFence(chains.hasFence ? EngineChains.fenceRemoval : EngineChains.fence)
+        }
+        // Podman has the default network's bridge, and its rules, only while that has a container.
+        let hasDefault = links.contains("podman0")
+        if chains.hasPodmanRules || !hasDefault { owners = hasDefault ? ["podman"] : [] }
+        var faults = lossFault(
+            isLost: !owners.isEmpty && !chains.hasPodmanRules, of: "Podman", advice: "run: podman network reload --all")
+        if let why = fenceFailure {
+            faults.append(Fault(.linkFailed, text: "the table for local networks can't be set up: \(why)"))
+        }
+        let open = networks.filter { hasDefault && $0.isOurs && $0.clusterID.isEmpty && !$0.isFenced }
+        return faults
+            + open.prefix(1).map {
+                Fault(
+                    .notIsolated,
+                    text:
+                        "network \($0.name) was made before the upgrade, and is still open to Podman's default network")
+            }
+    }
+}

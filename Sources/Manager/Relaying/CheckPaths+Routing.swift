@@ -1,0 +1,36 @@
+import ManagerState
+import Model
+import Store
+import Wire
+
+extension CheckPaths {
+    /// A leader of an earlier version would never answer.
+    static func checkLevel(_ level: UInt32) throws(Failure) {
+        guard level < FeatureLevel.paths else { return }
+        throw Failure(
+            .unimplemented, "the paths can't be checked before all managers run 0.9.0",
+            try: "conclave network check --local")
+    }
+
+    /// Replaces the IDs of the peers by their rows.
+    ///
+    /// - Returns: the channel of the node's session.
+    mutating func route(_ view: some ManagerView) throws(Failure) -> ChannelID {
+        let store = view.store
+        guard peers.count <= Self.mostPeers else {
+            throw Failure(.invalid, "at most \(Self.mostPeers) nodes can be checked together")
+        }
+        guard let node = store.node(nodeID) else { throw Failure(.notFound, "node \(nodeID) not found") }
+        guard let session = view.sessionChannel(of: nodeID) else {
+            throw Failure(.unavailable, "it is down", try: "conclave node ls")
+        }
+        guard node.knowsPaths else { throw Failure(.unimplemented, "its conclaved is older than 0.9.0") }
+        if let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1) {
+            throw Failure(.unavailable, why, try: "conclaved diagnose on that host")
+        }
+        let present = Set(peers.map(\.nodeID) + [nodeID]).sorted().filter { view.sessionChannel(of: $0) != nil }
+        peers = present.compactMap(store.node).compactMap(store.networkPeer)
+        isRouted = true
+        return session
+    }
+}

@@ -1,0 +1,157 @@
+"""Hosts with other links, routes and addresses than usual."""
+
+import subprocess
+
+from cluster import CURL, DETACHED, IMAGE, TOP, Skipped, booted, expect, within
+
+BROKEN = "network-path-broken"
+# A second link, with a server at 192.168.7.2 behind it.
+SECOND_LINK = f"""
+    ip netns add lan; ip link add eth1 up type veth peer name wire netns lan; ip address add 192.168.7.1/24 dev eth1
+    printf '%s\\n' 'link set wire up' 'address add 192.168.7.2/24 dev wire' 'route add default via 192.168.7.1' | ip -n lan -batch -
+    TASK=lan setsid ip netns exec lan {IMAGE}/start {DETACHED}"""
+
+
+def is_router(cluster, host):
+    line = f"ip route replace 192.168.7.0/24 via {cluster.address(host)}; {CURL} -m 2 192.168.7.2"
+    return cluster.run("outside", line)[0] == 0
+
+
+def router():
+    """hosts with two links don't become routers, and what Docker or an operator forwards still passes"""
+    with booted(SECOND_LINK, m1="docker", w1="podman", w2="none", w3="none") as cluster:
+        # As after a boot in which the daemon comes before Docker.
+        cluster.engine("m1", "kill")
+        cluster.must("m1", "sysctl -qw net.ipv4.ip_forward=0; iptables -P FORWARD ACCEPT")
+        cluster.must("m1", "conclave network check")
+        expect(not is_router(cluster, "m1"), "m1 is no router before Docker starts")
+        cluster.engine("m1", "again")
+        cluster.deploy()
+        expect("-P FORWARD DROP" in cluster.must("m1", "iptables -S FORWARD"), "Docker has set its policy")
+        cluster.must("m1", "sleep 6")
+        for host in cluster.hosts:
+            expect(not is_router(cluster, host), f"{host} is no router")
+        cluster.must("w3", "sysctl -qw net.ipv4.ip_forward=1")
+        within(15, "w3 routes once its operator wants that", lambda: not is_router(cluster, "w3"))
+        cluster.must("w3", "sysctl -qw net.ipv4.ip_forward=0")
+        cluster.expect_traffic("after forwarding was switched off")
+        cluster.control("daemon", "w2")
+        expect(not is_router(cluster, "w2") and not is_router(cluster, "w3"), "neither that nor a restart opens a host")
+        for host in ("w2", "w1"):
+            cluster.must(host, "conclave swarm leave --force")
+            switch = "sysctl -n net.ipv4.conf.eth0.forwarding | grep 1"
+            within(30, f"{host} forwards nothing after leaving", lambda host=host: cluster.run(host, switch)[1])
+
+
+def vpn():
+    """a VPN's routing table that takes 10.0.0.0/8, with a rule after ours and then with one before them"""
+    with booted(m1="docker", w1="podman", w2="none") as cluster:
+        cluster.deploy()
+        cluster.on_all("""
+            ip tuntap add vpn0 mode tun; ip link set vpn0 up
+            ip route add 10.0.0.0/8 dev vpn0 table 52; ip route add throw 10.0.0.0/24 table 52
+            ip rule add priority 5270 lookup 52""")
+        cluster.expect_sound("beside the VPN")
+        cluster.must("w1", "ip rule add priority 50 lookup 52")
+        cluster.mend(BROKEN, r"tasks of m1 take a wrong route.*by vpn0 \(table 52\)", ["w1"])
+        cluster.expect_sound("after the advice")
+
+
+def no_default():
+    """a worker that checks reverse paths, and has no default route"""
+    with booted(m1="none", w1="none") as cluster:
+        cluster.deploy()
+        cluster.must("w1", "ip route delete default")
+        for mode in (1, 2):
+            cluster.must("w1", f"sysctl -qw net.ipv4.conf.all.rp_filter={mode}")
+            line = f"{CURL} -m 2 10.0.0.11:82 | grep 'front@w1 203.0.113.7'"
+            within(
+                20,
+                f"a client of m1 reaches its task with rp_filter {mode}",
+                lambda line=line: cluster.run("outside", line)[0],
+            )
+
+
+def mtu():
+    """a switch that passes smaller packets than the hosts believe"""
+    with booted(m1="none", w1="none") as cluster:
+        cluster.deploy()
+        cluster.must("outside", "ip link set to-m1 mtu 1400; ip link set to-w1 mtu 1400")
+        cluster.mend(BROKEN, "full size don't get through to [mw]1.*MTU of about 1400", cluster.hosts)
+        cluster.expect_sound("after the advice")
+
+
+def ranges():
+    """a proxy that gives out addresses of 198.18.0.0/15, and a site that uses 10.192.0.0/10"""
+    with booted(m1="docker", w1="none") as cluster:
+        cluster.must("outside", "ip address add 198.18.0.5/32 dev lo; ip address add 10.192.0.5/32 dev lo")
+        cluster.must("m1", "conclave swarm update --default-addr-pool 172.30.0.0/16")
+        cluster.deploy()
+        subnet = cluster.must("m1", "conclave network ls --filter name=net --format '{{.Subnet}}'")
+        expect(
+            subnet == "172.30.0.0/24" and cluster.run("w1", f"{CURL} -m 2 10.192.0.5")[0] == 0,
+            "the site keeps its addresses",
+            subnet,
+        )
+        cluster.must("w1", "ip route add 198.18.0.0/15 via 10.0.0.1")
+        problem = cluster.await_problem("network-range-overlaps", "198.18.0.0/15 on eth0", "w1")
+        cluster.must("m1", problem["Advice"].partition("as in ")[2])
+        cluster.expect_sound("with the new range")
+        for host in cluster.hosts:
+            left = cluster.run(host, "{ ip address; ip rule; nft list ruleset; } | grep -F 198.18.")[1]
+            expect(
+                not left and cluster.run(host, f"{CURL} -m 2 198.18.0.5")[0] == 0,
+                f"{host} has the old range back",
+                left,
+            )
+
+
+def old_conntrack():
+    """a conntrack that can't read a list, under a steady UDP client"""
+    stand_in = (
+        '#!/bin/sh\\n[ "$1" != --load-file ] || { echo unknown option >&2; exit 2; }\\nexec /run/conntrack "$@"\\n'
+    )
+    before = f"""
+        cp /usr/sbin/conntrack /run; printf '{stand_in}' | install /dev/stdin /run/old
+        mount --bind /run/old /usr/sbin/conntrack"""
+    with booted(before, m1="none", w1="none") as cluster:
+        cluster.deploy()
+        ask = "echo | socat -t 1 - UDP:10.0.0.11:82,sourceport=40000 | grep "
+        within(20, "the client is answered", lambda: cluster.run("outside", ask + "front@")[0])
+        cluster.must("m1", "conclave service update -d --env-add TASK=new@w1 front")
+        within(20, "the same client reaches the new task", lambda: cluster.run("outside", ask + "new@")[0])
+        expect(not cluster.problems(), "there is no problem", cluster.problems())
+
+
+def squatter():
+    """an ordinary user's program that takes the lock's old name while the daemon restarts"""
+    with booted(m1="none", w1="none") as cluster:
+        cluster.deploy()
+        cluster.control("kill", "w1")
+        cluster.must(
+            "w1", f"setsid setpriv --reuid 65534 socat ABSTRACT-LISTEN:conclave-networks /dev/null {DETACHED} sleep 1"
+        )
+        cluster.control("daemon", "w1")
+        cluster.expect_sound("beside that program")
+        cluster.control("kill", "w1")
+        holder = cluster.must(
+            "w1", f"setsid flock -F /run/conclave-networks-*.lock sleep 1d {DETACHED} echo $!; sleep 1"
+        )
+        cluster.control("daemon", "w1")
+        cluster.await_problem("node-lacks-networks", "another conclaved", "w1")
+        cluster.must("w1", f"kill {holder}")
+        cluster.expect_sound("once root's lock is free")
+
+
+def newer_docker():
+    """Docker is upgraded to a current release under running tasks"""
+    if subprocess.run([TOP / "Tools/engine", "fetch", "docker"], capture_output=True, check=False).returncode:
+        raise Skipped("no current Docker can be fetched")
+    with booted(m1="none", w1="docker") as cluster:
+        cluster.deploy()
+        cluster.engine("w1", "kill")
+        (cluster.folder / "w1/engine/release").symlink_to(TOP / ".build/engines/docker")
+        cluster.engine("w1", "again")
+        cluster.must("m1", "conclave service update --force --update-monitor 1s front")
+        expect("-j DROP" in cluster.must("w1", "iptables -t raw -S"), "Docker guards the old bridge")
+        cluster.expect_sound("with the new Docker")
