@@ -184,6 +184,14 @@ class TaskSocket(unittest.TestCase):
         eventually(lambda: "centos" in self.inside("agent1", "docker images"), "the engine's answer")
         self.assertEqual((self.running("agent1"), self.shell("w1", f"ls {GATEWAYS}")), (task, ""))
 
+    def test_discover_refuses_an_existing_volume_that_binds_that_folder(self):
+        engine = self.hosts.folder / "w1/engine"
+        options = f"--opt type=none --opt o=bind --opt device={engine}"
+        self.shell("w1", f"docker -H unix://{engine}/engine.sock volume create {options} bound")
+        self.create("bound", "w1", f"{DISCOVER} --mount type=volume,src=bound,dst=/mnt")
+        self.await_error("bound", "would expose the engine's socket")
+        self.start("plain", "w1", f"{DISCOVER} --mount type=volume,src=plain,dst=/mnt")
+
     def test_discover_refuses_a_folder_with_the_real_socket(self):
         for name, folder in [("usual", "/var/run"), ("own", self.hosts.folder / "w1/engine")]:
             self.create(name, "w1", f"{DISCOVER} --mount type=bind,src={folder},dst=/mnt")

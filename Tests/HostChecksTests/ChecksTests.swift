@@ -34,6 +34,11 @@ struct ChecksTests {
         ("nftables=Protocol not supported", "networking warning"), ("links=wireguard", "vxlan warning"),
         ("links=vxlan", "wireguard warning"), ("links=vxlan\ntun=yes", "wireguard warning"),
         ("links=vxlan\nwireguard-go=yes", "wireguard warning"), ("links=vxlan\ntun=yes\nwireguard-go=yes", ""),
+        ("version nft=nftables v0.9.3 (Topsy)", "tools warning"), ("version nft=nftables v1.0.6 (Lester Gooch #5)", ""),
+        ("version ip=ip utility, iproute2-ss200127", "tools warning"),
+        ("version ip=ip utility, iproute2-6.1.0, libbpf 1.1.2", ""),
+        ("version conntrack=conntrack v1.4.5 (conntrack-tools)", "tools warning"),
+        ("version wg=wireguard-tools v1.0.20210914", ""),
         ("udp-holders=1", "udp warning"), ("udp-holders=2\ntunnel=yes", ""),
     ])
     func `each fact is checked by itself`(fact: String, problem: String) { #expect(problems(fact).joined() == problem) }

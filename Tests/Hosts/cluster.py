@@ -178,7 +178,7 @@ def booted(before="", programs=None, **hosts):
     except Failure:
         for host in hosts:
             log = cluster.folder / host / "log"
-            print(f"-- {host}\n{log.read_text()[-1500:] if log.exists() else ''}")
+            print(f"-- {host}\n{log.read_text()[-900:] if log.exists() else ''}")
         raise
     finally:
         cluster.rig("stop")

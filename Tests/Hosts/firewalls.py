@@ -61,6 +61,9 @@ def firewalld():
     """firewalld with the manual's ports, also after its reload and after leaving"""
     need("firewalld", "dbus-daemon", "busctl")
     with booted(FIREWALLD, m1="docker", w1="podman", w2="none") as cluster:
+        # Docker starts after firewalld, as at a boot.
+        for verb in ("kill", "again"):
+            cluster.engine("m1", verb)
         saved = cluster.must("w2", "firewall-cmd --permanent --list-all-zones")
         cluster.deploy()
         cluster.expect_sound("behind firewalld")

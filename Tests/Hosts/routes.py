@@ -95,7 +95,7 @@ def ranges():
         )
         cluster.must("w1", "ip route add 198.18.0.0/15 via 10.0.0.1")
         problem = cluster.await_problem("network-range-overlaps", "198.18.0.0/15 on eth0", "w1")
-        cluster.must("m1", problem["Advice"].partition("as in ")[2])
+        cluster.follow(problem)
         cluster.expect_sound("with the new range")
         for host in cluster.hosts:
             left = cluster.run(host, "{ ip address; ip rule; nft list ruleset; } | grep -F 198.18.")[1]

@@ -30,7 +30,8 @@ struct FrameTypeTests {
     }
 
     @Test func `only the first frame of a conversation opens a stream`() {
-        #expect(types(where: \.isOpening) == [.request, .execStart, .logsStart, .getUsage, .snapshotOffer])
+        #expect(
+            types(where: \.isOpening) == [.request, .execStart, .logsStart, .getUsage, .checkPaths, .snapshotOffer])
     }
 
     @Test func `only chunks of data count against credit`() {

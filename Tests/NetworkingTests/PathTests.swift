@@ -99,7 +99,7 @@ import Wire
     ])
     func `a closed port is opened in the firewall's own words`(chains: [String], drop: String, line: String) {
         let trace = Self.trace("udp sport 7377 udp dport 7377", link: "eth0", through: chains, drop: drop)
-        #expect(FirewallDrop.all(inTrace: trace, port: 7377).map { $0.advice.hasSuffix(line) } == [true])
+        #expect(FirewallDrop.all(inTrace: trace, port: 7377).map(\.commands.last) == [line])
     }
 
     @Test func `neither our own drops nor a name that a shell would read are told`() {

@@ -154,6 +154,16 @@ struct OrderTests {
         #expect(world.holdReason("app")?.hasFailed == true)
     }
 
+    @Test func `a deploy that waits for long is a problem, though nothing has failed`() {
+        var world = World.withStacks()
+        world.deploy([World.part("a"), World.part("b", completed: ["a"])])
+        world.settle()
+        #expect(world.holdReason("b")?.hasFailed == false && world.problems.isEmpty)
+        world.setClock(world.now.adding(milliseconds: 15 * 60_000))
+        #expect(
+            world.problems.map(\.sentence) == ["service shop_b has not started, since shop_a has not completed yet"])
+    }
+
     @Test func `services that another client makes wait for each other are a problem`() {
         var world = World.withStacks()
         world.deploy([

@@ -36,12 +36,14 @@ class Guest:
         # Programs of the host don't depend on the engine, so one guest is enough for them.
         self.runners = ["process", engine] if engine == "docker" else [engine]
         self.is_installed = False
+        self.debian = "12"
 
     def _call(self, verb, *words, data=b""):
         line = [TOP / "Tools/guest", verb, self.folder, str(self.number), *words]
         limit = 4 * PATIENCE if verb == "on" else None
         try:
-            result = subprocess.run(line, input=data, capture_output=True, timeout=limit, check=False)
+            environment = os.environ | {"CONCLAVE_DEBIAN": self.debian}
+            result = subprocess.run(line, env=environment, input=data, capture_output=True, timeout=limit, check=False)
         except subprocess.TimeoutExpired:
             return 1, f"no end within {limit} s"
         return result.returncode, (result.stdout + result.stderr).decode(errors="replace").strip()

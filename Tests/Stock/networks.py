@@ -27,12 +27,14 @@ def two_hosts(manager, worker):
     check_traffic(ways, "the start")
     for node, other in ways:
         check_ports(node, other)
+    manager.check("the nodes' own probes pass", "conclave network check", r"guest1 +ok +ok\s+guest2 +ok +ok\s*$")
     check_names(manager)
     check_isolation(manager, worker)
     check_encryption(manager, worker)
     check_healing(ways)
     check_shutdown(manager, worker)
     check_traffic(ways, "a reboot")
+    manager.check("no path is a problem", "conclave status | grep -cE 'answer|get through|lead to'", "^0$", soon=True)
     for node in (worker, manager):
         node.must("conclave swarm leave --force")
         traces = "{ ip link; ip rule; nft list tables; iptables -S; } | grep -cE 'conclave|proto 73|mark 0x8'"

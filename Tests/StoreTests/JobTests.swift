@@ -119,6 +119,12 @@ extension Hand {
         #expect(hand.job == job)
     }
 
+    @Test(arguments: [("0 4 1 * */2", true), ("0 4 */2 * mon", true), ("0 4 1 * 0-6/2", false), ("0 4 */2 * *", false)])
+    func `a schedule that swarm-cronjob reads in another way is warned of`(schedule: String, differs: Bool) throws {
+        var hand = Hand()
+        #expect(try hand.put(hand.labelled(["schedule": schedule])).contains("on other days") == differs)
+    }
+
     @Test func `a job from labels is changed and ended by its labels alone`() throws {
         var hand = Hand()
         try hand.put(hand.labelled())

@@ -75,6 +75,28 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         }
     }
 
+    @Test mutating func `both ranges are settings, and refuse what can't work`() {
+        func change(_ edit: (inout ChangeCluster) -> Void) -> String? {
+            hand.run(.changeCluster(ChangeCluster(edit))).failure?.message
+        }
+        hand.store.cluster?.keyState = KeyState()
+        hand.network("old")
+        #expect(change { $0.addressPools = ["172.30.0.0/23"] } == nil && hand.store.cluster?.spec?.addressPools == [])
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.paths }))
+        #expect(change { $0.addressPools = ["172.30.0.0/23"] } == nil)
+        #expect(["a", "b", "c"].map { hand.network($0).failure?.code } == [nil, nil, .unavailable])
+        #expect(["old", "a", "b"].map(hand.subnet) == ["10.192.32.0/19", "172.30.0.0/24", "172.30.1.0/24"])
+        #expect(change { $0.subnetPrefix = 20 }?.contains("smaller than one subnet") == true)
+        for bad in ["", "fd00::/64", "127.0.0.0/16", "0.0.0.0/0"] {
+            #expect(change { $0.addressPools = [bad] } != nil, "\(bad)")
+        }
+        // A network has the first, the second is too small, and the node's version knows no other range.
+        for bad in ["172.30.0.0/16", "172.31.0.0/24", "172.31.0.0/16"] {
+            #expect(change { $0.nodePool = bad } != nil, "\(bad)")
+        }
+        #expect(hand.store.nodePool == .usualNodePool)
+    }
+
     @Test mutating func `a site's wide route is avoided, but forbids no subnet`() {
         hand.describeNode { $0.routes = ["10.0.0.0/8 tun0"] }
         hand.network("a")

@@ -18,6 +18,12 @@ package enum EngineError: Error, Equatable {
     /// Whether another container has the name. Podman 4 has no status of its own for that.
     var isNameTaken: Bool { status == 409 || status == 500 && description.contains("name is already in use") }
 
+    /// Whether Docker has failed for want of its own chains. The words are those of iptables' two back ends.
+    package var isLossOfRules: Bool {
+        guard case .refused(_, let why) = self, why.contains("iptables"), why.contains("DOCKER") else { return false }
+        return why.contains("No chain/target/match") || why.contains("does not exist")
+    }
+
     package var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
 
     /// The same error, with the failed action prefixed to a refusal's reason.
@@ -59,7 +65,7 @@ extension EngineError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .unreachable(let why): "the container engine does not answer: \(why)"
-        case .refused(_, let why) where why.contains("iptables") && why.contains("No chain/target/match"):
+        case .refused(_, let why) where isLossOfRules:
             "\(why); the engine's firewall rules are gone, as after a reload of nftables: restart Docker on that host"
         case .refused(_, let why): why
         case .garbled(let why): "the container engine's answer is invalid: \(why)"

@@ -3,13 +3,12 @@ import Model
 extension NetworkPlan {
     /// - Parameter own: the node's description, with the host's own routes and addresses.
     package static func overlapFault(of pool: NodePool, _ own: NodeNetwork) -> Fault? {
-        let route = own.routes.first { route in
-            Subnet(route.prefix { $0 != " " }).map { $0.overlaps(pool.subnet) && $0.prefix >= 15 } == true
-        }
-        guard let words = route?.split(separator: " "), words.count == 2 else { return nil }
+        guard let route = own.route(hiddenBy: pool.subnet) else { return nil }
+        let others = ["198.19.0.0/16", "100.127.0.0/16", "10.191.0.0/16", "172.31.0.0/16"].compactMap { Subnet($0) }
         return Fault(
-            .rangeOverlaps,
-            text: "the nodes' addresses \(pool.subnet) hide the host's own route \(words[0]) on \(words[1])")
+            .rangeOverlaps, text: "the nodes' addresses \(pool.subnet) hide the host's own route \(route)",
+            subject: others.first { $0 != pool.subnet && own.route(hiddenBy: $0) == nil }?.description ?? "", advice: ""
+        )
     }
 
     /// The services whose tasks from before 0.9.0 reach more than their networks allow.

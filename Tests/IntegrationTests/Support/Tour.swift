@@ -24,7 +24,7 @@ enum Tour: CaseIterable {
         case .jobs: Self.users("Services/Jobs")
         case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
-        case .networks: Self.users("Services/PublishPort", "Services/Networks")
+        case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
         case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
         case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")

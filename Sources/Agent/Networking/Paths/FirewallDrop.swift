@@ -17,7 +17,8 @@ package struct FirewallDrop: Hashable, Sendable {
         /// Our table had accepted it, and has said so in its mark.
         case mark
         case port(UInt32)
-        case links(isIncoming: Bool)
+        /// By the links that it comes from and goes to, as far as its chain can tell them.
+        case links(from: Bool, to: Bool)
     }
 
     var family: String
@@ -96,9 +97,8 @@ package struct FirewallDrop: Hashable, Sendable {
     private init?(at place: [Substring], of words: [Substring], isAccepted: Bool, port: UInt32) {
         func value(_ key: Substring) -> Substring { words.drop { $0 != key }.dropFirst().first ?? "" }
         let ports = [value("sport"), value("dport")].compactMap { Int($0) }
-        let isIncoming = ObservedHost.isOurs(link: value("iif").filter { $0 != "\"" })
         (family, table, chain) = (String(place[3]), String(place[4]), String(place[5]))
-        remedy = isAccepted ? .mark : .links(isIncoming: isIncoming)
+        remedy = isAccepted ? .mark : .links(from: !value("iif").isEmpty, to: !value("oif").isEmpty)
         if ports.last == Int(port) {
             packet = .tunnel(port: port, isIncoming: !value("iif").isEmpty)
             remedy = .port(port)
@@ -117,32 +117,46 @@ package struct FirewallDrop: Hashable, Sendable {
 
     // MARK: - Words
 
+    /// What an operator is told; the same for all packets that one rule would let pass.
+    struct Verdict: Hashable, Sendable {
+        var place: String
+        var commands: [String]
+        var isSaved: Bool
+    }
+
+    var verdict: Verdict { Verdict(place: place, commands: commands, isSaved: isSaved) }
+
     var place: String { "chain \(chain) of table \(family) \(table)" }
 
-    /// What mends it, with the commands last.
-    var advice: String {
-        let keep = "run this, and add it to the firewall's saved rules: "
-        if case .tunnel(let port, let isIncoming) = packet {
-            if hasUFW { return "run: ufw allow \(isIncoming ? "" : "out ")\(port)/udp" }
-            if table == "firewalld", isIncoming {
-                return "run: firewall-cmd --add-port=\(port)/udp && firewall-cmd --permanent --add-port=\(port)/udp"
-            }
+    /// Whether the firewall keeps what `commands` add.
+    var isSaved: Bool {
+        if case .tunnel(_, let isIncoming) = packet { hasUFW || table == "firewalld" && isIncoming } else { false }
+    }
+
+    /// What lets the packet pass.
+    var commands: [String] {
+        if case .tunnel(let port, let isIncoming) = packet, isSaved {
+            return hasUFW
+                ? ["ufw allow \(isIncoming ? "" : "out ")\(port)/udp"]
+                : ["firewall-cmd --add-port=\(port)/udp", "firewall-cmd --permanent --add-port=\(port)/udp"]
         }
         let isOfIPTables =
             family != "inet" && ["filter", "mangle", "raw"].contains(table)
             && (hasUFW || chain.first?.isUppercase == true)
-        let commands =
-            isOfIPTables
+        return isOfIPTables
             ? iptablesMatches.map { "\(family == "ip6" ? "ip6" : "ip")tables -t \(table) -I \(chain) \($0) -j ACCEPT" }
             : nftMatches.map { "nft 'insert rule \(family) \(table) \(chain) \($0) accept'" }
-        return keep + commands.joined(separator: " && ")
+    }
+
+    private var directions: [String] {
+        if case .links(let from, let to) = remedy { (from ? ["i"] : []) + (to ? ["o"] : []) } else { [] }
     }
 
     private var nftMatches: [String] {
         switch remedy {
         case .mark: ["meta mark & \(Mark.text(Mark.accepted)) != 0"]
         case .port(let port): ["udp dport \(port)"]
-        case .links(let isIncoming): HostNames.linkPrefixes.map { "\(isIncoming ? "i" : "o")ifname \"\($0)*\"" }
+        case .links: directions.flatMap { way in HostNames.linkPrefixes.map { "\(way)ifname \"\($0)*\"" } }
         }
     }
 
@@ -150,7 +164,7 @@ package struct FirewallDrop: Hashable, Sendable {
         switch remedy {
         case .mark: ["-m mark --mark \(Mark.text(Mark.accepted))/\(Mark.text(Mark.accepted))"]
         case .port(let port): ["-p udp --dport \(port)"]
-        case .links(let isIncoming): HostNames.linkPrefixes.map { "-\(isIncoming ? "i" : "o") \($0)+" }
+        case .links: directions.flatMap { way in HostNames.linkPrefixes.map { "-\(way) \($0)+" } }
         }
     }
 }

@@ -4,7 +4,7 @@ import Wire
 /// A step of a path that fails, with its likely cause.
 struct PathBreak: Sendable {
     enum Cause: Hashable, Sendable {
-        case firewall(FirewallDrop)
+        case firewall([FirewallDrop.Verdict])
         case route(RouteCheck.Detour)
         case closedPort
         /// - Parameter mtu: the largest that works; `nil`: not known.
@@ -25,15 +25,8 @@ struct PathBreak: Sendable {
     /// One fault for each cause.
     static func faults(of breaks: [PathBreak]) -> [Fault] {
         var causes: [Cause] = []
-        for cause in breaks.map(\.shownCause) where !causes.contains(cause) { causes.append(cause) }
-        return causes.prefix(mostFaults).map { cause in fault(of: breaks.filter { $0.shownCause == cause }, cause) }
-    }
-
-    /// The same for all packets that one rule would let pass.
-    private var shownCause: Cause {
-        guard case .firewall(var drop) = cause else { return cause }
-        if case .tunnel = drop.packet {} else { drop.packet = .probe }
-        return .firewall(drop)
+        for cause in breaks.map(\.cause) where !causes.contains(cause) { causes.append(cause) }
+        return causes.prefix(mostFaults).map { cause in fault(of: breaks.filter { $0.cause == cause }, cause) }
     }
 
     private static func fault(of breaks: [PathBreak], _ cause: Cause) -> Fault {
@@ -45,10 +38,12 @@ struct PathBreak: Sendable {
         }.joined(separator: "; ")
         let subject = breaks.count == 1 ? breaks[0].peer.map { "\($0.nodeID)" } ?? "" : ""
         switch cause {
-        case .firewall(let drop):
+        case .firewall(let verdicts):
+            let places = verdicts.map(\.place).joined(separator: " and ")
+            let run = verdicts.allSatisfy(\.isSaved) ? "run" : "run this, and add it to the firewall's saved rules"
             return Fault(
-                .firewallDrops, text: "\(text), since the host's firewall drops the packets in \(drop.place)",
-                advice: drop.advice)
+                .firewallDrops, text: "\(text), since the host's firewall drops the packets in \(places)",
+                advice: "\(run): \(verdicts.flatMap(\.commands).joined(separator: " && "))")
         case .route(let detour): return fault(text, detour)
         case .closedPort:
             let port = breaks.first?.peer?.endpoint.split(separator: ":").last ?? ""
@@ -88,7 +83,7 @@ struct PathBreak: Sendable {
 
     private static func symptom(of step: PathStep, _ peers: [NetworkPlan.Peer]) -> String {
         // A leader of an earlier release tells no names.
-        let names = peers.prefix(3).map { peer in
+        let names = peers.sorted { $0.name < $1.name }.prefix(3).map { peer in
             peer.name.isEmpty
                 ? peer.endpoint : peer.name.prefix(bytes: 40) + (step == .tunnel ? " (\(peer.endpoint))" : "")
         }

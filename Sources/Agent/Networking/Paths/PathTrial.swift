@@ -131,7 +131,12 @@ package struct PathTrial: Sendable {
 
     private func cause(of step: PathStep, to peer: UInt32) -> PathBreak.Cause {
         if step == .route, let detour = routes.detour(to: peer) { return .route(detour) }
-        if let drop = drops.first(where: { $0.explains(step) }) { return .firewall(drop) }
+        var places: [FirewallDrop] = []
+        for drop in drops where drop.explains(step) && !places.contains(where: { $0.commands == drop.commands }) {
+            places.append(drop)
+        }
+        // A firewall may stop both directions, each in a chain of its own.
+        if !places.isEmpty { return .firewall(places.sorted { $0.place < $1.place }.prefix(2).map(\.verdict)) }
         guard step == .size else { return step == .tunnel ? .closedPort : .unknown }
         // A peer that was not measured most likely lies behind the same link as those that were.
         let measured = smaller.contains { $0.peer == peer } ? smaller.filter { $0.peer == peer } : smaller

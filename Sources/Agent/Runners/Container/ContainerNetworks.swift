@@ -10,6 +10,8 @@ final class ContainerNetworks {
     private var submitted = 0
     /// Called before a local network is made under Podman.
     var willFence: () -> Void = {}
+    /// Called when Docker has shown that its firewall rules are gone.
+    var rulesAreMissed: () -> Void = {}
 
     init(node: String, time: any Time) {
         core = LocalNetworks(node: node)
@@ -32,7 +34,9 @@ final class ContainerNetworks {
             switch effect {
             case .ask(let request): engine.send(request) { self.stepCore(.answered($0), engine) }
             case .wait(let delay): time.after(delay) { self.stepCore(.answered(.done), engine) }
-            case .finish(let number, let answer): callers.removeValue(forKey: number)?(answer)
+            case .finish(let number, let answer):
+                if case .failure(let error) = answer, error.isLossOfRules { rulesAreMissed() }
+                callers.removeValue(forKey: number)?(answer)
             }
         }
     }

@@ -18,6 +18,7 @@ final class EngineRulesWatch {
     private var isLooking = false
     /// firewalld takes Docker's rules away for a moment when it is reloaded.
     private var wasLost = false
+    private var areExpected = false
     private var fenceNeededAt: Moment?
     private var fenceFailure: String?
 
@@ -26,6 +27,9 @@ final class EngineRulesWatch {
     private static let linger = Duration.seconds(30)
 
     init(host: any Host) { self.host = host }
+
+    /// Docker has missed its rules, which may have gone before this daemon has ever seen them.
+    func expectRules() { (areExpected, dueAt) = (true, nil) }
 
     /// Called before Podman is asked for a local network.
     func raiseFence() {
@@ -49,12 +53,12 @@ final class EngineRulesWatch {
         guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || fenceNeededAt != nil else { return }
         (isLooking, dueAt) = (true, host.time.now + Self.pause)
         HostPrograms(host: host).run(EngineChains.query) { [self] outcome in
-            let (files, owners) = (host.files, owners)
+            let (files, owners, areExpected) = (host.files, owners, exchange(&areExpected, with: false))
             host.work.diskJob {
                 let chains = EngineChains(listing: outcome.output)
                 let isAlive = !owners.isEmpty && owners.allSatisfy(Self.isDocker)
                 let docker =
-                    isPodman || !chains.hasDockerRules || isAlive
+                    isPodman || !(chains.hasDockerRules || areExpected) || isAlive
                     ? nil : ((try? files.list("/proc")) ?? []).filter(Self.isDocker)
                 return (chains, isAlive, docker, isPodman ? (try? files.list("/sys/class/net")) ?? [] : [])
             } done: { [self] chains, isAlive, docker, links in
@@ -62,6 +66,7 @@ final class EngineRulesWatch {
                 // The node's own table can't be loaded either then, which is reported.
                 guard outcome.failure == nil else { return }
                 if let docker { self.owners = Set(docker) }
+                let isAlive = isAlive || docker?.isEmpty == false
                 faults = isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks)
                 changed()
             }

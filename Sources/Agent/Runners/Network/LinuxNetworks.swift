@@ -134,6 +134,7 @@ package final class LinuxNetworks: TaskNetworks {
             describeFaults()
         }
         containers.networks.willFence = { [weak self] in self?.engineRules.raiseFence() }
+        containers.networks.rulesAreMissed = { [weak self] in self?.engineRules.expectRules() }
         for helper in helpers {
             // The pause keeps a helper that can't run from taking the processor.
             helper.ended = { [weak self] in self?.host.time.after(.milliseconds(200)) { self?.requestPass() } }

@@ -10,14 +10,18 @@ extension Caveats {
             }
             return ["network \(network.name) did not exist, and was created"]
         }
-        guard spec.driver != "bridge" else { return [] }
-        let why = store.reasonToStayLocal(spec)
         var lines: [String] = []
-        if spec.isInternal, !isNew || store.nodeWithEngineNetwork(spec.name) != nil || store.obstacleToSpanning == nil {
+        let owner = store.nodeWithEngineNetwork(spec.name)
+        if spec.isInternal, owner != nil || spec.driver != "bridge" && (!isNew || store.obstacleToSpanning == nil) {
             lines.append("network \(network.name) may not be internal on the nodes that have its bridge already")
         }
+        if !spec.subnet.isEmpty, network.subnet == nil {
+            lines.append(
+                "network \(network.name) does not get the subnet \(spec.subnet), since nodes have its bridge already")
+        }
+        let why = store.reasonToStayLocal(spec)
         // On one host, a bridge does all that was asked for.
-        guard store.nodes.count > 1 else { return lines }
+        guard spec.driver != "bridge", store.nodes.count > 1 else { return lines }
         return lines + [
             why.map { "the services of network \(network.name) find each other only on the same node: \($0)" }
                 ?? ProblemFinder.localNetwork(network).warning

@@ -18,7 +18,7 @@ extension ReplicatedStore {
             if let why = lackOfPool(pool, on: node) {
                 throw Failure(.conflict, refusal, why: "node \(shownName(node)): \(why)", try: "upgrade that node")
             }
-            guard let route = node.description?.network?.route(overlapping: pool) else { continue }
+            guard let route = node.description?.network?.route(hiddenBy: pool) else { continue }
             throw Failure(
                 .conflict, refusal, why: "node \(shownName(node)) has the route \(route.printable)", try: "another /16")
         }

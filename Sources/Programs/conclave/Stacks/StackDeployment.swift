@@ -127,6 +127,7 @@ struct StackDeployment {
 
     /// Sends all pieces, which stay invisible until they are published.
     private mutating func stagePieces() throws(Failure) {
+        try networks.warnOfDifferences(definition.networks)
         for spec in networks.deployable(definition.networks) {
             let put = PutNetwork { $0.spec = spec }
             try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stageNetwork(put) }

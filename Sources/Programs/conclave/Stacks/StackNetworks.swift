@@ -27,6 +27,36 @@ struct StackNetworks {
         return []
     }
 
+    /// Stacks share a network by giving it the same name, and it stays as it was first made.
+    func warnOfDifferences(_ declared: [NetworkSpec]) throws(Failure) {
+        // Only a network with a name of its own can be somebody else's.
+        let named = declared.filter { !$0.name.hasPrefix("\($0.labels[StackLabel.namespace] ?? "")_") }
+        guard areStored, !named.isEmpty else { return }
+        for held in try list(ListObjects()).compactMap(\.network) where held.id != .none && !held.isImplicit {
+            guard let wanted = named.first(where: { $0.name == held.name }),
+                wanted.labels[StackLabel.namespace] != held.spec?.labels[StackLabel.namespace],
+                case let differences = Self.differences(of: held, from: wanted), !differences.isEmpty
+            else { continue }
+            session.printWarning(
+                "network \(held.name) exists outside this stack, and stays as it is: \(differences.joined(separator: ", "))"
+            )
+        }
+    }
+
+    static func differences(of held: Network, from wanted: NetworkSpec) -> [String] {
+        let (isInternal, isAttachable) = (held.spec?.isInternal == true, held.spec?.isAttachable == true)
+        let parts: [(Bool, String)] = [
+            (wanted.isInternal != isInternal, isInternal ? "internal" : "not internal"),
+            (wanted.isAttachable != isAttachable, isAttachable ? "attachable" : "not attachable"),
+            (
+                wanted.driver == (held.isLocal ? "overlay" : "bridge"),
+                held.isLocal ? "local to each node" : "spanning the nodes"
+            ),
+            (!wanted.subnet.isEmpty && Subnet(wanted.subnet) != held.subnet, "without the subnet \(wanted.subnet)"),
+        ]
+        return parts.filter(\.0).map(\.1)
+    }
+
     func list(of stack: String) throws(Failure) -> [ShownNetwork] {
         areStored ? try list(ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }) : []
     }

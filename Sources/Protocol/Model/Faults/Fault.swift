@@ -65,7 +65,9 @@ extension Fault {
     package var bounded: Fault {
         var fault = Fault(reason, text: text.abridged(to: Limits.sentenceBytes / 2))
         // Half a command would be worse than none.
-        if advice.utf8.count <= Limits.sentenceBytes / 2, output.revealed.isEmpty { fault.advice = advice }
+        if advice.utf8.count <= Limits.sentenceBytes - fault.text.utf8.count, output.revealed.isEmpty {
+            fault.advice = advice
+        }
         fault.output = ProgramOutput(output.revealed.abridged(to: Limits.sentenceBytes - fault.text.utf8.count))
         fault.subject = subject.prefix(bytes: StoreLimits.nameBytes)
         fault.since = since

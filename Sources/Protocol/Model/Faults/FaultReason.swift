@@ -54,7 +54,7 @@ public struct FaultReason: WireEnum {
     public static let bridgeClosed = FaultReason(rawValue: 40)
     /// Tasks from before an upgrade reach more than their networks allow. `subject` is their service, if they have one.
     public static let notIsolated = FaultReason(rawValue: 41)
-    /// The host has a route of its own in the range of the nodes' addresses.
+    /// The host has a route of its own in the range of the nodes' addresses. `subject` is a range that it does not use.
     public static let rangeOverlaps = FaultReason(rawValue: 42)
     public static let names: [(Int32, String)] = [
         (0, "FAULT_REASON_UNSPECIFIED"),

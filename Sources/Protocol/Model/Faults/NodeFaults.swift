@@ -34,6 +34,7 @@ extension Fault {
     /// A node's fault as a problem. The node may be hostile, so its own advice is always for its own host.
     package func problem(of node: ProblemObject, try journal: String) -> Problem {
         let drain = "conclave node update --availability drain \(node.name), and active once its tasks have left"
+        let free = Subnet(subject)?.description ?? "RANGE"
         let isName = !subject.isEmpty && subject.allSatisfy { $0.isLetter || $0.isNumber || "-_".contains($0) }
         let (code, usual): (ProblemCode, String) =
             switch reason {
@@ -47,7 +48,10 @@ extension Fault {
             case .engineRulesLost: (.engineRulesLost, journal)
             case .notIsolated: (.networkNotIsolated, isName ? "conclave service update --force \(subject)" : drain)
             case .rangeOverlaps:
-                (.networkRangeOverlaps, "name a free /16, as in conclave swarm update --node-addr-pool 198.19.0.0/16")
+                (
+                    .networkRangeOverlaps,
+                    "name a /16 that no host uses, for example: conclave swarm update --node-addr-pool \(free)"
+                )
             default: (.unclassified, journal)
             }
         var fault = self

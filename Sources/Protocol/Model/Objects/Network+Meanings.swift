@@ -64,15 +64,18 @@ extension PortConfig {
 }
 
 extension NodeNetwork {
+    /// The host's own route that the nodes' addresses would hide. Proxies with made-up addresses take all of 198.18.0.0/15.
+    package func route(hiddenBy pool: Subnet) -> String? { route(overlapping: pool, widest: 15) }
+
     /// The host's own route that a network with this subnet would hide, in words; `nil`: there is none.
     ///
     /// A route that is wider than the subnet and than any single link, such as a site's `10.0.0.0/8`, stays in force
     /// for all other addresses, and is no obstacle.
-    package func route(overlapping subnet: Subnet) -> String? {
+    package func route(overlapping subnet: Subnet, widest: UInt32 = 16) -> String? {
         for route in routes {
             let words = route.split(separator: " ")
             guard let own = words.first.flatMap({ Subnet($0) }), own.overlaps(subnet),
-                own.prefix >= min(subnet.prefix, 16)
+                own.prefix >= min(subnet.prefix, widest)
             else { continue }
             return words.count > 1 ? "\(own) on \(words[1])" : "\(own)"
         }
