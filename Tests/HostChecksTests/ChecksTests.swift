@@ -34,7 +34,8 @@ struct ChecksTests {
         ("nftables=Protocol not supported", "networking warning"), ("links=wireguard", "vxlan warning"),
         ("links=vxlan", "wireguard warning"), ("links=vxlan\ntun=yes", "wireguard warning"),
         ("links=vxlan\nwireguard-go=yes", "wireguard warning"), ("links=vxlan\ntun=yes\nwireguard-go=yes", ""),
-        ("version nft=nftables v0.9.3 (Topsy)", "tools warning"), ("version nft=nftables v1.0.6 (Lester Gooch #5)", ""),
+        ("version nft=nftables v0.9.8 (E.D.S.)", "tools warning"),
+        ("version nft=nftables v1.0.6 (Lester Gooch #5)", ""),
         ("version ip=ip utility, iproute2-ss200127", "tools warning"),
         ("version ip=ip utility, iproute2-6.1.0, libbpf 1.1.2", ""),
         ("version conntrack=conntrack v1.4.5 (conntrack-tools)", "tools warning"),
@@ -63,7 +64,7 @@ struct ChecksTests {
     ) throws {
         var checks = Checks(HostFacts(Self.sound))
         checks.datagrams = [("from m1", "open"), ("from m2", outcome)]
-        let check = try #require(checks.all.last)
+        let check = try #require(checks.all.first { $0.name == "udp" })
         #expect(check.result == result && check.verdict == (advice.isEmpty ? .ok : .warning))
         #expect((advice.isEmpty || check.advice.contains(advice)) && !check.advice.contains("m1"))
     }

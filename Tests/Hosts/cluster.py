@@ -117,7 +117,7 @@ class Cluster:
             checks += [f"check '{via}{other}/?long' ^y" for other in self.servers if other != name]
             checks.append(f"check '{via}203.0.113.7' outside")
         function = f'check() {{ {CURL} -m {3 * SCALE} "$1" | grep -c "$2" >/dev/null || echo "$1"; }}'
-        return self.run("outside", f"set +e; {function}; {' & '.join(checks)} & wait")[1]
+        return self.run("outside", " & ".join([f"set +e; {function}; true", *checks, "wait"]))[1]
 
     def expect_traffic(self, event, seconds=60):
         within(seconds, f"traffic flows {event}", self.failed_requests)

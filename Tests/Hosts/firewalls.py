@@ -24,6 +24,7 @@ FIREWALLD = f"""
     firewall-cmd --reload"""
 UFW = """
     cp -r /etc/ufw /run/settings; mount --bind /run/settings /etc/ufw
+    cp /etc/default/ufw /run/defaults; mount --bind /run/defaults /etc/default/ufw
     ufw allow 7377/tcp; ufw allow 7377/udp; ufw --force enable"""
 
 
@@ -91,6 +92,7 @@ def ufw():
         )
         cluster.must("w1", "conntrack -D -p udp --dport 7377")
         cluster.mend(BROKEN, "WireGuard gets no answer from m1.*firewall", ["w1"])
+        cluster.mend(BROKEN, "published ports don't lead.*chain OUTPUT", ["w1"])
         cluster.expect_sound("after the advice")
 
 

@@ -3,8 +3,9 @@
 import subprocess
 
 from cluster import CURL, DETACHED, IMAGE, TOP, Skipped, booted, expect, within
+from firewalls import BROKEN, OWN_TABLE
 
-BROKEN = "network-path-broken"
+
 # A second link, with a server at 192.168.7.2 behind it.
 SECOND_LINK = f"""
     ip netns add lan; ip link add eth1 up type veth peer name wire netns lan; ip address add 192.168.7.1/24 dev eth1
@@ -72,6 +73,35 @@ def no_default():
             )
 
 
+def nat():
+    """a worker whose own address nobody reaches, as behind a NAT, while tasks start elsewhere"""
+    with booted(m1="none", w1="none") as cluster:
+        cluster.must("w1", "conclave swarm leave --force; ip address add 192.168.9.2/32 dev lo")
+        token = cluster.must("m1", "conclave node rm --force w1 >/dev/null; conclave swarm join-token -q worker")
+        cluster.must("w1", f"conclave swarm join --advertise-addr 192.168.9.2 --token {token} 10.0.0.11")
+        cluster.deploy()
+        for number in range(3):
+            cluster.serve(f"more{number}", "m1", "--network net")
+            cluster.serve(f"far{number}", "w1", "--network net")
+            failed = [line for _ in range(5) if (line := cluster.failed_requests())]
+            expect(not failed, "no request fails while tasks start", failed)
+        cluster.expect_sound("behind the NAT")
+
+
+def fifty():
+    """fifty nodes, of which one gets a firewall"""
+    # All hosts share one kernel, whose table of learnt neighbours is too small for them.
+    neighbours = "for n in $(seq 11 60); do echo neighbour replace 10.0.0.$n lladdr 02:00:00:00:01:$n dev eth0; done | ip -batch -"
+    with booted(neighbours, m1="none", **{f"w{number}": "none" for number in range(1, 50)}) as cluster:
+        cluster.deploy()
+        cluster.expect_sound("in a cluster of fifty")
+        cluster.must("w37", OWN_TABLE)
+        problem = cluster.await_problem(BROKEN, "table inet mine", "w37")
+        within(20, "that is the only problem", lambda: cluster.problems()[1:])
+        cluster.follow(problem)
+        cluster.expect_sound("after the advice")
+
+
 def mtu():
     """a switch that passes smaller packets than the hosts believe"""
     with booted(m1="none", w1="none") as cluster:
@@ -98,7 +128,7 @@ def ranges():
         cluster.follow(problem)
         cluster.expect_sound("with the new range")
         for host in cluster.hosts:
-            left = cluster.run(host, "{ ip address; ip rule; nft list ruleset; } | grep -F 198.18.")[1]
+            left = cluster.run(host, "{ ip address; ip rule; nft list table inet conclave; } | grep -F 198.18.")[1]
             expect(
                 not left and cluster.run(host, f"{CURL} -m 2 198.18.0.5")[0] == 0,
                 f"{host} has the old range back",
@@ -155,3 +185,10 @@ def newer_docker():
         cluster.must("m1", "conclave service update --force --update-monitor 1s front")
         expect("-j DROP" in cluster.must("w1", "iptables -t raw -S"), "Docker guards the old bridge")
         cluster.expect_sound("with the new Docker")
+        # Docker 29 can't be fetched. The name of its table shows the daemon that it uses nftables.
+        cluster.must("w1", "nft 'table ip docker-bridges { chain filter-FORWARD { }; }'")
+        advice = cluster.await_problem(BROKEN, "nftables rules keep other nodes from network net", "w1")["Advice"]
+        cluster.must("m1", advice.partition(",")[0])
+        within(30, "the tasks have left", lambda: cluster.run("w1", "ls /sys/class/net | grep 'cnb[^-]'")[1])
+        cluster.must("m1", "conclave node update --availability active w1")
+        cluster.expect_sound("after a drain")

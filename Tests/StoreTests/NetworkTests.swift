@@ -81,8 +81,6 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         }
         hand.store.cluster?.keyState = KeyState()
         hand.network("old")
-        #expect(change { $0.addressPools = ["172.30.0.0/23"] } == nil && hand.store.cluster?.spec?.addressPools == [])
-        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.paths }))
         #expect(change { $0.addressPools = ["172.30.0.0/23"] } == nil)
         #expect(["a", "b", "c"].map { hand.network($0).failure?.code } == [nil, nil, .unavailable])
         #expect(["old", "a", "b"].map(hand.subnet) == ["10.192.32.0/19", "172.30.0.0/24", "172.30.1.0/24"])

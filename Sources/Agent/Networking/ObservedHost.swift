@@ -67,6 +67,8 @@ package struct ObservedHost: Sendable {
     /// When the host was looked at, in seconds since 1970.
     package var time: UInt64 = 0
 
+    package var hasProber: Bool { prober != nil && links[HostNames.probeLink] != nil }
+
     /// WireGuard renews a session after two minutes, and gives it up after three.
     private static let sessionSeconds: UInt64 = 180
 

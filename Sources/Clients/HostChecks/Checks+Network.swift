@@ -24,9 +24,9 @@ extension Checks {
             "\(losses.joined(separator: ", and ")) won't work; install \(packages)")
     }
 
-    /// Those of Debian 11, the oldest that were tried.
+    /// The oldest that were tried. nft 0.9.8 refuses the table's maps.
     private static let leastVersions = [
-        ("nft", [0, 9, 8]), ("ip", [5, 10]), ("conntrack", [1, 4, 6]), ("wg", [1, 0]), ("iptables", [1, 8]),
+        ("nft", [1, 0, 6]), ("ip", [5, 9]), ("conntrack", [1, 4, 6]), ("wg", [1, 0]), ("iptables", [1, 8]),
     ]
 
     var tools: Check {

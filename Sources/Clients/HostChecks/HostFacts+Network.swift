@@ -40,7 +40,7 @@ extension HostFacts {
     package static func pathsScript(client: String, socket: String) -> String {
         #"""
         found=$(\#(client.shellQuoted) --host \#("unix://\(socket)".shellQuoted) network check --local --quiet 2>/dev/null) &&
-            say paths sound
+            grep -q conclave0: /proc/net/dev && say paths sound
         say path-faults "$(printf %s "$found" | tr '\n' '\t')"
 
         """#

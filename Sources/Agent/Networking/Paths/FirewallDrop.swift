@@ -130,7 +130,8 @@ package struct FirewallDrop: Hashable, Sendable {
 
     /// Whether the firewall keeps what `commands` add.
     var isSaved: Bool {
-        if case .tunnel(_, let isIncoming) = packet { hasUFW || table == "firewalld" && isIncoming } else { false }
+        if case .tunnel(_, let isIncoming) = packet { return hasUFW || table == "firewalld" && isIncoming }
+        return hasUFW && directions == ["o"]
     }
 
     /// What lets the packet pass.
@@ -140,6 +141,7 @@ package struct FirewallDrop: Hashable, Sendable {
                 ? ["ufw allow \(isIncoming ? "" : "out ")\(port)/udp"]
                 : ["firewall-cmd --add-port=\(port)/udp", "firewall-cmd --permanent --add-port=\(port)/udp"]
         }
+        if isSaved { return HostNames.linkPrefixes.map { "ufw allow out on \($0)+" } }
         let isOfIPTables =
             family != "inet" && ["filter", "mangle", "raw"].contains(table)
             && (hasUFW || chain.first?.isUppercase == true)

@@ -56,7 +56,9 @@ struct PathBreak: Sendable {
                 advice: "run this, and set the same MTU in the network's configuration: ip link set \(link) mtu \(mtu)")
         case .size: return Fault(.packetsTooLarge, text: "\(text); the way likely has a lower MTU than the host's link")
         case .unknown:
-            let hint = breaks.contains { $0.peer != nil } ? "; the cause is likely on the other host" : ""
+            let hint =
+                breaks.contains { $0.peer != nil }
+                ? "; the cause is likely on the other host" : "; nftables drops nothing, so look at iptables-legacy"
             return Fault(.pathBroken, text: text + hint, subject: subject, advice: "")
         }
     }

@@ -153,7 +153,9 @@ package struct PathTrial: Sendable {
             return path
         }
         var report = PathReport()
-        report.paths = [path(plan.node, plan.name, 0)] + peers.map { path($0.nodeID, $0.name, $0.number) }
+        report.paths =
+            [path(plan.node, plan.name, 0)]
+            + peers.map { path($0.nodeID, $0.name.isEmpty ? $0.endpoint : $0.name, $0.number) }
         report.faults = PathBreak.faults(of: breaks)
         return report
     }

@@ -25,18 +25,18 @@ package final class LinuxNetworks: TaskNetworks {
     var toldPorts: PortRequest?
     var heldPorts: Set<HeldPort> = []
 
+    let paths: PathProber
+    let engineRules: EngineRulesWatch
     private let support: NetworkSupport
-    private let paths: PathProber
-    private let engineRules: EngineRulesWatch
-    private var passFaults: [Fault] = []
+    private(set) var passFaults: [Fault] = []
     /// Since when the steps for the tasks' links have failed in every pass.
     private var failingSince: Moment?
     private var savedRecord = HostRecord()
     /// The checks that wait for a pass, and the nodes that checks have named of late.
-    private var checks: [Check] = []
-    private var checked: (peers: [NodeID: NetworkPeer], at: Moment)?
+    var checks: [Check] = []
+    var checked: (peers: [NodeID: NetworkPeer], at: Moment)?
     private var node = NodeID.none
-    private var view = NetworkView()
+    private(set) var view = NetworkView()
     private var tasks: [NetworkedTask] = []
     /// `nil`: the view or the tasks have changed since it was made.
     private var plan: NetworkPlan?
@@ -47,28 +47,21 @@ package final class LinuxNetworks: TaskNetworks {
     private var waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)] = []
     private var isPassing = false
     private var isPassDue = false
-    private var isShut = false
-    private var left: (() -> Void)?
+    private(set) var isShut = false
+    private(set) var left: (() -> Void)?
     /// When the host last needed anything of ours.
     private var neededAt: Moment
 
-    private struct Check {
-        var nodes: [NodeID]
-        var done: (PathReport) -> Void
-        /// The prober has its link only in the second pass after its start.
-        var passes = 20
-    }
-
     private static let pause = Duration.seconds(5)
     /// How long links and rules stay without a use, since a task that has failed is soon replaced.
-    private static let linger = Duration.seconds(30)
+    static let linger = Duration.seconds(30)
 
     /// The helpers' folder. While it exists, the host may have links and rules of ours.
     var sharedFolder: String { "\(folder)/shared" }
     private var viewPath: String { "\(folder)/view-\(node)" }
     private var recordPath: String { "\(folder)/record" }
     var helpers: [NetworkHelper] { [names, ports, prober] }
-    private var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
+    var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
 
     package init(
         _ support: NetworkSupport, containers: ContainerRunner, driverUser: UInt32, version: String, host: any Host
@@ -153,11 +146,11 @@ package final class LinuxNetworks: TaskNetworks {
 
     /// Whether an IPv6 client has a connection with a published port. It would end with the helper that relays it.
     private var relaysConnections: Bool {
-        let endings = (toldPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
+        let held = (toldPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
         return (SmallFile.text("/proc/net/tcp6") ?? "").split(separator: "\n").contains { line in
             let words = line.split(separator: " ")
             return words.count > 3 && words[3] == "01"
-                && UInt16(words[1].suffix(4), radix: 16).map(endings.contains) == true
+                && UInt16(words[1].suffix(4), radix: 16).map(held.contains) == true
         }
     }
 
@@ -179,32 +172,6 @@ package final class LinuxNetworks: TaskNetworks {
         }
         waiting.append((task, done))
         requestPass()
-    }
-
-    package func checkPaths(among peers: [NetworkPeer], done: @escaping (PathReport) -> Void) {
-        if let refusal = refusal(ofCheckAmong: peers) { return host.time.atEndOfTurn { done(refusal) } }
-        checks.append(Check(nodes: peers.map(\.nodeID), done: done))
-        guard !peers.isEmpty else { return requestPass() }
-        let known = checked?.peers ?? [:]
-        checked = (known.merging(peers.map { ($0.nodeID, $0) }) { _, new in new }, host.time.now)
-        noteChange()
-    }
-
-    private func refusal(ofCheckAmong peers: [NetworkPeer]) -> PathReport? {
-        guard description.unavailable.isEmpty else {
-            return PathReport(failure: Failure(.unavailable, description.unavailable))
-        }
-        guard view.isKnown, left == nil, checks.count < 8 else {
-            return PathReport(
-                failure: Failure(.unavailable, "the node is not ready for a check", try: "again in a moment"))
-        }
-        // A check must not take addresses from a host that has not lost them yet.
-        guard !isMade, let base = peers.first?.poolBase,
-            let fault = NetworkPlan.overlapFault(of: NodePool(base: base), description)
-        else { return nil }
-        return PathReport {
-            ($0.faults, $0.failure) = ([fault], Failure(.conflict, "the host needs the nodes' addresses"))
-        }
     }
 
     package func namespace(of task: TaskID) -> String {
@@ -230,10 +197,7 @@ package final class LinuxNetworks: TaskNetworks {
     private func tick() {
         guard !isShut else { return }
         describe { Self.observe(host, into: &$0) }
-        if let at = checked?.at, host.time.now > at + Self.linger, checks.isEmpty {
-            checked = nil
-            noteChange()
-        }
+        forgetCheckIfOver()
         listEngineNetworks()
         requestPass()
         host.time.after(Self.pause) { [weak self] in self?.tick() }
@@ -255,7 +219,14 @@ package final class LinuxNetworks: TaskNetworks {
         let sentences = faults.map {
             [$0.text, $0.advice].filter { !$0.isEmpty }.joined(separator: ": on that host, ")
         }
-        describe { $0.problems = sentences }
+        // A node's description is bounded.
+        var room = StoreLimits.descriptionBytes / 4
+        describe {
+            $0.problems = sentences.prefix { sentence in
+                room -= sentence.utf8.count
+                return room >= 0
+            }
+        }
     }
 
     private func describe(_ change: (inout NodeNetwork) -> Void) {
@@ -266,13 +237,13 @@ package final class LinuxNetworks: TaskNetworks {
         changed()
     }
 
-    private func noteChange() {
+    func noteChange() {
         plan = nil
         changes += 1
         requestPass()
     }
 
-    private func requestPass() {
+    func requestPass() {
         guard description.unavailable.isEmpty, node != .none, !isPassDue else { return }
         isPassDue = true
         if !isPassing { host.time.atEndOfTurn { [self] in beginPass() } }
@@ -346,33 +317,5 @@ package final class LinuxNetworks: TaskNetworks {
         } else if isPassDue {
             host.time.atEndOfTurn { [self] in beginPass() }
         }
-    }
-
-    private func tryPaths(after pass: NetworkPass, _ asked: [Check]) {
-        guard !isShut else { return }
-        guard !pass.plan.isEmpty, let state = pass.state, pass.canProbe else {
-            if pass.plan.isEmpty || !passFaults.isEmpty { paths.forgetPaths() }
-            for check in asked { deferCheck(check, isUnused: pass.plan.isEmpty) }
-            return
-        }
-        for check in asked {
-            paths.checkPaths(pass.plan, state, to: check.nodes) { [weak self] report in
-                var report = report
-                report.faults += (self?.passFaults ?? []) + (self?.engineRules.faults ?? [])
-                check.done(report)
-            }
-        }
-        paths.takeTurn(pass.plan, state)
-    }
-
-    private func deferCheck(_ check: Check, isUnused: Bool) {
-        guard !isUnused else { return check.done(PathReport { $0.faults = faults }) }
-        guard check.passes > 0, !passFaults.contains(where: { [.networkFailed, .linkFailed].contains($0.reason) })
-        else {
-            let failure = Failure(.unavailable, "its links can't be set up")
-            return check.done(PathReport { ($0.faults, $0.failure) = (faults, failure) })
-        }
-        checks.append(Check(nodes: check.nodes, done: check.done, passes: check.passes - 1))
-        host.time.after(.milliseconds(100)) { [weak self] in self?.requestPass() }
     }
 }

@@ -106,7 +106,7 @@ final class NetworkPass {
     /// Whether the host has all that a probe needs, so that a lost one has another cause than those in `faults`.
     var canProbe: Bool {
         !failures.contains { HostReconciler.routeSubjects.contains($0.subject) || $0.subject == Self.helperSubject }
-            && (!plan.forwards || state?.prober != nil)
+            && (!plan.forwards || state?.hasProber == true)
     }
 
     /// For the node's description, whose size is bounded.

@@ -41,8 +41,9 @@ enum NetworkCheck {
         }
         let report = try session.client().checkPaths(among: [.none])[0]
         if let failure = report.failure { throw failure }
-        var matrix = PathMatrix(report.paths.map { PathMatrix.Member(id: $0.nodeID, name: $0.name.printable) })
-        if let own = report.paths.first { matrix.addReport(report, of: own.nodeID) }
+        let members = report.paths.map { PathMatrix.Member(id: $0.nodeID, name: $0.name.printable) }
+        var matrix = PathMatrix(members.isEmpty ? [PathMatrix.Member(id: .none, name: "")] : members)
+        matrix.addReport(report, of: members.first?.id ?? .none)
         return matrix
     }
 

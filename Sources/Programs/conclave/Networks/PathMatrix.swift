@@ -6,7 +6,10 @@ import Wire
 struct PathMatrix {
     struct Member {
         var id: NodeID
+        /// Empty: it is the node that was asked, and its name is not known.
         var name: String
+
+        var label: String { name.isEmpty ? "this node" : "node \(name)" }
     }
 
     /// What one node has reported, over all turns.
@@ -59,7 +62,9 @@ struct PathMatrix {
     private static func cell(_ step: String?) -> String { step.map { $0.isEmpty ? "ok" : $0 } ?? "-" }
 
     var text: String {
-        guard !members.isEmpty else { return "This node uses no network of the cluster now.\n" }
+        guard members.first?.id != NodeID.none else {
+            return "This node uses no network of the cluster now.\n" + causeLines
+        }
         // Names would make a large cluster's lines too long, so its columns have the numbers of its rows.
         let isNumbered = members.count > 8 && senders.count == members.count
         var table = Table(["FROM \\ TO"] + members.enumerated().map { isNumbered ? "\($0 + 1)" : $1.name })
@@ -69,7 +74,7 @@ struct PathMatrix {
         }
         let causes = senders.flatMap { member, row in
             row.causes.map {
-                "node \(member.name): \($0.text)\n" + ($0.advice.isEmpty ? "" : "    try: \($0.advice)\n")
+                "\(member.label): \($0.text)\n" + ($0.advice.isEmpty ? "" : "    try: \($0.advice)\n")
             }
         }
         return table.text + (causes.isEmpty ? "" : "\n" + causes.joined())
@@ -78,7 +83,7 @@ struct PathMatrix {
     /// One line for each cause.
     var causeLines: String {
         senders.flatMap { member, row in
-            row.causes.map { "node \(member.name): \($0.text)\($0.advice.isEmpty ? "" : ": ")\($0.advice)\n" }
+            row.causes.map { "\(member.label): \($0.text)\($0.advice.isEmpty ? "" : ": ")\($0.advice)\n" }
         }.joined()
     }
 
