@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from cluster import DETACHED, IMAGE, SCALE, TOP, Skipped, booted, expect, need, within
+from cluster import IMAGE, SCALE, TOP, Skipped, booted, expect, need, within
 
 ECHO = "socat TCP4-LISTEN:80,fork,reuseaddr,backlog=512 PIPE"
 HAPROXY = """

@@ -18,12 +18,12 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
 # The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
-HEAVY = [*BOOTED, "NetworkFaults", "NetworkIsolation", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
+HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
 HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
-HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs"]
+HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation"]
 # Single tests that need --all, in suites that otherwise do not.
 HEAVY_TESTS = ["a stack of containers and processes is deployed, updated and removed"]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
