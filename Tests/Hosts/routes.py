@@ -5,7 +5,6 @@ import subprocess
 from cluster import CURL, DETACHED, IMAGE, TOP, Skipped, booted, expect, within
 from firewalls import BROKEN, OWN_TABLE
 
-
 # A second link, with a server at 192.168.7.2 behind it.
 SECOND_LINK = f"""
     ip netns add lan; ip link add eth1 up type veth peer name wire netns lan; ip address add 192.168.7.1/24 dev eth1
@@ -38,9 +37,9 @@ def router():
         cluster.expect_traffic("after forwarding was switched off")
         cluster.control("daemon", "w2")
         expect(not is_router(cluster, "w2") and not is_router(cluster, "w3"), "neither that nor a restart opens a host")
+        switch = "sysctl -n net.ipv4.conf.eth0.forwarding | grep 1"
         for host in ("w2", "w1"):
             cluster.must(host, "conclave swarm leave --force")
-            switch = "sysctl -n net.ipv4.conf.eth0.forwarding | grep 1"
             within(30, f"{host} forwards nothing after leaving", lambda host=host: cluster.run(host, switch)[1])
 
 
