@@ -1,6 +1,6 @@
 """Hosts with a firewall of their own."""
 
-from cluster import DETACHED, booted, expect, need, within
+from cluster import CURL, DETACHED, booted, expect, need, within
 
 BROKEN = "network-path-broken"
 # Only the ports that the manual names are open.
@@ -53,8 +53,14 @@ def own_table():
         cluster.mend(BROKEN, "firewall.*chain in of table inet mine", cluster.hosts)
         cluster.expect_sound("after the advice")
         cluster.must("w1", "nft 'add chain inet mine pass { type filter hook forward priority -50; policy drop; }'")
-        # The chain comes before ours, so one line names the links that packets come from, and one those that they go to.
-        cluster.mend(BROKEN, "does not forward.*chain pass of table inet mine", ["w1"])
+        cluster.must("m1", "nft 'add chain inet mine pass { type filter hook forward priority 0; policy drop; }'")
+        # On w1 the chain comes before ours, so the advice can't use our mark.
+        cluster.mend(BROKEN, "does not forward.*chain pass of table inet mine", ["m1", "w1"])
+        cluster.must("m1", "conclave network create --driver bridge near")
+        for number, host in enumerate(("m1", "w1")):
+            cluster.serve(f"near{number}", host, f"--network near -p 9{number}:80")
+            line = f"{CURL} -m 3 '{cluster.address(host)}:9{number}/?via=203.0.113.7' | grep outside"
+            within(30, f"a local network of {host} works too", lambda line=line: cluster.run("outside", line)[0])
         cluster.expect_sound("after the advice for forwarding")
 
 
@@ -112,9 +118,10 @@ def flush():
     """nftables is reloaded with flush ruleset"""
     with booted(m1="docker", w1="podman") as cluster:
         cluster.deploy()
-        cluster.serve("plain", "w1", "")
+        cluster.must("m1", "conclave network create --driver bridge near")
+        cluster.serve("plain", "w1", "--network near")
         way_out = "conclave exec plain.1 timeout 3 busybox wget -qO- 203.0.113.7 | grep 10.0.0.12"
-        within(60, "a task on Podman's default network goes out", lambda: cluster.run("m1", way_out)[0])
+        within(60, "a task of a local network goes out", lambda: cluster.run("m1", way_out)[0])
         cluster.must("m1", "sleep 16")
         cluster.on_all("nft flush ruleset")
         cluster.expect_traffic("after the flush")
@@ -131,3 +138,7 @@ def flush():
             cluster.engine("m1", verb)
         cluster.expect_sound("after the advice")
         within(30, "that task goes out again", lambda: cluster.run("m1", way_out)[0])
+        cluster.must("w1", "sysctl -qw net.ipv4.ip_forward=0")
+        cluster.mend("engine-rules-lost", "forwarding was switched off", ["w1"])
+        within(30, "and again with forwarding", lambda: cluster.run("m1", way_out)[0])
+        cluster.expect_sound("with forwarding")

@@ -135,6 +135,23 @@ def ranges():
             )
 
 
+def inmates():
+    """tasks of an internal local network, and the ports of their host"""
+    with booted(m1="docker", w1="podman") as cluster:
+        cluster.deploy()
+        cluster.must("m1", "conclave network create --driver bridge --internal --subnet 10.77.0.0/24 cell")
+        for host in cluster.hosts:
+            for name in ("in", "mate"):
+                cluster.serve(f"{name}{host}", host, "--network cell")
+            ask = f"conclave exec in{host}.1 timeout 2 busybox wget -qO-"
+            mate = f"$(conclave exec mate{host}.1 ip -4 -o address | grep -o '10.77.0.[0-9]*' | head -n 1) | grep mate"
+            within(60, f"they reach each other on {host}", lambda line=f"{ask} {mate}": cluster.run("m1", line)[0])
+            for address in (cluster.address(host), "10.77.0.1"):
+                code, answer = cluster.run("m1", f"{ask} {address}:81")
+                expect(code != 0, f"they reach no port at {address}", answer)
+        expect(cluster.run("m1", "conclave exec inm1.1 nslookup -type=a matem1.")[0] == 0, "Docker's names work")
+
+
 def old_conntrack():
     """a conntrack that can't read a list, under a steady UDP client"""
     stand_in = (
@@ -170,6 +187,18 @@ def squatter():
         cluster.await_problem("node-lacks-networks", "another conclaved", "w1")
         cluster.must("w1", f"kill {holder}")
         cluster.expect_sound("once root's lock is free")
+
+
+def hung():
+    """the name responder and the prober hang"""
+    with booted(m1="none", w1="none") as cluster:
+        cluster.deploy()
+        cluster.expect_sound("at the start")
+        for verb in ("names", "probes"):
+            pid = cluster.must("w1", f"cut -d ' ' -f 1 /run/conclave/network/{verb}.process")
+            cluster.must("w1", f"kill -STOP {pid}")
+            within(60, f"conclave-net {verb} is replaced", lambda pid=pid: cluster.run("w1", f"! kill -0 {pid}")[0])
+            cluster.expect_sound("afterwards")
 
 
 def newer_docker():

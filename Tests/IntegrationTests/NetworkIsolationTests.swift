@@ -18,6 +18,10 @@ struct NetworkIsolationTests {
         }
         for asker in drawn.services {
             var expected = [Rig.client: IsolationCase.reachesOutside(asker) ? "outside" : nil]
+            for server in drawn.services where server.publishesPort {
+                let port = "\(rig.address(rig.nodes[asker.node])):\(8000 + server.number)"
+                expected.updateValue(IsolationCase.reachesOutside(asker) ? server.name : nil, forKey: port)
+            }
             for server in drawn.services where server != asker {
                 for address in addresses[server.number] where address != "127.0.0.1" {
                     let network = server.networks.first { address.hasPrefix("10.\($0.number).0.") }

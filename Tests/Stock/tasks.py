@@ -36,9 +36,9 @@ def main_job(guest):
     for runner in guest.runners:
         guest.check(f"{runner}: the program was told of the new value", f"cat /srv/marks/{runner}", "^key-2$")
         guest.check(
-            f"{runner}: the good value is in a ramfs",
+            f"{runner}: the good value is in memory that is never swapped",
             f"conclave exec {runner}.1 cat /run/secrets/api /proc/mounts",
-            "^key-2\n.*/run/secrets ramfs ro",
+            "^key-2\n.*/run/secrets (ramfs ro|tmpfs ro[^ ]*,noswap)",
             soon=True,
         )
     guest.check("a file at its own path is rotated", f"conclave exec {guest.engine}.1 cat /etc/api", "^key-2$")

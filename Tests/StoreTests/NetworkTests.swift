@@ -85,7 +85,7 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         #expect(["a", "b", "c"].map { hand.network($0).failure?.code } == [nil, nil, .unavailable])
         #expect(["old", "a", "b"].map(hand.subnet) == ["10.192.32.0/19", "172.30.0.0/24", "172.30.1.0/24"])
         #expect(change { $0.subnetPrefix = 20 }?.contains("smaller than one subnet") == true)
-        for bad in ["", "fd00::/64", "127.0.0.0/16", "0.0.0.0/0"] {
+        for bad in ["", "fd00::/64", "127.0.0.0/16", "0.0.0.0/0", "10.192.0.0/24", "198.18.0.0/16"] {
             #expect(change { $0.addressPools = [bad] } != nil, "\(bad)")
         }
         // A network has the first, the second is too small, and the node's version knows no other range.
@@ -93,6 +93,9 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
             #expect(change { $0.nodePool = bad } != nil, "\(bad)")
         }
         #expect(hand.store.nodePool == .usualNodePool)
+        #expect(throws: Failure.self) {
+            try ClusterSpec { $0.nodePool = "10.0.0.0/16" }.checkPools(beside: ["::1", "10.0.0.13"])
+        }
     }
 
     @Test mutating func `a site's wide route is avoided, but forbids no subnet`() {

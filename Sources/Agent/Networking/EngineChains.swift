@@ -28,14 +28,18 @@ package struct EngineChains: Sendable {
     private static let fenceName = "conclave_local"
     private static let removal = "table inet \(fenceName)\ndelete table inet \(fenceName)\n"
 
-    /// Keeps the bridges of local networks and Podman's other bridges apart, as Docker does by itself. It is a table of its
+    /// Keeps the bridges of local networks and Podman's other bridges apart, as Docker does by itself, and an internal one
+    /// from its host's sockets and published ports, but for Podman's name server. It is a table of its
     /// own, since a node with only local networks needs nothing else of ours. A chain of this type sees only the first
     /// packet of a connection, and before a published port has changed its address.
     package static var fence: HostCommand {
         let ours = "\"\(HostNames.localPrefix)*\""
+        let closed = "\"\(HostNames.internalPrefix)*\""
         let rules = """
             table inet \(fenceName) {
              chain prerouting { type nat hook prerouting priority -120;
+              iifname \(closed) meta l4proto { tcp, udp } th dport 53 fib daddr . iif type local return
+              iifname \(closed) fib daddr type local drop
               iifname \(ours) fib daddr . iif oif exists return
               iifname \(ours) fib daddr oifname \(ours) drop
               iifname \(ours) fib daddr oifname "podman*" drop

@@ -13,7 +13,9 @@ extension NetworkPlan {
 
     /// The services whose tasks from before 0.9.0 reach more than their networks allow.
     package func leakFaults(_ host: ObservedHost) -> [Fault] {
-        let hasBridge = host.links.keys.contains { $0.hasPrefix("podman") }
+        let hasBridge = host.links.keys.contains {
+            ObservedHost.isPodmans(link: $0) && !$0.hasPrefix(HostNames.localPrefix)
+        }
         var seen: Set<String> = []
         let leaking = tasks.filter { $0.leaks || $0.isEarlier && $0.isOutward && hasBridge }
         return leaking.filter { seen.insert($0.task.serviceName).inserted }.prefix(4).map { own in

@@ -22,8 +22,9 @@ package enum HostNames {
     static let probeLink = "cnb-probe"
     /// How the names of our links begin, but for the bridges of local networks.
     static let linkPrefixes = ["conclave", "cnb", "cnt"]
-    /// How the names of the bridges of local networks begin under Podman.
+    /// How the names of the bridges of local networks begin: all under Podman, and the internal ones under Docker too.
     package static let localPrefix = "cnp"
+    package static let internalPrefix = localPrefix + "i"
 
     /// What WireGuard leaves of 1500 bytes, over IPv6 too.
     package static let taskMTU = 1420

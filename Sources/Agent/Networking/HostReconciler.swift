@@ -77,7 +77,11 @@ package struct HostReconciler: Sendable {
         return flows.steps(for: nothing) + leftovers(nothing, host)
             + (HostCommand.batch("ip", shared + rules).map { [.run($0, subject: "the removal of the links")] } ?? [])
             + EngineFirewall(host.firewall).steps(for: nil) + switches
-            + [.run(HostCommand(["nft", "-f", "-"], text: RuleSet.removal), subject: "the removal of the table")]
+            + [
+                .run(
+                    HostCommand(["nft", "-f", "-"], text: RuleSet.removal + FirewallDrop.removal),
+                    subject: "the removal of the table")
+            ]
     }
 
     /// The links that belong to no task.

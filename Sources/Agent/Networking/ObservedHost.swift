@@ -54,6 +54,8 @@ package struct ObservedHost: Sendable {
     package var firewall: String?
     /// `nil`: it does not run.
     package var firewalld: Firewalld?
+    /// How the names of its container engine's own bridges begin.
+    package var engineBridges: [String] = []
     /// The process of `conclave-net probes`, once it has a network namespace of its own.
     package var prober: Int32?
     /// Those of `routedLinks` whose packets are not forwarded.

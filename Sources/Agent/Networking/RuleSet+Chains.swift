@@ -185,7 +185,8 @@ extension RuleSet {
           ip saddr != @outward reject with icmpx admin-prohibited
           # Docker protects its bridges itself, and Podman does not.
           oifname "\(HostNames.localPrefix)*" drop
-          oifname "podman*" ip saddr != @earlier drop
+          oifname "podman*" ip saddr != @earlier ip saddr != @guests drop
+          oifname "cni-podman*" ip saddr != @earlier ip saddr != @guests drop
           oifname "docker*" return
           oifname "br-*" return
           oifname "podman*" return

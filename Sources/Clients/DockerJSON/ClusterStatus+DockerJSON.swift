@@ -35,6 +35,9 @@ extension ClusterStatus {
             "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
             "Level": JSON(level), "Audit": (audit ?? AuditHead()).dockerJSON, "Swarm": swarmInfo,
             "Problems": .array(problems.map(\.dockerJSON)), "OmittedProblems": JSON(omittedProblems),
+            "AddressPools": .array((settings?.effectiveAddressPools ?? []).map { JSON("\($0)") }),
+            "SubnetPrefix": JSON(settings?.effectiveSubnetPrefix ?? 0),
+            "NodePool": JSON(settings.map { "\($0.effectiveNodePool)" } ?? ""),
         ]
     }
 

@@ -6,6 +6,6 @@ package enum EngineLabel {
     package static let network = "conclave.network"
     /// The ID of the cluster's network that an engine's network is a part of.
     package static let clusterNetwork = "conclave.network.id"
-    /// The name that a local network's bridge was given under Podman.
+    /// The name that a local network's bridge was given, if we have named it.
     package static let bridge = "conclave.network.bridge"
 }

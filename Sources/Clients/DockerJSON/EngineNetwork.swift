@@ -10,8 +10,9 @@ package struct EngineNetwork: Equatable {
     package var isOurs = false
     /// The ID of the cluster's network that it is a part of; empty: it is local.
     package var clusterID = ""
-    /// Whether it is a local network whose bridge has one of our names.
-    package var isFenced = false
+    /// The name that we have given a local network's bridge; `nil`: the engine has chosen one.
+    package var bridge: String?
+    package var isInternal = false
     /// Whether Docker 28 or later lets other links reach its containers.
     package var isUnprotected = false
 
@@ -22,7 +23,8 @@ package struct EngineNetwork: Equatable {
         created = (try? Moments.read(timestamp: answer["Created"]?.string ?? "")) ?? 0
         isOurs = answer["Labels"]?[EngineLabel.network] != nil
         clusterID = answer["Labels"]?[EngineLabel.clusterNetwork]?.string ?? ""
-        isFenced = answer["Labels"]?[EngineLabel.bridge] != nil
+        bridge = answer["Labels"]?[EngineLabel.bridge]?.string
+        isInternal = answer["Internal"]?.bool == true
         isUnprotected = answer["Options"]?["com.docker.network.bridge.gateway_mode_ipv4"]?.string == "nat-unprotected"
     }
 }

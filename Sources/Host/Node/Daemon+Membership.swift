@@ -124,6 +124,7 @@ extension Daemon {
             var generator = environment.makeGenerator()
             var (spec, lock) = (ClusterSpec(), LockPolicy())
             try spec.applyChange(wish.settings ?? ChangeCluster())
+            try spec.checkPools(beside: environment.sockets.addresses().map(\.address))
             try lock.applyChange(wish.settings ?? ChangeCluster())
             let (identity, keyring) = ClusterBootstrap.createCluster(
                 name: try nodeName(wish.name), address: choice.address, spec: spec,

@@ -28,6 +28,10 @@ package struct FirewallDrop: Hashable, Sendable {
     var remedy: Remedy
     /// Whether it had passed a chain of ufw.
     var hasUFW = false
+    /// Whether it was passing through the host. Such a chain most likely stops the engine's own bridges too.
+    var isForwarded = false
+    /// How the names of those begin.
+    var engineBridges: [String] = []
 
     /// A dropped probe explains every step that needs the same way.
     func explains(_ step: PathStep) -> Bool {
@@ -42,7 +46,7 @@ package struct FirewallDrop: Hashable, Sendable {
     // MARK: - Tracing
 
     private static let traceTable = "inet conclave_trace"
-    private static let removal = "table \(traceTable)\ndelete table \(traceTable)\n"
+    static let removal = "table \(traceTable)\ndelete table \(traceTable)\n"
 
     /// Has a few of our packets each second traced.
     package static func beginning(_ plan: NetworkPlan, port: UInt32) -> HostCommand {
@@ -98,6 +102,7 @@ package struct FirewallDrop: Hashable, Sendable {
         func value(_ key: Substring) -> Substring { words.drop { $0 != key }.dropFirst().first ?? "" }
         let ports = [value("sport"), value("dport")].compactMap { Int($0) }
         (family, table, chain) = (String(place[3]), String(place[4]), String(place[5]))
+        isForwarded = !value("iif").isEmpty && !value("oif").isEmpty
         remedy = isAccepted ? .mark : .links(from: !value("iif").isEmpty, to: !value("oif").isEmpty)
         if ports.last == Int(port) {
             packet = .tunnel(port: port, isIncoming: !value("iif").isEmpty)
@@ -147,18 +152,25 @@ package struct FirewallDrop: Hashable, Sendable {
             && (hasUFW || chain.first?.isUppercase == true)
         return isOfIPTables
             ? iptablesMatches.map { "\(family == "ip6" ? "ip6" : "ip")tables -t \(table) -I \(chain) \($0) -j ACCEPT" }
-            : nftMatches.map { "nft 'insert rule \(family) \(table) \(chain) \($0) accept'" }
+            : (nftMatches + engineMatches).map { "nft 'insert rule \(family) \(table) \(chain) \($0) accept'" }
     }
 
     private var directions: [String] {
         if case .links(let from, let to) = remedy { (from ? ["i"] : []) + (to ? ["o"] : []) } else { [] }
     }
 
+    /// The engine's own rules still apply. In iptables it puts them first by itself.
+    private var engineMatches: [String] {
+        guard isForwarded, !engineBridges.isEmpty else { return [] }
+        return engineBridges.map { "iifname \"\($0)*\"" } + ["ct state established,related"]
+    }
+
     private var nftMatches: [String] {
         switch remedy {
         case .mark: ["meta mark & \(Mark.text(Mark.accepted)) != 0"]
         case .port(let port): ["udp dport \(port)"]
-        case .links: directions.flatMap { way in HostNames.linkPrefixes.map { "\(way)ifname \"\($0)*\"" } }
+        // A problem has room for only so many commands, and `cn` covers all links of tasks.
+        case .links: directions.flatMap { way in ["conclave", "cn"].map { "\(way)ifname \"\($0)*\"" } }
         }
     }
 

@@ -9,7 +9,8 @@ struct PathBreak: Sendable {
         case closedPort
         /// - Parameter mtu: the largest that works; `nil`: not known.
         case size(mtu: Int64?, link: String)
-        case unknown
+        /// - Parameter isHere: whether the step stays on this host.
+        case unknown(isHere: Bool)
     }
 
     /// `nil`: the step stays on this host.
@@ -40,7 +41,9 @@ struct PathBreak: Sendable {
         switch cause {
         case .firewall(let verdicts):
             let places = verdicts.map(\.place).joined(separator: " and ")
-            let run = verdicts.allSatisfy(\.isSaved) ? "run" : "run this, and add it to the firewall's saved rules"
+            let run =
+                verdicts.allSatisfy(\.isSaved)
+                ? "run" : "run this, and put the same first in that chain of the firewall's saved rules"
             return Fault(
                 .firewallDrops, text: "\(text), since the host's firewall drops the packets in \(places)",
                 advice: "\(run): \(verdicts.flatMap(\.commands).joined(separator: " && "))")
@@ -55,11 +58,13 @@ struct PathBreak: Sendable {
                 .packetsTooLarge, text: "\(text), since the way has an MTU of about \(mtu), less than that of \(link)",
                 advice: "run this, and set the same MTU in the network's configuration: ip link set \(link) mtu \(mtu)")
         case .size: return Fault(.packetsTooLarge, text: "\(text); the way likely has a lower MTU than the host's link")
-        case .unknown:
-            let hint =
-                breaks.contains { $0.peer != nil }
-                ? "; the cause is likely on the other host" : "; nftables drops nothing, so look at iptables-legacy"
-            return Fault(.pathBroken, text: text + hint, subject: subject, advice: "")
+        case .unknown(isHere: true):
+            return Fault(
+                .pathBroken, text: "\(text), and no rule of nftables drops the packets",
+                advice: "look for a rule that drops them in: iptables-legacy-save")
+        case .unknown(isHere: false):
+            return Fault(
+                .pathBroken, text: "\(text); the cause is likely on the other host", subject: subject, advice: "")
         }
     }
 

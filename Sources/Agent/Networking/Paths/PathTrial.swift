@@ -132,17 +132,23 @@ package struct PathTrial: Sendable {
     private func cause(of step: PathStep, to peer: UInt32) -> PathBreak.Cause {
         if step == .route, let detour = routes.detour(to: peer) { return .route(detour) }
         var places: [FirewallDrop] = []
-        for drop in drops where drop.explains(step) && !places.contains(where: { $0.commands == drop.commands }) {
-            places.append(drop)
+        for var drop in drops where drop.explains(step) {
+            drop.engineBridges = host.engineBridges
+            if !places.contains(where: { $0.commands == drop.commands }) { places.append(drop) }
         }
         // A firewall may stop both directions, each in a chain of its own.
         if !places.isEmpty { return .firewall(places.sorted { $0.place < $1.place }.prefix(2).map(\.verdict)) }
-        guard step == .size else { return step == .tunnel ? .closedPort : .unknown }
+        guard step == .size else { return step == .tunnel ? .closedPort : .unknown(isHere: peer == 0) }
         // A peer that was not measured most likely lies behind the same link as those that were.
         let measured = smaller.contains { $0.peer == peer } ? smaller.filter { $0.peer == peer } : smaller
         // Of two MTUs that one probe stands for, only the lower is sure.
         let largest = measured.filter { answered.contains($0.probe) }.map(\.probe.bytes).max()
         return .size(mtu: measured.filter { $0.probe.bytes == largest }.map(\.mtu).min(), link: host.uplink)
+    }
+
+    /// Whether the name responder gives no answer, though its host passes packets and no firewall drops the query.
+    package var isResponderSilent: Bool {
+        !hasFailed(.forwarding, 0) && breaks.contains { $0.step == .names && $0.cause == .unknown(isHere: true) }
     }
 
     package var report: PathReport {

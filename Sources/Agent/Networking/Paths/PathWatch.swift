@@ -24,7 +24,7 @@ package struct PathWatch: Sendable {
     private static let pauseSeconds: UInt64 = 9
     /// WireGuard takes 15 s to notice that a peer has lost its session, and tries a handshake every 5 s.
     private static let patienceSeconds: UInt64 = 20
-    /// The search for causes takes some seconds, and costs more than the probes.
+    /// The search for causes takes some seconds, and costs more than the probes, so it is rarer for old faults.
     private static let searchSeconds: UInt64 = 12
 
     package init() {}
@@ -52,7 +52,8 @@ package struct PathWatch: Sendable {
     /// Whether the turn that begins now is to look for the causes of what fails.
     package func searchesCauses(at now: UInt64) -> Bool {
         guard let first = failing.values.map(\.since).min(), now >= first + Self.searchSeconds else { return false }
-        return lastSearch.map { now >= $0 + Self.searchSeconds } ?? true
+        let isOld = failing.values.allSatisfy { now >= $0.since + 10 * Self.searchSeconds }
+        return lastSearch.map { now >= $0 + (isOld ? 3 : 1) * Self.searchSeconds } ?? true
     }
 
     package mutating func finishTurn(_ trial: PathTrial, hasSearched: Bool, at now: UInt64) {
@@ -67,12 +68,8 @@ package struct PathWatch: Sendable {
             var state = failing[number] ?? Failing(since: now)
             state.received = keys[number].flatMap { trial.receivedBefore[$0] }
             if hasSearched { state.breaks = found }
-            // A step that works again is no longer told; one that fails since is told once its cause was looked for.
-            state.breaks.removeAll { known in
-                !found.contains {
-                    $0.step == known.step || known.peer != nil && $0.step == .tasks && known.step == .tunnel
-                }
-            }
+            // The host's own steps are independent. A peer's path stays broken, for its last known cause.
+            state.breaks.removeAll { known in known.peer == nil && !found.contains { $0.step == known.step } }
             failing[number] = state
         }
     }

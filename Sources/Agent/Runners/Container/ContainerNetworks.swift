@@ -8,7 +8,7 @@ final class ContainerNetworks {
     private var core: LocalNetworks
     private var callers: [Int: (EngineAnswer) -> Void] = [:]
     private var submitted = 0
-    /// Called before a local network is made under Podman.
+    /// Called before a network is made that needs the fence.
     var willFence: () -> Void = {}
     /// Called when Docker has shown that its firewall rules are gone.
     var rulesAreMissed: () -> Void = {}
@@ -23,7 +23,7 @@ final class ContainerNetworks {
 
     /// `done` is called inside the call if the job needs no request.
     func submitJob(_ job: LocalNetworks.Job, _ engine: Engine, done: @escaping (EngineAnswer) -> Void) {
-        if case .ensure(let recipes, _) = job, recipes.contains(where: { $0.fencedBridge != nil }) { willFence() }
+        if case .ensure(let recipes, _) = job, recipes.contains(where: \.isFenced) { willFence() }
         submitted += 1
         callers[submitted] = done
         stepCore(.submit(job, number: submitted), engine)

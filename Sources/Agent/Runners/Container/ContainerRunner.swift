@@ -91,6 +91,13 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
+    var usesDefaultBridge: Bool {
+        tasks.values.contains {
+            $0.liveProgram != nil && $0.launch.spec.networks.allSatisfy { $0.network == "bridge" }
+                && $0.launch.networks.isEmpty
+        }
+    }
+
     /// Why a running container gets no names at Docker's address; `nil`: all do.
     var resolverFault: Fault? {
         tasks.values.filter { $0.liveProgram != nil }.compactMap(\.resolverFailure).min().map {

@@ -5,12 +5,14 @@ import Networking
 import Platform
 
 /// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster, and keeps
-/// the fence around Podman's local networks.
+/// the fence around local networks.
 final class EngineRulesWatch {
     private(set) var faults: [Fault] = []
     /// Who has made the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew without
     /// rules is meant to have none.
     var owners: Set<String> = []
+    /// Whether a task runs on the engine's default bridge.
+    var hasBridgedTask = false
     /// Called when `faults` or `owners` may have changed.
     var changed: () -> Void = {}
     private let host: any Host
@@ -19,6 +21,8 @@ final class EngineRulesWatch {
     /// firewalld takes Docker's rules away for a moment when it is reloaded.
     private var wasLost = false
     private var areExpected = false
+    /// Podman switches forwarding on only after it has made a network.
+    private var wasOff = false
     private var fenceNeededAt: Moment?
     private var fenceFailure: String?
 
@@ -31,7 +35,7 @@ final class EngineRulesWatch {
     /// Docker has missed its rules, which may have gone before this daemon has ever seen them.
     func expectRules() { (areExpected, dueAt) = (true, nil) }
 
-    /// Called before Podman is asked for a local network.
+    /// Called before the engine is asked for such a network.
     func raiseFence() {
         if exchange(&fenceNeededAt, with: host.time.now) == nil { changeFence(EngineChains.fence) }
     }
@@ -50,7 +54,9 @@ final class EngineRulesWatch {
 
     /// - Parameter networks: the engine's, as it has just listed them.
     func lookIfDue(_ networks: [EngineNetwork], isPodman: Bool) {
-        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || fenceNeededAt != nil else { return }
+        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fenceNeededAt != nil else {
+            return
+        }
         (isLooking, dueAt) = (true, host.time.now + Self.pause)
         HostPrograms(host: host).run(EngineChains.query) { [self] outcome in
             let (files, owners, areExpected) = (host.files, owners, exchange(&areExpected, with: false))
@@ -60,7 +66,7 @@ final class EngineRulesWatch {
                 let docker =
                     isPodman || !(chains.hasDockerRules || areExpected) || isAlive
                     ? nil : ((try? files.list("/proc")) ?? []).filter(Self.isDocker)
-                return (chains, isAlive, docker, isPodman ? (try? files.list("/sys/class/net")) ?? [] : [])
+                return (chains, isAlive, docker, (try? files.list("/sys/class/net")) ?? [])
             } done: { [self] chains, isAlive, docker, links in
                 isLooking = false
                 // The node's own table can't be loaded either then, which is reported.
@@ -68,6 +74,7 @@ final class EngineRulesWatch {
                 if let docker { self.owners = Set(docker) }
                 let isAlive = isAlive || docker?.isEmpty == false
                 faults = isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks)
+                faults += judgeForwarding(chains, networks) + keepFence(chains, links, networks)
                 changed()
             }
         }
@@ -81,9 +88,24 @@ final class EngineRulesWatch {
     private func lossFault(isLost: Bool, of product: String, advice: String) -> [Fault] {
         guard exchange(&wasLost, with: isLost), isLost else { return [] }
         let text =
-            "\(product)'s firewall rules are gone, as after a reload of nftables with flush ruleset, so its own networks "
+            "\(product)'s firewall rules are gone, as after nft flush ruleset or a start of firewalld, so its own networks "
             + "have no way out, and tasks of new networks may be rejected"
         return [Fault(.engineRulesLost, text: text, advice: advice)]
+    }
+
+    /// An engine switches the host's forwarding on when it starts, and does not notice if that is undone.
+    private func judgeForwarding(_ chains: EngineChains, _ networks: [EngineNetwork]) -> [Fault] {
+        let isNeeded = hasBridgedTask || networks.contains { $0.isOurs && $0.clusterID.isEmpty && !$0.isInternal }
+        let isOff =
+            isNeeded && (chains.hasDockerRules || chains.hasPodmanRules)
+            && SmallFile.text("/proc/sys/net/ipv4/ip_forward") == "0\n"
+        guard exchange(&wasOff, with: isOff), isOff else { return [] }
+        let text = "the host's forwarding was switched off, so the engine's own networks have no way out"
+        return [
+            Fault(
+                .engineRulesLost, text: text,
+                advice: "take that setting out of /etc/sysctl.d, and run: sysctl -w net.ipv4.ip_forward=1")
+        ]
     }
 
     private func judgeDocker(_ chains: EngineChains, _ isAlive: Bool, _ networks: [EngineNetwork]) -> [Fault] {
@@ -100,26 +122,33 @@ final class EngineRulesWatch {
     }
 
     private func judgePodman(_ chains: EngineChains, _ links: [String], _ networks: [EngineNetwork]) -> [Fault] {
+        // Podman has a network's bridge, and its rules, only while that has a container. An internal one has no rules.
+        let needsRules = (["podman0"] + networks.filter { !$0.isInternal }.compactMap(\.bridge)).contains(
+            where: links.contains)
+        if chains.hasPodmanRules || !needsRules { owners = needsRules ? ["podman"] : [] }
+        return lossFault(
+            isLost: !owners.isEmpty && !chains.hasPodmanRules, of: "Podman", advice: "run: podman network reload --all")
+    }
+
+    private func keepFence(_ chains: EngineChains, _ links: [String], _ networks: [EngineNetwork]) -> [Fault] {
         if links.contains(where: { $0.hasPrefix(HostNames.localPrefix) }) { fenceNeededAt = host.time.now }
         if fenceNeededAt.map({ host.time.now > $0 + Self.linger }) == true { fenceNeededAt = nil }
         if chains.hasFence != (fenceNeededAt != nil) {
             changeFence(chains.hasFence ? EngineChains.fenceRemoval : EngineChains.fence)
         }
-        // Podman has the default network's bridge, and its rules, only while that has a container.
-        let hasDefault = links.contains("podman0")
-        if chains.hasPodmanRules || !hasDefault { owners = hasDefault ? ["podman"] : [] }
-        var faults = lossFault(
-            isLost: !owners.isEmpty && !chains.hasPodmanRules, of: "Podman", advice: "run: podman network reload --all")
+        var faults: [Fault] = []
         if let why = fenceFailure {
             faults.append(Fault(.linkFailed, text: "the table for local networks can't be set up: \(why)"))
         }
-        let open = networks.filter { hasDefault && $0.isOurs && $0.clusterID.isEmpty && !$0.isFenced }
+        let open = networks.filter {
+            $0.isOurs && $0.clusterID.isEmpty && $0.bridge == nil && ($0.isInternal || links.contains("podman0"))
+        }
         return faults
             + open.prefix(1).map {
-                Fault(
-                    .notIsolated,
-                    text:
-                        "network \($0.name) was made before the upgrade, and is still open to Podman's default network")
+                let target = $0.isInternal ? "its host" : "Podman's default network"
+                return Fault(
+                    .notIsolated, text: "network \($0.name) was made before the upgrade, and is still open to \(target)"
+                )
             }
     }
 }

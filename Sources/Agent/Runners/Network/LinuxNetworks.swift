@@ -120,6 +120,8 @@ package final class LinuxNetworks: TaskNetworks {
         toldPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
         ports.isIdle = { [weak self] in self?.relaysConnections == false }
         paths.changed = { [weak self] in self?.describeFaults() }
+        paths.proberHangs = { [prober] in prober.replaceProcess() }
+        paths.responderHangs = { [names] in names.replaceProcess() }
         engineRules.changed = { [weak self] in
             guard let self, !isShut else { return }
             reconciler.record.rulesOwners = engineRules.owners
@@ -210,6 +212,7 @@ package final class LinuxNetworks: TaskNetworks {
             let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
             // A node's description is bounded.
             describe { $0.engineNetworks = Array(Set(usable).sorted().prefix(96)) }
+            engineRules.hasBridgedTask = containers.usesDefaultBridge
             engineRules.lookIfDue(networks, isPodman: containers.engine?.isPodman == true)
         }
     }

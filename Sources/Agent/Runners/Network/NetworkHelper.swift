@@ -58,6 +58,9 @@ final class NetworkHelper {
         try? SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(signature)".utf8))
     }
 
+    /// Ends a process that hangs; its end has another started.
+    func replaceProcess() { _ = try? process?.handle.signal(SIGKILL) }
+
     func killProcess() {
         _ = try? (process?.handle ?? findRecorded()?.0)?.signal(SIGKILL)
         process = nil

@@ -257,6 +257,10 @@ final class NetworkPass {
             state.readPeers(answers[3].output)
             state.firewalld = answers.dropFirst(4).first.flatMap { Firewalld(listing: $0.output) }
             state.time = host.time.wallClock.seconds
+            if networks.containers.engine != nil {
+                state.engineBridges =
+                    isPodman ? ["podman", HostNames.localPrefix] : ["docker", "br-", HostNames.localPrefix]
+            }
             next(state)
         }
     }

@@ -12,9 +12,10 @@ extension NetworkRecipe {
     func creation(node: String) -> HTTPRequest {
         var labels: JSONObject = [EngineLabel.network: JSON(name), EngineLabel.node: JSON(node)]
         if !clusterID.isEmpty { labels[EngineLabel.clusterNetwork] = JSON(clusterID) }
-        if let fencedBridge { labels[EngineLabel.bridge] = JSON(fencedBridge) }
+        let bridge = isFenced ? fencedBridge(node: node) : nil
+        if let bridge { labels[EngineLabel.bridge] = JSON(bridge) }
         guard dialect == .podman, let network, !network.isLocal, let subnet = network.subnet else {
-            return HTTPRequest(.post, "networks", "create", body: Bytes(utf8: dockerBody(labels).text))
+            return HTTPRequest(.post, "networks", "create", body: Bytes(utf8: dockerBody(labels, bridge: bridge).text))
         }
         // Only Podman's own route turns off its DNS service, which would need the gateway's address on the bridge.
         let range: JSON = [
@@ -28,17 +29,20 @@ extension NetworkRecipe {
         return HTTPRequest(.post, "libpod", "networks", "create", body: Bytes(utf8: body.text))
     }
 
-    /// The name of a local network's bridge under Podman, by which `EngineChains.fence` knows it.
-    var fencedBridge: String? {
-        guard dialect == .podman, clusterID.isEmpty else { return nil }
-        return HostNames.localPrefix + Hex.text(BLAKE2b.digest(Bytes(utf8: name)).bytes).prefix(12)
+    /// Whether it is a local network that its engine does not keep apart as it should.
+    var isFenced: Bool { clusterID.isEmpty && (dialect == .podman || network?.spec?.isInternal == true) }
+
+    /// The name by which `EngineChains.fence` knows the bridge. A host may have several daemons, each with an engine.
+    private func fencedBridge(node: String) -> String {
+        let prefix = network?.spec?.isInternal == true ? HostNames.internalPrefix : HostNames.localPrefix
+        return String((prefix + Hex.text(BLAKE2b.digest(Bytes(utf8: "\(name) \(node)")).bytes)).prefix(15))
     }
 
-    private func dockerBody(_ labels: JSONObject) -> JSON {
+    private func dockerBody(_ labels: JSONObject, bridge: String?) -> JSON {
         var body: JSONObject = [
             "Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": .object(labels),
         ]
-        if let fencedBridge { body["Options"] = ["com.docker.network.bridge.name": JSON(fencedBridge)] }
+        if let bridge { body["Options"] = ["com.docker.network.bridge.name": JSON(bridge)] }
         guard let network else { return .object(body) }
         guard !network.isLocal, let subnet = network.subnet else {
             if network.spec?.isInternal == true { body["Internal"] = true }

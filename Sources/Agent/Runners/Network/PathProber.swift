@@ -9,10 +9,15 @@ final class PathProber {
     private(set) var faults: [Fault] = []
     /// Called when `faults` have changed.
     var changed: () -> Void = {}
+    /// Called when a process of `conclave-net` seems to hang.
+    var proberHangs: () -> Void = {}
+    var responderHangs: () -> Void = {}
     private let host: any Host
     private let folder: String
     private let port: UInt32
     private var watch = PathWatch()
+    /// The trials in a row that the prober has not answered.
+    private var silences = 0
     /// The first is under way.
     private var runs: [TrialRun] = []
 
@@ -66,6 +71,9 @@ final class PathProber {
         if searches { run.tracing = (FirewallDrop.beginning(plan, port: port), port) }
         run.done = { [self] in
             runs.removeFirst()
+            silences = $0 == nil ? silences + 1 : 0
+            if silences > 1 { proberHangs() }
+            if searches, $0?.isResponderSilent == true { responderHangs() }
             done($0)
             runs.first?.startRun()
         }

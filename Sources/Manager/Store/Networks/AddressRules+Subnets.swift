@@ -40,8 +40,32 @@ extension AddressRules {
         network.prefix = subnet.prefix
     }
 
+    /// - Throws: `conflict` if the pools of `settings` could never give a subnet.
+    func checkPools(of settings: ClusterSpec) throws(Failure) {
+        guard freeSubnet(in: settings, avoiding: []) == nil else { return }
+        throw Failure(
+            .conflict, "there is no free subnet in \(Self.poolsText(settings))",
+            why: "the nodes' routes or their own pool take all of it", try: "another --default-addr-pool")
+    }
+
+    private static func poolsText(_ settings: ClusterSpec) -> String {
+        settings.effectiveAddressPools.map { "\($0)" }.joined(separator: ", ")
+    }
+
     private func freeSubnet(for name: String, avoiding taken: [Subnet]) throws(Failure) -> Subnet {
         let settings = store.cluster?.spec ?? ClusterSpec()
+        if let found = freeSubnet(in: settings, avoiding: taken) { return found }
+        var failure = Failure(
+            .unavailable, "there is no free subnet for network \(name)",
+            try: "conclave network prune, or give the network a subnet")
+        if !settings.addressPools.isEmpty {
+            failure.why = "other networks and the nodes' routes take all of \(Self.poolsText(settings))"
+            failure.advice = "more room with conclave swarm update --default-addr-pool, " + failure.advice
+        }
+        throw failure
+    }
+
+    private func freeSubnet(in settings: ClusterSpec, avoiding taken: [Subnet]) -> Subnet? {
         var routes: Set<Subnet> = []
         for (_, node) in store.nodes {
             routes.formUnion(node.description?.network?.routes.compactMap { Subnet($0.prefix { $0 != " " }) } ?? [])
@@ -49,14 +73,12 @@ extension AddressRules {
         }
         // A route for a whole site is avoided too, as long as some pool lies outside all of them.
         for obstacles in [Array(routes), routes.filter { $0.prefix >= 16 }] {
-            let all = (taken + obstacles + [store.nodePool]).sorted()
+            let all = (taken + obstacles + [settings.effectiveNodePool]).sorted()
             for pool in settings.effectiveAddressPools {
                 if let found = Self.firstGap(settings.effectiveSubnetPrefix, in: pool, between: all) { return found }
             }
         }
-        throw Failure(
-            .unavailable, "there is no free subnet for network \(name)",
-            try: "conclave network prune, or give the network a subnet")
+        return nil
     }
 
     private static func firstGap(_ prefix: UInt32, in pool: Subnet, between sorted: [Subnet]) -> Subnet? {

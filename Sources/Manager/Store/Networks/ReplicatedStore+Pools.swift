@@ -16,7 +16,9 @@ extension ReplicatedStore {
         }
         for node in nodes.values {
             if let why = lackOfPool(pool, on: node) {
-                throw Failure(.conflict, refusal, why: "node \(shownName(node)): \(why)", try: "upgrade that node")
+                throw Failure(
+                    .conflict, refusal, why: "node \(shownName(node)): \(why)",
+                    try: node.knowsPaths ? "another /16" : "upgrade that node")
             }
             guard let route = node.description?.network?.route(hiddenBy: pool) else { continue }
             throw Failure(
@@ -27,14 +29,15 @@ extension ReplicatedStore {
     /// Why a node can't take its address from `pool`; `nil`: it can.
     @inline(never)
     func lackOfPool(_ pool: Subnet, on node: Node) -> String? {
-        guard pool != .usualNodePool, node.hasRegistered, !node.knowsPaths else { return nil }
-        return "its conclaved is older than 0.9.0, and knows only \(Subnet.usualNodePool)"
+        guard pool != .usualNodePool, node.hasRegistered else { return nil }
+        if pool.has(node.address) { return "its own address is in the nodes' pool \(pool)" }
+        return node.knowsPaths ? nil : "its conclaved is older than 0.9.0, and knows only \(Subnet.usualNodePool)"
     }
 
     /// The node as an end of the tunnel; `nil`: it has no networks.
     package func networkPeer(_ node: Node) -> NetworkPeer? {
         guard let network = node.description?.network, network.unavailable.isEmpty, node.networkNumber != 0,
-            !node.pending
+            !node.pending, lackOfPool(nodePool, on: node) == nil
         else { return nil }
         var peer = NetworkPeer()
         peer.nodeID = node.id
@@ -42,8 +45,7 @@ extension ReplicatedStore {
         peer.name = shownName(node)
         peer.answersProbes = node.knowsPaths
         peer.poolBase = nodePool == .usualNodePool ? 0 : nodePool.base.rawValue
-        guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32, lackOfPool(nodePool, on: node) == nil
-        else { return peer }
+        guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
         peer.publicKey = network.publicKey
         peer.addresses = network.addresses
         // Peers keep the endpoint that they have, but expect no answer.
@@ -59,6 +61,11 @@ extension ReplicatedStore {
     }
 }
 
+extension Subnet {
+    /// - Parameter address: with or without a port.
+    fileprivate func has(_ address: String) -> Bool { IPv4Address(address.prefix { $0 != ":" }).map(contains) == true }
+}
+
 extension Node {
     /// Whether its version probes paths, and follows the cluster's `nodePool`.
     package var knowsPaths: Bool { @inline(never) get { description?.level ?? 0 >= FeatureLevel.paths } }
@@ -67,6 +74,16 @@ extension Node {
 extension ClusterSpec {
     /// More than any site has reason for; it bounds the stored settings.
     private static let mostPools = 16
+
+    /// For a new cluster, which knows no routes yet.
+    ///
+    /// - Throws: `conflict` if the nodes' pool has one of the host's own `addresses`.
+    package func checkPools(beside addresses: [String]) throws(Failure) {
+        guard !nodePool.isEmpty, let own = addresses.first(where: effectiveNodePool.has) else { return }
+        throw Failure(
+            .conflict, "the nodes can't have the addresses \(nodePool)", why: "this host has the address \(own)",
+            try: "another /16")
+    }
 
     /// - Throws: `invalid` for a range that can't be used.
     mutating func applyPools(of change: ChangeCluster) throws(Failure) {

@@ -171,6 +171,7 @@ extension ReplicatedStore {
         if level < FeatureLevel.paths { (command.addressPools, command.subnetPrefix, command.nodePool) = ([], 0, "") }
         try spec.applyChange(command)
         if spec.effectiveNodePool != nodePool { try checkNodePool(spec.effectiveNodePool) }
+        if command.concernsPools { try addressRules.checkPools(of: spec) }
         let before = cluster.lock ?? LockPolicy()
         var lock = before
         try lock.applyChange(command)

@@ -124,6 +124,16 @@ enum StatusCommands {
             head.append(
                 ("Audit trail", "records \(audit.first) to \(audit.last), head \(Hex.text(audit.hash.prefix(8)))"))
         }
+        if let settings = status.settings,
+            !settings.addressPools.isEmpty || settings.subnetPrefix != 0 || !settings.nodePool.isEmpty
+        {
+            let pools = settings.effectiveAddressPools.map { "\($0)" }.joined(separator: ", ")
+            head.append(
+                (
+                    "Address pools",
+                    "\(pools), in subnets of /\(settings.effectiveSubnetPrefix); nodes \(settings.effectiveNodePool)"
+                ))
+        }
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }

@@ -26,7 +26,16 @@ enum NetworkCheck {
         ],
         arguments: [Argument("NODE", .any, offering: [.nodes])]
     ) { session throws(Failure) in
-        let matrix = session.parsed.has("local") ? try checkLocally(session) : try checkCluster(session)
+        let matrix: PathMatrix
+        do throws(Failure) {
+            matrix = session.parsed.has("local") ? try checkLocally(session) : try checkCluster(session)
+        } catch {
+            var failure = error
+            if failure.reason == .workerAsked {
+                failure.advice = "conclave network check --local, or the same command on a manager"
+            }
+            throw failure
+        }
         if let format = session.parsed.text("format") {
             try session.showObjects(matrix.objects, format)
         } else {
