@@ -155,6 +155,16 @@ class Cluster:
         advice = problem["Advice"]
         self.must(problem["Name"] if advice.startswith("on that host") else "m1", advice.rpartition(": ")[2])
 
+    def follow_drain(self, problem):
+        """Drains the node as the advice says, until its engine has none of our networks."""
+        host = problem["Name"]
+        self.must("m1", problem["Advice"].partition(",")[0])
+        listing = (
+            f"curl -s --unix-socket {self.folder}/{host}/engine/engine.sock engine/networks | grep -o conclave.node"
+        )
+        within(60, "the tasks have left", lambda: self.run(host, listing)[1])
+        self.must("m1", f"conclave node update --availability active {host}")
+
     def mend(self, code, pattern, hosts):
         for problem in [self.await_problem(code, pattern, host) for host in hosts]:
             self.follow(problem)

@@ -215,8 +215,5 @@ def newer_docker():
         cluster.expect_sound("with the new Docker")
         # Docker 29 can't be fetched. The name of its table shows the daemon that it uses nftables.
         cluster.must("w1", "nft 'table ip docker-bridges { chain filter-FORWARD { }; }'")
-        advice = cluster.await_problem(BROKEN, "nftables rules keep other nodes from network net", "w1")["Advice"]
-        cluster.must("m1", advice.partition(",")[0])
-        within(30, "the tasks have left", lambda: cluster.run("w1", "ls /sys/class/net | grep 'cnb[^-]'")[1])
-        cluster.must("m1", "conclave node update --availability active w1")
+        cluster.follow_drain(cluster.await_problem(BROKEN, "nftables rules keep other nodes from network net", "w1"))
         cluster.expect_sound("after a drain")

@@ -145,6 +145,7 @@ def upgrade():
         expect(cluster.run("m1", way_out)[0] == 0, "the earlier task keeps its way out")
         cluster.mend("network-not-isolated", "inmate.*still reach the outside", ["m1"])
         expect(cluster.run("m1", way_out)[0] != 0, "its successor has none")
+        cluster.follow_drain(cluster.await_problem("network-not-isolated", "bridge-in.*still open to its host", "m1"))
         cluster.expect_sound("after the upgrade")
 
 
