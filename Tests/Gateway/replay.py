@@ -172,6 +172,10 @@ class Replay(unittest.TestCase):
         headers = {key: value for key, value in request["headers"].items() if key != "Content-Length"}
         headers |= login_for(self.ours.translate(request))
         target = self.target_of(request, recorded)
+        if "_up-to-date" in target and recorded.get("body"):
+            # Right after its update, a service looks settled until the leader has begun to replace the tasks.
+            eventually(lambda: api.get(target), "a task of the new spec")
+            self.ours.settle()
         connection = self.enterContext(closing(api.send(method, target, self.body_of(request, recorded), headers)))
         channel = self.enterContext(connection.sock.dup())
         response = self.enterContext(connection.getresponse())

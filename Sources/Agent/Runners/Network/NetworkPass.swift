@@ -23,6 +23,7 @@ final class NetworkPass {
     private var programs: HostPrograms { HostPrograms(host: host) }
 
     private static let helperSubject = "the helpers for names and ports"
+    private static let kernelSubject = "the kernel's settings"
     private static let neededByAll = [HostReconciler.tableSubject, helperSubject]
     /// How often, and how far apart, the holder of the ports is looked at until it has answered.
     private static let polls = (count: 1000, pause: Duration.milliseconds(5))
@@ -105,7 +106,9 @@ final class NetworkPass {
 
     /// Whether the host has all that a probe needs, so that a lost one has another cause than those in `faults`.
     var canProbe: Bool {
-        !failures.contains { HostReconciler.routeSubjects.contains($0.subject) || $0.subject == Self.helperSubject }
+        !failures.contains {
+            (HostReconciler.routeSubjects + [Self.helperSubject, Self.kernelSubject]).contains($0.subject)
+        }
             && (!plan.forwards || state?.hasProber == true)
     }
 
@@ -269,8 +272,11 @@ final class NetworkPass {
     private func perform(_ steps: ArraySlice<HostStep>, done: @escaping () -> Void) {
         var rest = steps
         while case .set(let path, let value)? = rest.first {
-            if let why = Self.set("/proc/sys/net/\(path)", to: value) {
-                failures.append((HostReconciler.passingSubject, why))
+            // A host that only sends its own packets can do without, and one refusal stands for all.
+            if let why = Self.set("/proc/sys/net/\(path)", to: value), plan.forwards,
+                !failures.contains(where: { $0.subject == Self.kernelSubject })
+            {
+                failures.append((Self.kernelSubject, why))
             }
             rest.removeFirst()
         }
@@ -296,6 +302,6 @@ final class NetworkPass {
         let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
         let isWritten = unsafe file >= 0 && Glibc.write(file, value, value.utf8.count) >= 0
-        return isWritten || errno == ENOENT ? nil : "\(RunnerError.system("write \(path)", errno))"
+        return isWritten || [ENOENT, ENODEV].contains(errno) ? nil : "\(RunnerError.system("write \(path)", errno))"
     }
 }
