@@ -82,7 +82,9 @@ def swap(guest):
     # Only these groups are pressed: sshd has seen the value too.
     press = "echo 1G >memory.reclaim"
     for name, _, _ in services:
-        guest.check(f"{name}: no swap after a reload", in_group(name, "cat memory.swap.max"), "^0$", soon=True)
+        # Podman puts a container's processes into a group below its scope, whose limit holds for them too.
+        limits = in_group(name, "cat memory.swap.max $([[ $PWD = *.scope ]] || echo ../memory.swap.max)")
+        guest.check(f"{name}: no swap after a reload", limits, r"(?m)^0$", soon=True)
         guest.check(f"{name}: the task is called secure", f"conclave task inspect {name}.1", '"Protection": "secure"')
         guest.check(
             f"{name}: Podman's own limit of processes is off", in_group(name, "cat pids.max"), r"^(?!2048$)\w+$"
