@@ -27,6 +27,7 @@ struct ChecksTests {
         ("bubblewrap=", "bubblewrap warning"),
         ("bubblewrap=no permission", "bubblewrap warning"), ("synchronised=no", "clock warning"),
         ("listening=1", "ports failed"), ("engines=docker", ""), ("engine-failure=no runc", "engines warning"),
+        ("engines=podman\npodman-names=missing", "engines warning"), ("engines=docker\npodman-names=missing", ""),
         ("sync=", "sync failed"), ("sync=80000000", "sync warning"), ("free=1000", "space failed"),
         ("free=1000000000", "space warning"),
         ("free=-9223372036854775808", "space failed"), ("swap=1024", "swap warning"), ("swap=9223372036854775807", ""),

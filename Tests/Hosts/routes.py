@@ -201,6 +201,16 @@ def hung():
             cluster.expect_sound("afterwards")
 
 
+def read_only():
+    """the kernel's settings can't be written, as in a container"""
+    with booted("mount --bind -o ro /proc/sys /proc/sys", m1="none") as cluster:
+        cluster.must("m1", "conclave network create --driver overlay net")
+        cluster.serve("web", "m1", "--network net -p 81:80")
+        cluster.await_problem("node-network-failed", "kernel's settings.*Read-only file system", "m1")
+        cluster.must("m1", "umount /proc/sys")
+        within(60, "the problem goes", cluster.problems)
+
+
 def newer_docker():
     """Docker is upgraded to a current release under running tasks"""
     if subprocess.run([TOP / "Tools/engine", "fetch", "docker"], capture_output=True, check=False).returncode:

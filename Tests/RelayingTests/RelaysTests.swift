@@ -40,6 +40,14 @@ import Wire
         #expect(bench.types(on: asker) == [.taskUsage] && bench.hasEnded(asker) && bench.isCoreEmpty)
     }
 
+    @Test func `a check of the paths is refused for a node that is down`() throws {
+        let node = try #require(bench.manager.sessions.keys.first)
+        bench.setSession(of: bench.tasks[0], isOpen: false)
+        let asker = bench.open(.paths(CheckPaths { $0.nodeID = node }))
+        let reports: [PathReport] = bench.bodies(.pathReport, on: asker)
+        #expect(reports.map(\.failure?.message) == ["it is down"] && bench.hasEnded(asker) && bench.isCoreEmpty)
+    }
+
     @Test func `a task on a node without a session is reported as unavailable, not as stopped`() {
         bench.report(bench.tasks[0], .assigned)
         #expect(bench.exit(on: bench.open(.program()))?.failure?.code == .conflict)

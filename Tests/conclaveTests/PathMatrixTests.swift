@@ -7,7 +7,7 @@ import Wire
 @Suite struct PathMatrixTests {
     private static func node(_ number: Int) -> NodeID { NodeID(high: 1, low: UInt64(number)) }
 
-    @Test(arguments: [1, 64, 65, 200])
+    @Test(arguments: [1, 16, 17, 50, 300])
     func `any two nodes meet in a turn of bounded size`(count: Int) {
         let nodes = (0..<count).map(Self.node)
         let turns = PathMatrix.turns(of: nodes).map(Set.init)

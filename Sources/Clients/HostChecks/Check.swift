@@ -51,10 +51,18 @@ package struct Checks {
         ]
     }
 
+    /// The first numbers with dots between them; empty: there are none.
+    static func version(in line: String) -> Substring {
+        line.split { !$0.isNumber && $0 != "." }.first { $0.contains(".") } ?? ""
+    }
+
+    static func isVersion(_ version: Substring, below least: [Int]) -> Bool {
+        version.split(separator: ".").compactMap { Int($0) }.lexicographicallyPrecedes(least)
+    }
+
     private var kernel: Check {
-        let numbers = facts["kernel"].prefix { $0.isNumber || $0 == "." }
-        let isOld = numbers.split(separator: ".").compactMap { Int($0) }.lexicographicallyPrecedes([5, 12])
-        return isOld
+        let numbers = Self.version(in: facts["kernel"])
+        return Self.isVersion(numbers, below: [5, 12])
             ? Check("kernel", String(numbers), .failed, "sandboxes need Linux 5.12 or later; install a newer kernel")
             : Check("kernel", String(numbers))
     }
@@ -142,6 +150,11 @@ package struct Checks {
         let found = facts["engines"].split(separator: " ")
         guard facts["engine-failure"].isEmpty else {
             return Check("engines", "broken", .warning, "containers can't run: \(facts["engine-failure"])")
+        }
+        guard !found.contains("podman") || facts["podman-names"] != "missing" else {
+            return Check(
+                "engines", found.joined(separator: ","), .warning,
+                "services in a local network won't find each other by name on Podman; install aardvark-dns")
         }
         return Check("engines", found.isEmpty ? "none" : found.joined(separator: ","))
     }

@@ -33,9 +33,8 @@ extension Checks {
         let old = Self.leastVersions.compactMap { program, least -> (name: String, advice: String)? in
             // Up to version 5.7, ip printed a date after "ss".
             let line = facts["version \(program)"]
-            let word = line.split { !$0.isNumber && $0 != "." }.first { $0.contains(".") } ?? ""
-            guard !line.isEmpty, word.split(separator: ".").compactMap({ Int($0) }).lexicographicallyPrecedes(least)
-            else { return nil }
+            let word = Self.version(in: line)
+            guard !line.isEmpty, Self.isVersion(word, below: least) else { return nil }
             let (found, wanted) = (
                 word.isEmpty ? "too old" : String(word), least.map { "\($0)" }.joined(separator: ".")
             )

@@ -29,6 +29,8 @@ extension HostFacts {
             say links "$(unshare --net env \#(perlCommand(knownLinks, ["wireguard", "vxlan"])) 2>/dev/null)"
             say tun "$([ -c /dev/net/tun ] && (: <>/dev/net/tun) 2>/dev/null && echo yes)"
             say wireguard-go "$({ has wireguard-go || has wireguard; } && echo yes)"
+            helper() { ls /usr/lib/podman/"$1" /usr/libexec/podman/"$1" /usr/local/lib*/podman/"$1" 2>/dev/null; }
+            [ -z "$(helper netavark)" ] || [ -n "$(helper aardvark-dns)" ] || say podman-names missing
             say tunnel "$(grep -q '^ *conclave-wg' /proc/net/dev && echo yes)"
             say udp-holders "$(cat /proc/net/udp /proc/net/udp6 2>/dev/null | grep -c "$(printf ':%04X [0:]* 07 ' \#(port))")"
             """#

@@ -4,14 +4,6 @@ import Store
 import Wire
 
 extension CheckPaths {
-    /// A leader of an earlier version would never answer.
-    static func checkLevel(_ level: UInt32) throws(Failure) {
-        guard level < FeatureLevel.paths else { return }
-        throw Failure(
-            .unimplemented, "the paths can't be checked before all managers run 0.9.0",
-            try: "conclave network check --local")
-    }
-
     /// Replaces the IDs of the peers by their rows.
     ///
     /// - Returns: the channel of the node's session.

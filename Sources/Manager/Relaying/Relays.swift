@@ -141,7 +141,7 @@ extension Relays {
     private mutating func routePending(_ asker: StreamAddress, _ view: some ManagerView) {
         guard let relay = pending[asker] else { return }
         do throws(Failure) {
-            if relay.opening.kind == .paths { try CheckPaths.checkLevel(view.store.level) }
+            try relay.opening.kind.checkLevel(view.store.level)
             if view.isLeading { return try routeToTask(relay.opening, asker, view) }
             // One hop only: another manager looks for the leader itself.
             guard relay.isClient, view.now < relay.deadline else {
@@ -237,7 +237,7 @@ extension Relays {
         guard let leg else {
             // A manager that is gone may count as the leader for a while.
             if isToLeader { return awaitLeader(asker, view) }
-            let failure = Failure(.unavailable, "no connection to the task could be opened")
+            let failure = Failure(.unavailable, "no connection to the \(relay.opening.kind.target) could be opened")
             return refuseAsker(asker, relay.opening.kind, failure)
         }
         pending[asker] = nil
@@ -349,10 +349,11 @@ extension Relays {
     private mutating func dropStreams(of channel: ChannelID, _ view: some ManagerView) {
         let askers = Array(pending.keys) + joined.keys + readers.keys
         for asker in askers.filter({ $0.channel == channel }).sorted() { dropAsker(asker) }
-        let failure = Failure(.unavailable, "the connection to the \(view.isLeading ? "task" : "leader") was lost")
         for leg in legs.keys.filter({ $0.channel == channel }).sorted() {
             guard let link = legs[leg] else { continue }
             forgetStream(leg)
+            let other = view.isLeading ? link.kind.target : "leader"
+            let failure = Failure(.unavailable, "the connection to the \(other) was lost")
             if readers[link.other] == nil {
                 refuseAsker(link.other, link.kind, failure)
             } else {

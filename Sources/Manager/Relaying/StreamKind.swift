@@ -17,6 +17,17 @@ package enum StreamKind: Sendable {
         }
     }
 
+    /// What is at the stream's other end.
+    var target: String { self == .paths ? "node" : "task" }
+
+    /// - Throws: `unimplemented` if the leader may be of a version that would never answer.
+    func checkLevel(_ level: UInt32) throws(Failure) {
+        guard self == .paths, level < FeatureLevel.paths else { return }
+        throw Failure(
+            .unimplemented, "the paths can't be checked before all managers run 0.9.0",
+            try: "conclave network check --local")
+    }
+
     /// Whether the asker may send this type after the stream's first frame.
     func isInput(_ type: FrameType) -> Bool {
         switch self {

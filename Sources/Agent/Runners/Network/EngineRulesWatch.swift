@@ -4,8 +4,7 @@ import Model
 import Networking
 import Platform
 
-/// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster, and keeps
-/// the fence around local networks.
+/// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster.
 final class EngineRulesWatch {
     private(set) var faults: [Fault] = []
     /// Who has made the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew without
@@ -23,38 +22,18 @@ final class EngineRulesWatch {
     private var areExpected = false
     /// Podman switches forwarding on only after it has made a network.
     private var wasOff = false
-    private var fenceNeededAt: Moment?
-    private var fenceFailure: String?
+    let fence: LocalFence
 
     private static let pause = Duration.seconds(14)
-    /// Podman makes a network's bridge only when a container starts.
-    private static let linger = Duration.seconds(30)
 
-    init(host: any Host) { self.host = host }
+    init(host: any Host) { (self.host, fence) = (host, LocalFence(host: host)) }
 
     /// Docker has missed its rules, which may have gone before this daemon has ever seen them.
     func expectRules() { (areExpected, dueAt) = (true, nil) }
 
-    /// Called before the engine is asked for such a network.
-    func raiseFence() {
-        if exchange(&fenceNeededAt, with: host.time.now) == nil { changeFence(EngineChains.fence) }
-    }
-
-    func removeFence(done: @escaping () -> Void) {
-        guard fenceNeededAt.take() != nil else { return done() }
-        changeFence(EngineChains.fenceRemoval, done: done)
-    }
-
-    private func changeFence(_ command: HostCommand, done: @escaping () -> Void = {}) {
-        HostPrograms(host: host).run(command) { [self] in
-            fenceFailure = $0.failure
-            done()
-        }
-    }
-
     /// - Parameter networks: the engine's, as it has just listed them.
     func lookIfDue(_ networks: [EngineNetwork], isPodman: Bool) {
-        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fenceNeededAt != nil else {
+        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fence.isStanding else {
             return
         }
         (isLooking, dueAt) = (true, host.time.now + Self.pause)
@@ -74,7 +53,7 @@ final class EngineRulesWatch {
                 if let docker { self.owners = Set(docker) }
                 let isAlive = isAlive || docker?.isEmpty == false
                 faults = isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks)
-                faults += judgeForwarding(chains, networks) + keepFence(chains, links, networks)
+                faults += judgeForwarding(chains, networks) + fence.keep(chains, links, networks)
                 changed()
             }
         }
@@ -98,7 +77,7 @@ final class EngineRulesWatch {
         let isNeeded = hasBridgedTask || networks.contains { $0.isOurs && $0.clusterID.isEmpty && !$0.isInternal }
         let isOff =
             isNeeded && (chains.hasDockerRules || chains.hasPodmanRules)
-            && SmallFile.text("/proc/sys/net/ipv4/ip_forward") == "0\n"
+            && KernelSettings.forwards == false
         guard exchange(&wasOff, with: isOff), isOff else { return [] }
         let text = "the host's forwarding was switched off, so the engine's own networks have no way out"
         return [
@@ -128,27 +107,5 @@ final class EngineRulesWatch {
         if chains.hasPodmanRules || !needsRules { owners = needsRules ? ["podman"] : [] }
         return lossFault(
             isLost: !owners.isEmpty && !chains.hasPodmanRules, of: "Podman", advice: "run: podman network reload --all")
-    }
-
-    private func keepFence(_ chains: EngineChains, _ links: [String], _ networks: [EngineNetwork]) -> [Fault] {
-        if links.contains(where: { $0.hasPrefix(HostNames.localPrefix) }) { fenceNeededAt = host.time.now }
-        if fenceNeededAt.map({ host.time.now > $0 + Self.linger }) == true { fenceNeededAt = nil }
-        if chains.hasFence != (fenceNeededAt != nil) {
-            changeFence(chains.hasFence ? EngineChains.fenceRemoval : EngineChains.fence)
-        }
-        var faults: [Fault] = []
-        if let why = fenceFailure {
-            faults.append(Fault(.linkFailed, text: "the table for local networks can't be set up: \(why)"))
-        }
-        let open = networks.filter {
-            $0.isOurs && $0.clusterID.isEmpty && $0.bridge == nil && ($0.isInternal || links.contains("podman0"))
-        }
-        return faults
-            + open.prefix(1).map {
-                let target = $0.isInternal ? "its host" : "Podman's default network"
-                return Fault(
-                    .notIsolated, text: "network \($0.name) was made before the upgrade, and is still open to \(target)"
-                )
-            }
     }
 }

@@ -50,7 +50,11 @@ extension LinuxNetworks {
     func tryPaths(after pass: NetworkPass, _ asked: [Check]) {
         guard !isShut else { return }
         guard !pass.plan.isEmpty, let state = pass.state, pass.canProbe else {
-            if pass.plan.isEmpty || !passFaults.isEmpty { paths.forgetPaths() }
+            if pass.plan.isEmpty || !passFaults.isEmpty {
+                paths.forgetPaths()
+            } else if pass.plan.isNeeded {
+                paths.missTurn()
+            }
             for check in asked { deferCheck(check, isUnused: pass.plan.isEmpty) }
             return
         }

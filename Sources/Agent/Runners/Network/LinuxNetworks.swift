@@ -128,7 +128,7 @@ package final class LinuxNetworks: TaskNetworks {
             saveRecord()
             describeFaults()
         }
-        containers.networks.willFence = { [weak self] in self?.engineRules.raiseFence() }
+        containers.networks.willFence = { [weak self] in self?.engineRules.fence.raise() }
         containers.networks.rulesAreMissed = { [weak self] in self?.engineRules.expectRules() }
         for helper in helpers {
             // The pause keeps a helper that can't run from taking the processor.
@@ -185,7 +185,7 @@ package final class LinuxNetworks: TaskNetworks {
             isShut = true
             return done()
         }
-        left = { [engineRules] in engineRules.removeFence(done: done) }
+        left = { [engineRules] in engineRules.fence.remove(done: done) }
         checked = nil
         view = NetworkView()
         tasks = []

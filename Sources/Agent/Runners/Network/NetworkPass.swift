@@ -241,11 +241,9 @@ final class NetworkPass {
         host.work.job { () -> ObservedHost? in
             var state = ObservedHost(listing: listing)
             state?.namespaces = (try? files.list(HostNames.namespaceFolder)) ?? []
-            state?.filtersStrictly = SmallFile.text("/proc/sys/net/ipv4/conf/all/rp_filter") == "1\n"
-            state?.forwards = SmallFile.text("/proc/sys/net/ipv4/ip_forward") == "1\n"
-            let closed = state?.routedLinks.filter {
-                SmallFile.text("/proc/sys/net/ipv4/conf/\($0)/forwarding") == "0\n"
-            }
+            state?.filtersStrictly = KernelSettings.number("ipv4/conf/all/rp_filter") == 1
+            state?.forwards = KernelSettings.forwards == true
+            let closed = state?.routedLinks.filter { KernelSettings.number("ipv4/conf/\($0)/forwarding") == 0 }
             state?.closedLinks = Set(closed ?? [])
             let namespace = prober.flatMap { NetworkLock.namespace(of: "\($0)") }
             if namespace != nil, namespace != NetworkLock.namespace(of: "self") { state?.prober = prober }
@@ -273,7 +271,7 @@ final class NetworkPass {
         var rest = steps
         while case .set(let path, let value)? = rest.first {
             // A host that only sends its own packets can do without, and one refusal stands for all.
-            if let why = Self.set("/proc/sys/net/\(path)", to: value), plan.forwards,
+            if let why = KernelSettings.set(path, to: value), plan.forwards,
                 !failures.contains(where: { $0.subject == Self.kernelSubject })
             {
                 failures.append((Self.kernelSubject, why))
@@ -295,13 +293,5 @@ final class NetworkPass {
             }
         case .set?, nil: done()
         }
-    }
-
-    /// - Returns: why the file takes no value. It is missing if its link has just gone, or has no IPv4.
-    private static func set(_ path: String, to value: String) -> String? {
-        let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
-        defer { if file >= 0 { close(file) } }
-        let isWritten = unsafe file >= 0 && Glibc.write(file, value, value.utf8.count) >= 0
-        return isWritten || [ENOENT, ENODEV].contains(errno) ? nil : "\(RunnerError.system("write \(path)", errno))"
     }
 }

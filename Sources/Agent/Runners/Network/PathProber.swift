@@ -18,8 +18,13 @@ final class PathProber {
     private var watch = PathWatch()
     /// The trials in a row that the prober has not answered.
     private var silences = 0
+    /// Since when no turn could be taken, in `seconds`.
+    private var untriedSince: UInt64?
     /// The first is under way.
     private var runs: [TrialRun] = []
+
+    /// Longer than it takes to replace a prober that hangs.
+    private static let patienceSeconds: UInt64 = 40
 
     /// - Parameters:
     ///   - folder: the one that is shared with `conclave-net`.
@@ -36,14 +41,22 @@ final class PathProber {
         guard let trial = watch.beginTurn(plan, state, at: seconds) else { return }
         let searches = watch.searchesCauses(at: seconds)
         queueRun(trial, plan, attempts: 1, searches: searches) { [self] in
-            if let trial = $0 { watch.finishTurn(trial, hasSearched: searches, at: seconds) }
+            guard let trial = $0 else { return missTurn() }
+            untriedSince = nil
+            watch.finishTurn(trial, hasSearched: searches, at: seconds)
             updateFaults()
         }
     }
 
     /// The host has no links of ours, or another fault says why they don't work.
     func forgetPaths() {
-        watch = PathWatch()
+        (watch, untriedSince) = (PathWatch(), nil)
+        updateFaults()
+    }
+
+    /// The prober has not started, or does not answer. Its peers take that for a broken path, so this node names the cause.
+    func missTurn() {
+        untriedSince = untriedSince ?? seconds
         updateFaults()
     }
 
@@ -61,7 +74,15 @@ final class PathProber {
     }
 
     private func updateFaults() {
-        if exchange(&faults, with: watch.faults(at: seconds)) != faults { changed() }
+        var found = watch.faults(at: seconds)
+        if let since = untriedSince, seconds >= since + Self.patienceSeconds {
+            found = [
+                Fault(
+                    .linkFailed, text: "its paths can't be tried, since conclave-net does not start or does not answer",
+                    advice: "look at the daemon's log, and run: conclaved diagnose")
+            ]
+        }
+        if exchange(&faults, with: found) != faults { changed() }
     }
 
     private func queueRun(

@@ -26,9 +26,12 @@ struct PathMatrix {
     init(_ members: [Member]) { self.members = members }
 
     /// Groups of nodes that are small enough to be checked together. Any two nodes meet in one of them.
+    ///
+    /// All nodes of a group set up their tunnels and probe at once, and virtual hosts may share a few processors. So groups
+    /// are small, unless that would make too many turns.
     static func turns(of nodes: [NodeID]) -> [[NodeID]] {
-        guard nodes.count > CheckPaths.mostPeers else { return [nodes] }
-        let size = CheckPaths.mostPeers / 2
+        let size = min(max(8, nodes.count / 8), CheckPaths.mostPeers / 2)
+        guard nodes.count > 2 * size else { return [nodes] }
         let halves = stride(from: 0, to: nodes.count, by: size).map { Array(nodes[$0...].prefix(size)) }
         return halves.indices.flatMap { first in halves[(first + 1)...].map { halves[first] + $0 } }
     }
