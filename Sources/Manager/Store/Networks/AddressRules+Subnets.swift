@@ -69,7 +69,8 @@ extension AddressRules {
         var routes: Set<Subnet> = []
         for (_, node) in store.nodes {
             routes.formUnion(node.description?.network?.routes.compactMap { Subnet($0.prefix { $0 != " " }) } ?? [])
-            routes.formUnion([node.address, node.status?.address ?? ""].compactMap { Subnet($0.prefix { $0 != ":" }) })
+            let addresses = [node.address, node.status?.address ?? ""].compactMap(IPv4Address.init(endpoint:))
+            routes.formUnion(addresses.map { Subnet($0, prefix: 32) })
         }
         // A route for a whole site is avoided too, as long as some pool lies outside all of them.
         for obstacles in [Array(routes), routes.filter { $0.prefix >= 16 }] {

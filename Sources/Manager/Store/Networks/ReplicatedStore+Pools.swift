@@ -63,7 +63,7 @@ extension ReplicatedStore {
 
 extension Subnet {
     /// - Parameter address: with or without a port.
-    fileprivate func has(_ address: String) -> Bool { IPv4Address(address.prefix { $0 != ":" }).map(contains) == true }
+    fileprivate func has(_ address: String) -> Bool { IPv4Address(endpoint: address).map(contains) == true }
 }
 
 extension Node {

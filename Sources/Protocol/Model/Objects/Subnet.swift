@@ -17,6 +17,9 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
         }
     }
 
+    /// Reads an address with or without a port.
+    package init?(endpoint: String) { self.init(endpoint.prefix { $0 != ":" }) }
+
     package var description: String {
         "\(rawValue >> 24).\(rawValue >> 16 & 255).\(rawValue >> 8 & 255).\(rawValue & 255)"
     }
