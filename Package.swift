@@ -63,6 +63,7 @@ let targets: [Target] = [
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
     module("Sources/Base/Schedules", "Text"),
+    module("Sources/Base/WebTokens", "Text"),
     module("Sources/Base/Logging", "Text"),
     module("Sources/Base/Compression", "Bytes", "CLZ4", "CZlib"),
     module("Sources/Base/CommandLine", "Text"),
@@ -89,7 +90,7 @@ let targets: [Target] = [
     module("Sources/Manager/ManagerState", "Model", "Store"),
     module("Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
-    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Wire"),
+    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
     module(
         "Sources/Manager/Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "ManagerState", "Model",
@@ -132,7 +133,9 @@ let targets: [Target] = [
         "ManagerState", "Managing", "Membership", "Model", "NodeAgent", "Platform", "Raft", "RaftLog", "Relaying",
         "Sealing", "Storage", "Store", "Transport", "Wire", "Worker"),
 
-    module("Sources/Clients/Client", "Bytes", "Link", "Linux", "Model", "Platform", "Wire", exclude: ["README.md"]),
+    module(
+        "Sources/Clients/Client", "Bytes", "Cryptography", "Identity", "Link", "Linux", "Model", "Platform", "Wire",
+        exclude: ["README.md"]),
     module("Sources/Clients/Compose", "CYAML", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
@@ -144,12 +147,15 @@ let targets: [Target] = [
 
     program(
         "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DockerJSON",
-        "HostChecks", "Linux", "Model", "Platform", "Provisioning", "Registries", "Runners", "Storage", "Store", "Text",
+        "HostChecks", "Identity", "Linux", "Model", "Platform", "Provisioning", "Registries", "Runners", "Storage",
+        "Store", "Text",
         "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
-    program("Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "DriverContract", "Text"),
+    program(
+        "Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "DriverContract", "Text",
+        "WebTokens"),
     program(
         "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",
         "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
@@ -224,7 +230,7 @@ let targets: [Target] = [
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport",
-        "Text", "VolumePlugin", "Wire", "Worker"),
+        "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),

@@ -10,7 +10,7 @@ import Wire
 
 extension TestManager: RequestView {
     package var zones: (any ZoneDatabase)? { nil }
-    package func absence(ofDriver name: String) -> String? { "none is installed" }
+    package func absence(ofDriver name: String) -> String? { drivers.contains(name) ? nil : "none is installed" }
     package var observations: Observations {
         var observations = Observations()
         observations.tasks = observed
@@ -41,6 +41,7 @@ final class RequestBench {
         case page
         case forward(over: ChannelID)
         case confirm, seal, propose, transferLeadership
+        case verifyToken, recordAccess
         case makeToken(Role)
         case removeMember(MemberID)
         case showToken(Role)
@@ -104,6 +105,8 @@ final class RequestBench {
             return note(.propose, number)
         case .removeMember(let number, let member): return note(.removeMember(member), number)
         case .transferLeadership: return .transferLeadership
+        case .verifyToken(let number, _, _, _): return note(.verifyToken, number)
+        case .recordAccess: return .recordAccess
         case .showToken(let handle, let stream):
             let role = manager.store.cluster?.tokens.first { $0.handle == handle }?.role
             return send(.showToken(role ?? .unspecified), on: stream)

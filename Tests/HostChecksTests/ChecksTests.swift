@@ -1,5 +1,6 @@
 import HostChecks
 import Testing
+import Text
 
 struct ChecksTests {
     private static let sound = """

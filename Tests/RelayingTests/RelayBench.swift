@@ -27,6 +27,7 @@ final class RelayBench {
     private(set) var finished: Set<StreamAddress> = []
     private(set) var discarded: [FramedMessage] = []
     private(set) var execs: [(exec: RecordExec, actor: Actor?)] = []
+    var records: [RecordAccess] = []
     private(set) var alarm: Moment?
     private var sent: [StreamAddress: [FramedMessage]] = [:]
     /// The bulk channel beside each control channel.
@@ -134,6 +135,7 @@ extension RelayBench {
             manager.held[stream] = nil
         case .finishStream(let stream): finished.insert(stream)
         case .discard(let message): discarded.append(message)
+        case .recordAccess(let record, _): records.append(record)
         case .recordExec(let exec, let actor): execs.append((exec, actor))
         case .awaitEndOfTurn: break
         case .wakeAt(let moment): alarm = min(alarm ?? moment, moment)

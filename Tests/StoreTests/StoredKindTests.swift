@@ -95,6 +95,8 @@ import Wire
         var store = hand.store
         store.putSilently(VolumeHome { ($0.volume, $0.service) = ("data", "db") })
         store.putSilently(DeployedChange { ($0.stack, $0.spec) = ("shop", hand.spec("db")) })
+        store.putSilently(User { ($0.id, $0.name) = (UserID(high: 1, low: 1), "ann") })
+        store.putSilently(StackAllowances { ($0.stack, $0.allowances) = ("shop", [Allowance(.root)]) })
         let records = try Self.records(of: store)
         #expect(Set(records.map(\.kind)) == Set(SavedKind.allCases))
         var loader = StoreLoader()

@@ -15,6 +15,8 @@ package final class TestManager: ManagerView {
     package var isLed = true
     package var members = Configuration(voters: [MemberID(1)])
     package var hasRoom = true
+    /// The drivers that are installed.
+    package var drivers: Set<String> = []
     package var fullManagers: [NodeID] = []
     package var caughtUp: Set<MemberID> = []
     package var links: [NodeID: ChannelID] = [:]

@@ -72,6 +72,7 @@ extension AgentDriver {
         if let launch = try? plan.launch(of: task, as: user, folders: folders) { return launch }
         var launch = TaskLaunch()
         launch.task = task.id
+        launch.service = task.serviceID
         launch.spec = task.spec ?? TaskSpec()
         launch.stateDirectory = plan.options.folder(of: task.id)
         launch.secretsDirectory = folders?.secrets

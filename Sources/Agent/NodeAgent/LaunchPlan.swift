@@ -38,6 +38,7 @@ struct LaunchPlan: Sendable {
         }
         var launch = TaskLaunch()
         launch.task = task.id
+        launch.service = task.serviceID
         launch.name = task.name
         launch.spec = task.spec ?? TaskSpec()
         if let image = task.image { launch.spec.container?.image = image }

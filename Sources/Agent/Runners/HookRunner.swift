@@ -123,7 +123,7 @@ package final class HookRunner: Hooks {
     /// The helper's last arguments.
     private func command(of name: String, _ program: String, isOfDriver: Bool) throws(RunnerError) -> [String] {
         let folder = "\(options.folder)/\(name)"
-        guard isOfDriver, isShipped(name) else {
+        guard isOfDriver, isShipped(name) || name == TokenContract.name && program == "verify" else {
             // Whoever can change a hook learns every value that it is given.
             try HostPath.checkProgram("\(folder)/\(program)")
             return ["--", "\(folder)/\(program)"]

@@ -29,7 +29,8 @@ public final class ClusterClient {
     /// Connects to a daemon; waits for up to 15 s for one that is restarting.
     ///
     /// - Parameters:
-    ///   - host: `unix:///path`, a path, or `ssh://[user@]host[:port]`. Several managers of one cluster, separated by
+    ///   - host: `unix:///path`, a path, `ssh://[user@]host[:port]`, or `context://NAME` for a context of `conclave
+    ///     login`; `context://` takes the one in `CONCLAVE_CREDENTIAL`. Several managers of one cluster, separated by
     ///     commas, are tried in turn.
     ///   - timeout: how long the daemon may try to answer each request; at most 10 minutes.
     /// - Throws: `Failure` with code `unavailable` when no daemon listens, `denied` when this user lacks permission, and
@@ -41,6 +42,12 @@ public final class ClusterClient {
         self.awaitsRestart = awaitsRestart
         hosts = ControlHost.list(host)
         (place, connection) = try Self.dial(hosts, from: 0, loop, until: awaitsRestart ? .now + timeout : .now)
+    }
+
+    /// Connects as the user of a context that is not saved.
+    package init(as context: UserContext, timeout: Duration) throws(Failure) {
+        (self.timeout, awaitsRestart, hosts) = (timeout, true, [.user(ContextSource(context))])
+        (place, connection) = try Self.dial(hosts, from: 0, loop, until: .now)
     }
 
     /// A client for a program that outlives the daemon, and starts without it: `reconnectIfLost` dials.
@@ -112,7 +119,7 @@ public final class ClusterClient {
             } catch {
                 let isLost = !connection.isOpen
                 if isLost, request.isChange, !request.actsOnDaemon { mayBeDone = true }
-                if !request.actsOnDaemon, .now < deadline, isLost || isLockedBriefly(error) {
+                if !request.actsOnDaemon, .now < deadline, isLost && error.code != .denied || isLockedBriefly(error) {
                     _ = loop.run(until: { false }, limit: Self.retryPause)
                     if (try? reconnect(until: awaitsRestart ? deadline : .now)) != nil { continue }
                 }

@@ -1,4 +1,5 @@
 import Bytes
+import Cryptography
 import Glibc
 import Link
 import Model
@@ -26,6 +27,7 @@ package final class ControlConnection {
     private var state = State.dialling
     private var multiplexer: Multiplexer
     private var receivers: [UInt32: Receiver] = [:]
+    private var welcomed: ((Welcome) -> Void)?
     /// Grows while the daemon is alive: answers to pings count too.
     package private(set) var receivedBytes = 0
 
@@ -42,6 +44,30 @@ package final class ControlConnection {
         }
         sendFrame(.welcome, stream: 0, Welcome().encoded())
         world.connect(address, timeout: Self.dialTimeout) { [self] in dialEnded($0, host) }
+    }
+
+    /// Dials a manager's port as the user of a context.
+    package init(_ world: some Sockets & Time, as source: ContextSource) {
+        time = world
+        multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: world.now)
+        multiplexer.sentFrameBytes = Limits.workerFrameBytes
+        do throws(Failure) {
+            let context = try source.readContext()
+            guard let secret = context.secret else { throw .keyUnknown }
+            ManagerSearch.findManager(
+                for: context, key: AgreementKey(secret: secret), preferring: source.lastAddress, world
+            ) { [self] in
+                switch $0 {
+                case .failure(let failure): closeConnection(failure)
+                case .success(let found):
+                    source.noteConnection(to: found.address)
+                    welcomed = { source.learn($0.managers, root: found.greeting.root, beside: context) }
+                    dialEnded(.success(found.connection), found.address)
+                }
+            }
+        } catch {
+            state = .closed(error)
+        }
     }
 
     /// Speaks over a connection that leads to a control socket in some other way.
@@ -79,7 +105,10 @@ package final class ControlConnection {
             closeConnection(
                 Failure(
                     .denied, "permission denied while trying to connect to the Conclave daemon at \(host)",
-                    try: "as root, or as a member of the socket's group"))
+                    why: "that socket is for root, who may do everything",
+                    try:
+                        "conclave login with an invitation, or sudo; the manual's page Users/Team/AddUser.md has the steps"
+                ))
         case .failure(let error): closeConnection(Self.dialFailure(host, why: error.detail))
         }
     }
@@ -185,6 +214,7 @@ extension ControlConnection {
     }
 
     private func deliverMessage(_ message: FramedMessage) {
+        if message.type == .welcome, let welcome = try? Welcome.decode(message.body) { welcomed.take()?(welcome) }
         if message.type == .goodbye {
             let reason = (try? Goodbye.decode(message.body))?.failure
             return closeConnection(reason ?? Failure(.unavailable, "the daemon ended the connection"))

@@ -9,6 +9,8 @@ package enum ControlHost: Equatable {
     case socket(String)
     /// `ssh://[user@]host[:port]`: the default control socket of another host, through `conclave dial-stdio` there.
     case ssh(String)
+    /// `context://NAME`: the managers' TCP port, as a user.
+    case user(ContextSource)
 
     /// How long after a daemon's stop a client waits for its restart.
     package static let restartLimit = Duration.seconds(15)
@@ -19,12 +21,28 @@ package enum ControlHost: Equatable {
     /// The places in a list with commas; at least one.
     static func list(_ text: String) -> [ControlHost] {
         text.split(separator: ",", omittingEmptySubsequences: false).map {
-            $0.hasPrefix("ssh://") ? .ssh(String($0)) : .socket(String($0))
+            $0.hasPrefix("ssh://") ? .ssh(String($0)) : ControlHost(String($0))
+        }
+    }
+
+    /// A control socket, or a context.
+    package init(_ text: String) {
+        let scheme = ContextSource.scheme
+        self = text.hasPrefix(scheme) ? .user(ContextSource(name: String(text.dropFirst(scheme.count)))) : .socket(text)
+    }
+
+    /// Dials without waiting, which ssh can't.
+    package func beginDial(_ loop: Loop) -> ControlConnection {
+        switch self {
+        case .socket(let text), .ssh(let text): ControlConnection(loop, dialling: text)
+        case .user(let source): ControlConnection(loop, as: source)
         }
     }
 
     /// Whether a daemon here began to stop less than `limit` ago.
     package func hasStopped(within limit: Duration) -> Bool {
+        // Nobody sees a manager stop from afar, so one that has answered before is taken to be restarting.
+        if case .user(let source) = self { return source.lastAddress != nil }
         guard case .socket(let text) = self, case .unix(let path)? = SocketAddress(text) else { return false }
         return StopMark.age(of: path).map { $0 < limit } ?? false
     }
@@ -33,6 +51,11 @@ package enum ControlHost: Equatable {
     func dial(_ loop: Loop) throws(Failure) -> ControlConnection {
         switch self {
         case .socket(let text): return try ControlConnection(loop, socket: text)
+        case .user:
+            let connection = beginDial(loop)
+            _ = loop.run(until: { !connection.isDialling }, limit: ManagerSearch.limit + .seconds(1))
+            if let failure = connection.failure { throw failure }
+            return connection
         case .ssh(let url):
             let (connection, ssh) = try Self.startSSH(url, loop)
             // ssh accepts bytes long before it knows whether a daemon is there; the daemon greets first.

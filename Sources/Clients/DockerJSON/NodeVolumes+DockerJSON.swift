@@ -3,18 +3,20 @@ import Text
 import Wire
 
 extension NodeVolumes {
-    /// The named volumes in an engine's list. Those of stacks come first, in case not all fit.
+    /// The named volumes in an engine's list. In case not all fit, those with a driver or options come first, since
+    /// no stack may use one unless it is allowed to; then those of stacks.
     package init(dockerJSON list: JSON) {
-        let named = (list["Volumes"]?.array ?? []).compactMap { row -> (mount: Mount, isOfStack: Bool)? in
+        let named = (list["Volumes"]?.array ?? []).compactMap { row -> (mount: Mount, rank: Int)? in
             guard let name = row["Name"]?.string, !name.isEmpty, name.utf8.count <= StoreLimits.componentBytes,
-                !Self.isAnonymous(name), row["Driver"]?.string != GrantedFolder.driver
+                !Self.isAnonymous(name)
             else { return nil }
             var mount = Mount { ($0.type, $0.source, $0.volumeDriver) = (.volume, name, row["Driver"]?.string ?? "") }
             for key in ["type", "device", "o"] { mount.volumeOptions[key] = row["Options"]?[key]?.string }
-            return (mount, row["Labels"]?[StackLabel.dockerNamespace] != nil)
+            let isOfStack = row["Labels"]?[StackLabel.dockerNamespace] != nil
+            return (mount, mount.storage != .localVolume ? 0 : isOfStack ? 1 : 2)
         }
         self.init(
-            named.sorted { ($0.isOfStack ? 0 : 1, $0.mount.source) < ($1.isOfStack ? 0 : 1, $1.mount.source) }.map(
+            named.sorted { ($0.rank, $0.mount.source) < ($1.rank, $1.mount.source) }.map(
                 \.mount))
     }
 

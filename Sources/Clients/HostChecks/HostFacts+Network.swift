@@ -1,3 +1,5 @@
+import Text
+
 /// The scripts that find out whether a host can have networks, and whether UDP gets from one host to another.
 extension HostFacts {
     /// Four bytes that begin a test datagram, and no message of WireGuard.

@@ -1,3 +1,5 @@
+import Text
+
 /// What a host says about itself: lines `name=value`, printed by a shell script.
 ///
 /// A script, since a host is checked before Conclave is installed on it. It needs only what every Debian has.
@@ -95,12 +97,5 @@ package struct HostFacts: Equatable, Sendable {
     /// Every Debian has Perl, with its sockets.
     static func perlCommand(_ program: String, _ arguments: [String]) -> String {
         (["LC_ALL=C perl -MIO::Socket::IP -e"] + ([program] + arguments).map(\.shellQuoted)).joined(separator: " ")
-    }
-}
-
-extension String {
-    /// The text as one word of a POSIX shell.
-    package var shellQuoted: String {
-        "'" + split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
     }
 }

@@ -13,11 +13,14 @@ import Wire
 
 extension Daemon {
     /// These sockets' users are not administrators, and must not use up the daemon's descriptors or memory.
-    private static let maxClients: [ClientSocket: Int] = [.monitor: 16, .plugin: 256, .discovery: 512]
+    private static let maxClients: [ClientSocket: Int] = [.monitor: 16, .plugin: 256, .discovery: 512, .task: 512]
 
-    func acceptClient(_ connection: any Connection, on socket: ClientSocket) {
+    /// - Returns: `nil` if the socket has too many clients.
+    @discardableResult
+    func acceptClient(_ connection: any Connection, on socket: ClientSocket) -> Peer? {
         guard clientCounts[socket, default: 0] < Self.maxClients[socket, default: .max] else {
-            return connection.abort()
+            connection.abort()
+            return nil
         }
         let parameters = LinkParameters {
             $0.version = 1
@@ -41,6 +44,7 @@ extension Daemon {
             restoring?.senderClosed(peer)
             currentManager?.channelEndClosed(peer)
         }
+        return peer
     }
 
     var notManager: Failure {

@@ -32,6 +32,7 @@ package final class Daemon {
     /// The control socket, and those of discovery, the monitor and the volume plugin if there are any.
     private var sockets: [any Listener] = []
     var tcpListener: (any Listener)?
+    var taskSockets: [TaskID: any Listener] = [:]
     var clients: [UInt64: Peer] = [:]
     var clientCounts: [ClientSocket: Int] = [:]
     var joining: Joining?
@@ -136,7 +137,7 @@ package final class Daemon {
     }
 
     private func stopAtOnce(_ endsTasks: Bool, _ done: @escaping () -> Void) {
-        for socket in sockets { socket.close() }
+        for socket in sockets + taskSockets.values { socket.close() }
         tcpListener?.close()
         for number in clients.keys.sorted() { clients[number]?.closeChannel() }
         if case .locked(let locked) = phase { locked.stopAsking() }

@@ -294,6 +294,15 @@ extension LocalNode: LinksEvents {
         manager?.joinerArrived(enrol, token: token, peer: peer)
     }
 
+    var hasUsers: Bool { manager?.store.hasUsers == true && !holder.identity.removed }
+
+    func userArrived(_ peer: Peer) {
+        guard let manager else { return peer.closeChannel() }
+        manager.visits.beginVisit(of: peer) { [weak manager] in FrameRouter(manager: manager).routeFrame($0, from: $1) }
+    }
+
+    func userLeft(_ peer: Peer) { manager?.channelEndClosed(peer) }
+
     private var router: FrameRouter { FrameRouter(manager: manager, agent: agentOfSession, node: self) }
 
     /// The agent, if a frame for it comes from the manager of its session. An opening chooses the bulk connection in use.

@@ -4,6 +4,7 @@ import Model
 /// All that a runner needs to run one task; never a value.
 package struct TaskLaunch: Equatable, Sendable {
     package var task = TaskID.none
+    package var service = ServiceID.none
     /// `web.1`, for names that people see.
     package var name = ""
     /// The spec as the user wrote it; the fields below are already resolved for this node.

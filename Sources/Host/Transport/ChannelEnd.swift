@@ -38,6 +38,8 @@ package class ChannelEnd {
     package var socket = ClientSocket.control
     /// The account of the host's gateway, which may name its callers.
     package var gatewayUser: UInt32?
+    /// Who asks over a user's connection or a task's socket.
+    package var visitor: Origin?
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
     /// This end's key in that handshake. The channel keeps both when its nodes renew their certificates.
@@ -69,6 +71,8 @@ package class ChannelEnd {
 /// The sockets on which a daemon serves the clients of its host.
 package enum ClientSocket: Sendable {
     case control, monitor, plugin, discovery
+    /// That of one task which acts as a user.
+    case task
 }
 
 extension ChannelEnd {
@@ -78,12 +82,14 @@ extension ChannelEnd {
     /// Who asks over this channel.
     package var origin: Origin {
         guard node == .none else { return role == .manager ? .manager(node) : .worker(node) }
+        if let visitor { return visitor }
         guard let user = credentials else { return .unidentified }
         return switch socket {
         case .control: .client(uid: user.uid, gid: user.gid)
         case .monitor: .monitor(uid: user.uid, gid: user.gid)
         case .plugin: .plugin(uid: user.uid, gid: user.gid)
         case .discovery: .discovery
+        case .task: .unidentified
         }
     }
 

@@ -42,6 +42,7 @@ extension Links {
             let ticketKey = linkKey.lend { LinkTicket(handle: hello.handle, linkKey: $0).key }
             key = hello.purpose == .node ? ticketKey : SealedKeyring.deriveReadmissionProof(from: ticketKey)
         case .locate: return nil
+        case .user: key = UserLink.sharedKey(of: identity.clusterID)
         case .join:
             guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
@@ -56,8 +57,11 @@ extension Links {
             $0.certificate = identity.certificate
             $0.issuer = identity.issuer
             $0.rootKey = identity.rootKey
-            // A joiner's token may name a root under which this manager has no certificate yet.
-            $0.roots = hello.purpose == .join && !events.tableRoots.isEmpty ? events.tableRoots : identity.roots
+            $0.isLeaderless = hello.purpose == .user && events.heardLeader == nil
+            // A token or a context may name a root under which this manager has no certificate yet.
+            $0.roots =
+                [.join, .user].contains(hello.purpose) && !events.tableRoots.isEmpty
+                ? events.tableRoots : identity.roots
         }
         return (key, payload)
     }
@@ -87,6 +91,8 @@ extension Links {
             return peer.enrol = try PeerAuthorizer.authorizeJoiner(payload, key: key, at: environment.time.wallClock)
         // The pre-shared key has proved all that a locked manager can prove.
         case .unlock, .readmit: return
+        // The store says whose key it is.
+        case .user: return
         case .locate: throw .refused
         case .node: break
         }

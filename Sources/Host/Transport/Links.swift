@@ -26,6 +26,16 @@ package protocol LinksEvents: AnyObject, NodeTable {
     func frameReceived(_ message: FramedMessage, from peer: Peer)
     /// A joiner has connected with a token; it gets one answer.
     func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer)
+    /// Whether users may connect.
+    var hasUsers: Bool { get }
+    func userArrived(_ peer: Peer)
+    func userLeft(_ peer: Peer)
+}
+
+extension LinksEvents {
+    package var hasUsers: Bool { false }
+    package func userArrived(_ peer: Peer) {}
+    package func userLeft(_ peer: Peer) {}
 }
 
 /// The links of one node: dials peers, admits them, and keeps the current channel to each node.
@@ -48,7 +58,8 @@ package final class Links: LinkAuthority {
     /// Connections that this end dialled and that are not open yet.
     private var opening: [UInt64: Peer] = [:]
     /// Accepted connections whose peers have not authenticated yet.
-    private var strangers: [UInt64: Peer] = [:]
+    var strangers: [UInt64: Peer] = [:]
+    var callers = Callers()
     /// Connections that wait, unread, until this node has time for their handshakes; oldest first.
     private var backlog: ArraySlice<any Connection> = []
     private var backlogTimer: (any Timer)?
@@ -103,6 +114,7 @@ package final class Links: LinkAuthority {
         for node in peers.keys.sorted() { peers[node]?.closeChannel() }
         for number in opening.keys.sorted() { opening[number]?.closeChannel() }
         for number in strangers.keys.sorted() { strangers[number]?.closeChannel() }
+        for number in callers.all.keys.sorted() { callers.all[number]?.closeChannel() }
         while let connection = backlog.popFirst() { connection.abort() }
     }
 
@@ -270,6 +282,7 @@ package final class Links: LinkAuthority {
     }
 
     package func weighChannel(_ peer: Peer) {
+        guard !peer.isGuest else { return }
         heldBytes += peer.heldBytes - peer.weight
         peer.weight = peer.heldBytes
         guard heldBytes > maxHeldBytes else { return }

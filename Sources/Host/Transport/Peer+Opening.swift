@@ -63,7 +63,9 @@ extension Peer {
             switch question {
             case .key(let hello):
                 self.hello = hello
-                guard let (key, payload) = authority.answerHello(hello) else { throw .refused }
+                guard authority.admitsHello(of: self), let (key, payload) = authority.answerHello(hello) else {
+                    throw .refused
+                }
                 let generator = environment.makeGenerator()
                 computeHandshakeStep { (handshake: inout LinkHandshake) throws(LinkError) in
                     var generator = generator
@@ -98,11 +100,15 @@ extension Peer {
         handshake = nil
         records = established.records
         isOpen = true
+        // A user has one connection for everything, and is trusted with the manager's time no more than a worker.
+        let isUser = hello?.purpose == .user
         multiplexer = Multiplexer(
-            isDialler ? .dialler : .acceptor, lane: isBulk ? .bulk : .control,
-            frameBytes: role == .worker ? Limits.workerFrameBytes : Limits.frameBytes, at: environment.time.now)
+            isDialler ? .dialler : .acceptor, lane: isUser ? nil : isBulk ? .bulk : .control,
+            frameBytes: role == .worker || isUser ? Limits.workerFrameBytes : Limits.frameBytes,
+            at: environment.time.now)
         if role == .manager { multiplexer.maxRequests = Multiplexer.requestsOfManager }
-        if role == .worker { connection.moveToBackground() }
+        if role == .worker || isUser { connection.moveToBackground() }
+        if isUser { multiplexer.silenceLimit = UserLink.silenceLimit }
         if authority?.isWorker == true { multiplexer.sentFrameBytes = Limits.workerFrameBytes }
         scheduleKeepalive()
         onOpen?()

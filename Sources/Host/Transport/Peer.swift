@@ -14,6 +14,8 @@ package protocol LinkAuthority: AnyObject {
     var isWorker: Bool { get }
     /// The roots against which a dialler's chain is checked; `nil`: this end accepts no diallers.
     var anchor: Anchor? { get }
+    /// Whether a connection may go on after its hello.
+    func admitsHello(of peer: Peer) -> Bool
     /// The pre-shared key that a hello names, and this end's handshake payload; `nil`: refused.
     func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
     /// Checks the identity of the dialled peer, and returns this end's handshake payload.
@@ -31,6 +33,7 @@ package protocol LinkAuthority: AnyObject {
 
 extension LinkAuthority {
     package var anchor: Anchor? { nil }
+    package func admitsHello(of peer: Peer) -> Bool { true }
 }
 
 /// A channel over a connection: drives the handshake, records and frames.
@@ -49,6 +52,8 @@ package final class Peer: ChannelEnd, ConnectionEvents {
         didSet { if isComputing { connection.pause() } else { connection.resume() } }
     }
     var inbox: [Bytes] = []
+    /// How many more bytes the peer may send; `nil`: any number.
+    private var inputAllowance: Int?
     private var isFlushing = false
     /// The queued bytes that may wait for another frame, and the timer that ends their wait.
     private var unhurried: (bytes: Int, timer: any Timer)?
@@ -184,6 +189,11 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     package override var address: String { "\(connection.peer)" }
     package override var host: String { connection.peer.host ?? address }
     var heldBytes: Int { isClosed ? 0 : multiplexer.heldBytes }
+    package var openRequests: Int { multiplexer.openRequests }
+    package func pauseReading() { connection.pause() }
+    package func resumeReading() { if !isClosed { connection.resume() } }
+    /// Bounds what a user with an unknown key may still send.
+    package func limitInput(to bytes: Int) { inputAllowance = bytes }
     package override var isFull: Bool { multiplexer.isFull }
     package override var queuedBytes: Int { multiplexer.queuedBytes }
     package override var isBulk: Bool { hello?.wantsBulk == true }
@@ -244,6 +254,8 @@ extension Peer {
             inbox.append(bytes)
             return feedHandshake()
         }
+        inputAllowance? -= bytes.count
+        guard inputAllowance ?? 0 >= 0 else { return closeChannel(.keyUnknown) }
         do throws(LinkError) {
             var plain = bytes
             if let opened = try records?.open(bytes) { plain = opened }

@@ -3,7 +3,7 @@ import Store
 
 extension ClusterEvent {
     /// The event that reports a change to watchers.
-    package init(_ change: Change) {
+    package init(_ change: Change, in store: ReplicatedStore) {
         self.init()
         index = change.index
         time = change.time
@@ -14,6 +14,13 @@ extension ClusterEvent {
         actor = change.actor
         state = change.state
         claims = change.claims
+        switch change.object {
+        case .task: stack = store.stack(of: change.service)
+        case .rollout(let id):
+            // Its name is that of its first step.
+            stack = store.rollouts[id]?.steps.first.flatMap { store.versioned($0.source) }?.stack ?? ""
+        default: stack = change.stack
+        }
         let workload = Workload(storedName: change.name)
         guard [.service, .task].contains(change.object.kind), workload.kind == .grant else { return }
         type = change.object.kind == .service ? "grant" : "folder"

@@ -9,7 +9,8 @@ import Wire
 /// of the store's recent changes, and is told when the store has forgotten some.
 package struct EventWatchers {
     package enum Event {
-        case watching(WatchEvents, on: StreamAddress)
+        /// - Parameter by: `nil`: no user asks.
+        case watching(WatchEvents, on: StreamAddress, by: Actor? = nil)
         /// Entries were applied, or a snapshot was installed.
         case storeChanged
         case wake
@@ -23,6 +24,7 @@ package struct EventWatchers {
 
     private struct Watcher {
         let stream: StreamAddress
+        let user: Actor?
         /// The last entry that was sent.
         var after: Index
         /// Whether events before the next reply were lost.
@@ -33,6 +35,7 @@ package struct EventWatchers {
         var isOver = false
     }
 
+    /// Of administrators at the sockets, and as many again of users.
     static let maxWatchers = 256
     /// Events that are sent together, plus the rest of the last one's entry.
     private static let batchEvents = 128
@@ -50,21 +53,21 @@ package struct EventWatchers {
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event, _ view: some ManagerView) -> [Effect] {
         switch event {
-        case .watching(let watch, let stream): addWatcher(watch, on: stream, view)
+        case .watching(let watch, let stream, let user): addWatcher(watch, on: stream, for: user, view)
         case .storeChanged: watchers.isEmpty ? [] : [.wakeAt(view.now)]
         case .wake: advanceWatchers(view)
         }
     }
 
-    private mutating func addWatcher(_ watch: WatchEvents, on stream: StreamAddress, _ view: some ManagerView)
-        -> [Effect]
-    {
+    private mutating func addWatcher(
+        _ watch: WatchEvents, on stream: StreamAddress, for user: Actor?, _ view: some ManagerView
+    ) -> [Effect] {
         dropClosedWatchers(view)
-        guard watchers.count < Self.maxWatchers else {
+        guard watchers.count(where: { ($0.user == nil) == (user == nil) }) < Self.maxWatchers else {
             let failure = Failure(.unavailable, "too many clients are watching this manager's events")
             return [.reply(Reply(failure: failure), to: stream, isLast: true)]
         }
-        var watcher = Watcher(stream: stream, after: view.store.index, until: watch.until)
+        var watcher = Watcher(stream: stream, user: user, after: view.store.index, until: watch.until)
         if watch.since > .zero {
             let past = view.store.changes(since: watch.since)
             watcher.missed = !past.isWhole
@@ -83,7 +86,15 @@ package struct EventWatchers {
         dropClosedWatchers(view)
         for place in watchers.indices {
             var watcher = watchers[place]
-            if hasRoom(watcher) { effects += Self.catchUp(&watcher, with: store) }
+            do throws(Failure) {
+                let rights = try Rights.of(watcher.user, in: store, at: view.wallClock)
+                try rights?.requireAnyPermit()
+                if hasRoom(watcher) { effects += Self.catchUp(&watcher, with: store, rights) }
+            } catch {
+                effects.append(.reply(Reply(failure: error), to: watcher.stream, isLast: true))
+                watchers[place].isOver = true
+                continue
+            }
             if watcher.until > .zero, view.wallClock >= watcher.until, watcher.after >= store.index {
                 watcher.isOver = true
             }
@@ -104,7 +115,7 @@ package struct EventWatchers {
         watchers.removeAll { view.backlog(of: $0.stream.channel) == nil }
     }
 
-    private static func catchUp(_ watcher: inout Watcher, with store: ReplicatedStore) -> [Effect] {
+    private static func catchUp(_ watcher: inout Watcher, with store: ReplicatedStore, _ rights: Rights?) -> [Effect] {
         guard var changes = store.changes(after: watcher.after)?[...] else {
             watcher.missed = true
             watcher.after = store.index
@@ -117,16 +128,22 @@ package struct EventWatchers {
             while end < changes.endIndex, changes[end].index == changes[end - 1].index { end += 1 }
             watcher.after = changes[end - 1].index
             watcher.isOver = until > .zero && changes[end - 1].time > until
-            effects += replies(with: changes[..<end].filter { until == .zero || $0.time <= until }, to: &watcher)
+            let events = changes[..<end].filter { until == .zero || $0.time <= until }.map {
+                ClusterEvent($0, in: store)
+            }
+            let shown = rights.map { events.compactMap($0.cut) } ?? events
+            if rights == nil || !shown.isEmpty { effects += replies(with: shown, to: &watcher) }
             changes = changes[end...]
         }
         if changes.isEmpty { watcher.after = store.index }
         return effects
     }
 
-    /// At least one reply, and as many as the changes need.
-    private static func replies(with changes: [Change], to watcher: inout Watcher, isLast: Bool = false) -> [Effect] {
-        var events = changes.map { ClusterEvent($0) }
+    /// At least one reply, and as many as the events need.
+    private static func replies(with events: [ClusterEvent], to watcher: inout Watcher, isLast: Bool = false)
+        -> [Effect]
+    {
+        var events = events
         var effects: [Effect] = []
         repeat {
             let list = EventList {

@@ -12,6 +12,7 @@ struct OpenRequest {
         /// Its value is being sealed for this plan.
         case sealing(Command, SecretID)
         case makingToken
+        case verifyingToken
         /// A manager's vote is being removed; then the command is proposed, or without one the request is served again.
         case removingMember(then: Command?)
         case proposed

@@ -21,9 +21,13 @@ extension RequestPlanner {
         case .listGrants(let list): reply.result = .services(try listGrants(list, &page, observed))
         case .listNetworks(let list): reply.result = .networks(try listNetworks(list, &page))
         case .listVolumes(let list): reply.result = .volumes(try listVolumes(list, &page))
+        case .listUsers(let list): reply.result = .users(try listUsers(list, &page))
+        case .listStacks(let list): reply.result = .stacks(try listStacks(list, &page))
+        case .listReaders(let list): reply.result = .readers(try listReaders(list, at: observed.time))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         default: throw Failure(.unimplemented, "this manager does not support that request")
         }
+        if let rights { reply.result = rights.cut(reply.result) }
         reply.index = store.index
         reply.nextPage = page.next
         return Reply(pages: [reply], of: request.operation)
@@ -77,9 +81,10 @@ extension RequestPlanner {
         let exposed = store.exposedSecrets(to: nodes)
         var answer = SecretList()
         answer.secrets = try page.rows(of: store.secrets, named: list.references, find: store.findSecret) { secret in
-            (nodes.isEmpty || exposed(secret.id))
+            rights?.sees(secret) != false && (nodes.isEmpty || exposed(secret.id))
                 && filters.matchObject(
-                    id: secret.id.description, name: secret.name, labels: secret.spec?.labels)
+                    id: secret.id.description, name: secret.name,
+                    labels: rights?.labels(of: secret, secret.spec?.labels) ?? secret.spec?.labels)
         } row: { secret in
             var shown = ShownSecret()
             var bare = secret
@@ -117,8 +122,10 @@ extension RequestPlanner {
         let filters = try Filters(list.filters, known: ["id", "label", "name"])
         var answer = ConfigList()
         answer.configs = try page.rows(of: store.configs, named: list.references, find: findConfigVersion) { config in
-            filters.matchObject(
-                id: config.id.description, name: config.name, labels: config.spec?.labels)
+            rights?.sees(config) != false
+                && filters.matchObject(
+                    id: config.id.description, name: config.name,
+                    labels: rights?.labels(of: config, config.spec?.labels) ?? config.spec?.labels)
         } row: { config in
             var bare = config
             for place in bare.versions.indices { bare.versions[place].data = Bytes() }
@@ -149,8 +156,10 @@ extension RequestPlanner {
         answer.rollouts = try page.rows(of: store.rollouts, named: list.references, find: store.findRollout) {
             rollout in
             rollout.steps.contains { step in
-                filters.matchObject(id: rollout.id.description, name: step.name, labels: nil) { _ in rollout.state.word
-                }
+                rights?.sees(step.source) != false
+                    && filters.matchObject(id: rollout.id.description, name: step.name, labels: nil) { _ in
+                        rollout.state.word
+                    }
             }
         } row: { rollout in
             var shown = ShownRollout {
@@ -210,9 +219,10 @@ extension RequestPlanner {
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findService) {
             service in
-            service.kind != .grant
+            service.kind != .grant && rights?.has(.view, on: service.stack) != false
                 && filters.matchObject(
-                    id: service.id.description, name: service.name, labels: service.spec?.labels
+                    id: service.id.description, name: service.name,
+                    labels: rights?.labels(of: service) ?? service.spec?.labels
                 ) { $0 == "mode" ? service.spec?.modeName : nil }
         } row: { service in
             var shown = ShownService()
@@ -246,7 +256,7 @@ extension RequestPlanner {
 
     private func listTasks(_ list: ListTasks, _ page: inout Page, _ observed: Observations) throws(Failure) -> TaskList
     {
-        let selection = try TaskSelection(list, store)
+        let selection = try TaskSelection(list, store, for: rights)
         var answer = TaskList()
         answer.tasks = page.rows(of: selection, in: store) { task in
             ShownTask {

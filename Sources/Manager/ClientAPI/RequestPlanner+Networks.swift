@@ -8,13 +8,15 @@ extension RequestPlanner {
             list.filters, known: ["driver", "id", "label", "name", "scope"],
             choices: ["scope": ["swarm", "global", "local"]])
         func accept(_ network: Network) -> Bool {
-            filters.matchObject(id: network.id.description, name: network.name, labels: network.spec?.labels) { key in
-                switch key {
-                case "driver": network.isLocal ? "bridge" : "overlay"
-                case "scope": network.isLocal ? "local" : "swarm"
-                default: nil
+            rights?.sees(network) != false
+                && filters.matchObject(id: network.id.description, name: network.name, labels: network.spec?.labels) {
+                    key in
+                    switch key {
+                    case "driver": network.isLocal ? "bridge" : "overlay"
+                    case "scope": network.isLocal ? "local" : "swarm"
+                    default: nil
+                    }
                 }
-            }
         }
         func row(_ network: Network) -> ShownNetwork {
             var shown = ShownNetwork { $0.network = network }

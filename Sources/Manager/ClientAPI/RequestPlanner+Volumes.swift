@@ -6,10 +6,12 @@ extension RequestPlanner {
     func listVolumes(_ list: ListObjects, _ page: inout Page) throws(Failure) -> VolumeList {
         let filters = try Filters(list.filters, known: ["name"])
         var all = OrderedMap<PageID, ShownVolume>()
-        for volume in store.shownVolumes { all[ReplicatedStore.pageID(ofVolume: volume.name)] = volume }
+        for volume in store.shownVolumes where rights?.sees(volume: volume.name) != false {
+            all[ReplicatedStore.pageID(ofName: volume.name)] = volume
+        }
         var answer = VolumeList()
         answer.volumes = try page.rows(of: all, named: list.references) { name throws(Failure) in
-            guard let volume = all[ReplicatedStore.pageID(ofVolume: name)] else {
+            guard let volume = all[ReplicatedStore.pageID(ofName: name)] else {
                 throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls")
             }
             return volume

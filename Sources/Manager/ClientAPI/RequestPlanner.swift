@@ -31,9 +31,12 @@ package struct RequestPlanner {
 
     let store: ReplicatedStore
     let zones: (any ZoneDatabase)?
+    /// Those of the user for whom lists are made; `nil`: an administrator gets them whole.
+    let rights: Rights?
 
     /// - Parameter zones: for the next runs in a list of services; `nil`: only UTC.
-    package init(_ store: ReplicatedStore, zones: (any ZoneDatabase)? = nil) {
+    package init(_ store: ReplicatedStore, zones: (any ZoneDatabase)? = nil, for rights: Rights? = nil) {
+        self.rights = rights
         self.store = store
         self.zones = zones
     }
@@ -138,6 +141,10 @@ extension RequestPlanner {
             return Planned(
                 command: .undoDeploy(UndoDeploy { ($0.stack, $0.rollout) = (rollback.stack, rollback.rollout) }))
         case .changeVolume(let change): return try plan(change)
+        case .changeUser(var change):
+            change.id = change.creates ? UserID(random: &generator) : .none
+            return Planned(command: .changeUser(change))
+        case .changeAllowances(let change): return Planned(command: .changeAllowances(change))
         case .changeNode(let change): return try plan(change)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
         case .changeCluster(let change):
@@ -151,7 +158,8 @@ extension RequestPlanner {
         case .listGrants,
             .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, .claimFolder, .listRollouts, .listNetworks, .listVolumes, .readAudit, nil:
+            .unlockNode, .claimFolder, .listRollouts, .listNetworks, .listVolumes, .readAudit, .listUsers, .listStacks,
+            .listReaders, .logIn, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }
@@ -247,14 +255,15 @@ extension RequestPlanner {
         command.expected = replace.expected
         if replace.rollback {
             command.rollback = true
-        } else if let replicas = replace.replicas {
+        } else if replace.replicas != nil || replace.restart {
             var spec = service.spec ?? ServiceSpec()
-            guard spec.global == nil else {
-                throw Failure(.invalid, "scale can only be used with replicated mode")
+            if let replicas = replace.replicas {
+                guard spec.global == nil else { throw Failure(.invalid, "scale can only be used with replicated mode") }
+                var mode = spec.replicated ?? ReplicatedMode()
+                mode.replicas = replicas
+                spec.replicated = mode
             }
-            var mode = spec.replicated ?? ReplicatedMode()
-            mode.replicas = replicas
-            spec.replicated = mode
+            if replace.restart { spec.task?.forceUpdate &+= 1 }
             command.spec = spec
             if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
         } else {

@@ -10,18 +10,22 @@ extension RequestTracker {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
         switch asked.request.operation {
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
-        case .previewChange: planCommand(asked, view)
+        case .previewChange: leadChange(asked, view)
         case _ where !asked.request.isChange && asked.request.route == .leader: confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
         }
     }
 
     private mutating func leadChange(_ asked: OpenRequest, _ view: some RequestView) {
+        var (asked, rights) = (asked, Rights?.none)
+        do throws(Failure) { rights = try admitUser(of: &asked, view) } catch {
+            return confirmLeader(for: asked, then: .refuse(error))
+        }
+        if case .previewChange? = asked.request.operation { return planCommand(asked, by: rights, view) }
         // This comes first: a request that was executed before would now be refused because of its own change (S5).
         if answerFromMemory(asked, view) { return }
         guard !proposedIDs.contains(asked.request.id) else {
             // The first attempt is in the log and not yet applied, so no answer would be true yet.
-            var asked = asked
             asked.attempts += 1
             return keepWaiting(asked)
         }
@@ -34,16 +38,20 @@ extension RequestTracker {
             effects.append(.makeToken(asked.number, get.role))
         case .leaveCluster: demoteAsker(asked, view)
         case .deleteNode(let delete) where delete.force: forceRemoval(of: delete.reference, asked, view)
-        default: planCommand(asked, view)
+        case .logIn(let login): logIn(login, asked, view)
+        default: planCommand(asked, by: rights, view)
         }
     }
 
-    private mutating func planCommand(_ asked: OpenRequest, _ view: some RequestView) {
+    private mutating func planCommand(_ asked: OpenRequest, by rights: Rights? = nil, _ view: some RequestView) {
         do throws(Failure) {
             var plan = try RequestPlanner(view.store).plan(asked.request, generator: &generator)
             plan.command = try LabelAdmission(view.store).admitCommand(plan.command)
             plan.command = try JobAdmission(view.store, zones: view.zones, at: view.wallClock).admitCommand(
                 plan.command)
+            if let rights, try !isPermitted(plan, of: asked, by: rights) {
+                return appendCommand(plan.command, for: asked, view)
+            }
             plan.command = try RotationAdmission(view.store, zones: view.zones, at: view.wallClock)
                 .admitCommand(plan.command, absence: view.absence)
             if case .updateNode(let update) = plan.command, update.role == .worker,
@@ -104,7 +112,7 @@ extension RequestTracker {
         }
     }
 
-    private mutating func proposeCommand(
+    mutating func proposeCommand(
         _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
     ) {
         do throws(Failure) {
@@ -118,6 +126,12 @@ extension RequestTracker {
             let proposal = Proposal(command, for: asked.request, at: view.wallClock)
             return confirmLeader(for: asked, then: .preview(proposal, sealed: sealed))
         }
+        appendCommand(command, sealed: sealed, for: asked, view)
+    }
+
+    private mutating func appendCommand(
+        _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
+    ) {
         var asked = asked
         asked.attempts += 1
         if asked.request.id != .none { proposedIDs.insert(asked.request.id) }
@@ -132,11 +146,7 @@ extension RequestTracker {
         guard asked.isProposed else { return }
         switch result {
         case .success(let applied):
-            var warning = Caveats(view.store).text(of: applied.changes)
-            if case .rollBackStack(let rollback)? = asked.request.operation {
-                warning += "\n" + Caveats(view.store).text(afterRollbackOf: rollback.stack)
-            }
-            answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
+            answerWithOutcome(asked, applied.outcome, after: applied.changes, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
         case .failure(let failure) where failure.code == .unavailable: failRequest(asked, failure.namingFullDisks(view))
         case .failure(let failure): failRequest(asked, failure)
@@ -152,7 +162,8 @@ extension RequestTracker {
     }
 
     private mutating func answerWithOutcome(
-        _ asked: OpenRequest, _ outcome: Outcome, warning: String = "", at index: Index, _ view: some RequestView
+        _ asked: OpenRequest, _ outcome: Outcome, after changes: [Change]? = nil, at index: Index,
+        _ view: some RequestView
     ) {
         // Outcomes are remembered, so none holds a token: the token is read from the store.
         if case .getJoinToken(let get)? = asked.request.operation, outcome.failure == nil {
@@ -162,16 +173,40 @@ extension RequestTracker {
             let handle = unsafe outcome.id.withUnsafeBytes { unsafe Handle(bytes: $0) }
             return effects.append(.showToken(handle, to: asked.replyTo))
         }
-        let reply = Reply {
+        var reply = Reply {
             $0.failure = outcome.failure
             $0.index = outcome.revision == .zero ? index : outcome.revision
             $0.id = outcome.id
             $0.version = outcome.version
             $0.rolloutID = outcome.rolloutID
             $0.unchanged = outcome.unchanged
-            $0.warning = warning
         }
+        if let changes, outcome.failure == nil { addRemarks(on: changes, of: asked.request, to: &reply, view) }
         answerRequest(asked, reply)
+    }
+
+    /// Adds what a request that has just been carried out is told beside its success.
+    private func addRemarks(on changes: [Change], of request: Request, to reply: inout Reply, _ view: some RequestView)
+    {
+        let (store, caveats) = (view.store, Caveats(view.store))
+        do throws(Failure) {
+            reply.warning = caveats.text(
+                of: try Rights.of(request.actor, in: store, at: store.time)?.shown(of: changes) ?? changes)
+        } catch {
+            // An administrator has removed their own user.
+        }
+        switch request.operation {
+        case .rollBackStack(let rollback): reply.warning += "\n" + caveats.text(afterRollbackOf: rollback.stack)
+        case .changeUser(let change):
+            (reply.warning, reply.result) = (
+                caveats.text(after: change), .readers(Readers.added(at: store.time, in: store))
+            )
+        case .changeAllowances(let change):
+            (reply.warning, reply.result) = (
+                caveats.text(after: change), .readers(Readers.added(at: store.time, in: store))
+            )
+        default: break
+        }
     }
 }
 
@@ -189,6 +224,11 @@ extension RequestTracker {
         switch sequel {
         case .read: answerFromStore(asked, view)
         case .showStatus:
+            // The manager of the user's connection cuts the status, after it has added its own part.
+            var asked = asked
+            do throws(Failure) { _ = try admitUser(of: &asked, view) } catch {
+                return refuseRequest(asked, error, view)
+            }
             let reply = Reply {
                 $0.index = view.store.index
                 $0.result = .status(view.clusterStatus)
@@ -197,7 +237,8 @@ extension RequestTracker {
         case .preview(let proposal, let sealed): effects.append(.preview(proposal, sealed: sealed, to: asked.replyTo))
         case .succeed: answerRequest(asked, Reply())
         // The same request may have been asked twice, and executed meanwhile.
-        case .refuse(let failure): if !answerFromMemory(asked, view) { failRequest(asked, failure) }
+        case .refuse(let failure):
+            if failure.code == .denied || !answerFromMemory(asked, view) { refuseRequest(asked, failure, view) }
         }
     }
 }

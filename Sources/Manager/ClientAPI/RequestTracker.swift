@@ -55,6 +55,7 @@ package struct RequestTracker {
         case confirmed(Number, isCurrent: Bool)
         case sealed(Number, Sealed)
         case tokenMade(Number, Result<JoinToken, Failure>)
+        case tokenVerified(Number, Result<TokenClaims, Failure>)
         case applied(Number, Result<Applied, Failure>)
         /// The answer to `removeMember`; `nil`: it is committed.
         case memberRemoved(Number, Failure?)
@@ -75,6 +76,9 @@ package struct RequestTracker {
         /// Seals the plan's value.
         case seal(Number, RequestPlanner.Planned)
         case makeToken(Number, Role)
+        /// Has a program check an OIDC token's signature against the keys of `issuer`.
+        case verifyToken(Number, SecretBox, issuer: String, from: String)
+        case recordAccess(RecordAccess, by: Actor)
         case propose(Number, Proposal, sealed: Bytes)
         case removeMember(Number, MemberID)
         case transferLeadership
@@ -123,6 +127,7 @@ package struct RequestTracker {
         case .confirmed(let number, let isCurrent): readConfirmed(number, isCurrent, view)
         case .sealed(let number, let sealed): valueSealed(number, sealed, view)
         case .tokenMade(let number, let token): tokenMade(number, token, view)
+        case .tokenVerified(let number, let claims): tokenVerified(number, claims, view)
         case .applied(let number, let result): proposalEnded(number, result, view)
         case .memberRemoved(let number, let failure): memberRemoved(number, failure, view)
         case .channelClosed(let channel): takeBackForwards { stream, _ in stream.channel == channel }
@@ -145,6 +150,8 @@ extension RequestTracker {
         _ request: Request, on stream: StreamAddress, by origin: Origin, _ view: some RequestView
     ) {
         lastNumber += 1
+        var request = request
+        if origin.user != nil { request.task = .none }
         var asked = OpenRequest(number: lastNumber, request: request, replyTo: stream)
         if origin.node == nil { counts.asked += 1 } else { asked.isForwarded = true }
         if let refusal = refusal(of: request, by: origin) { return failRequest(asked, refusal) }
@@ -175,6 +182,10 @@ extension RequestTracker {
     {
         asked.request.actor = view.actor(of: origin)
         asked.request.caller = nil
+        if case .logIn(var login)? = asked.request.operation, case .stranger(let key, _) = origin {
+            login.key = key
+            asked.request.operation = .logIn(login)
+        }
         asked.hidesHashes = (try? origin.authorize(Permission(.read, .secret))) == nil
         asked.request.via = .none
         asked.request.page = asked.request.isChange ? .none : .first
@@ -208,7 +219,7 @@ extension RequestTracker {
 // MARK: - Forwarding
 
 extension RequestTracker {
-    private mutating func forwardRequest(_ asked: OpenRequest, _ view: some RequestView) {
+    mutating func forwardRequest(_ asked: OpenRequest, _ view: some RequestView) {
         // One hop only: the manager that forwarded the request looks for the leader itself.
         guard !asked.isForwarded else { return failRequest(asked, .notLeader.namingFullDisks(view)) }
         guard let (node, channel) = view.leaderLink ?? fallbackLink(for: asked.request, view) else {
@@ -328,6 +339,11 @@ extension RequestTracker {
 extension RequestTracker {
     /// Answers a request for objects from the store as it is now.
     mutating func answerFromStore(_ asked: OpenRequest, _ view: some RequestView) {
+        var asked = asked
+        let rights: Rights?
+        do throws(Failure) { rights = try admitUser(of: &asked, view) } catch {
+            return refuseRequest(asked, error, view)
+        }
         switch asked.request.operation {
         case .watchEvents(let watch): effects.append(.watchEvents(watch, to: asked.replyTo))
         case .createBackup(let create): effects.append(.sendBackup(create, to: asked.replyTo))
@@ -356,11 +372,11 @@ extension RequestTracker {
             }
         default:
             do throws(Failure) {
-                let page = try RequestPlanner(view.store, zones: view.zones).readList(
+                let page = try RequestPlanner(view.store, zones: view.zones, for: rights).readList(
                     asked.request, view.observations, asked: asked.asker(view))
                 answerWithPage(asked, page, view)
             } catch {
-                failRequest(asked, error)
+                refuseRequest(asked, error, view)
             }
         }
     }

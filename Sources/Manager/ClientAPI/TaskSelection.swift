@@ -5,6 +5,7 @@ import Store
 /// A list that is empty matches every task.
 struct TaskSelection {
     private let filters: Filters
+    private let rights: Rights?
     private var services: Set<ServiceID> = []
     private var nodes: Set<NodeID> = []
     private var tasks: Set<TaskID> = []
@@ -14,7 +15,8 @@ struct TaskSelection {
     private var filteredNodes: Set<NodeID>?
 
     /// - Throws: `Failure` for an unknown filter, or a reference to a missing object.
-    init(_ list: ListTasks, _ store: ReplicatedStore) throws(Failure) {
+    init(_ list: ListTasks, _ store: ReplicatedStore, for rights: Rights? = nil) throws(Failure) {
+        self.rights = rights
         filters = try Filters(
             list.filters.filter { $0.key != "node" },
             known: ["desired-state", "id", "label", "name", "node", "service"],
@@ -53,7 +55,8 @@ struct TaskSelection {
 
     func includes(_ task: StoredTask) -> Bool {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
-            tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false
+            tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false,
+            rights.map({ $0.sees(service: task.serviceID) || $0.has(.view, on: task.meta?.stack ?? "") }) != false
         else { return false }
         if task.kind == .grant, services.isEmpty, tasks.isEmpty, source == nil { return false }
         if let source, !task.isAlive || !task.spec.references.contains(where: { $0.source == source }) { return false }

@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 /// A manager at one moment, as its cores may read it while they take an event. Reading changes nothing.
 ///
@@ -71,13 +72,15 @@ extension ManagerView {
             separator: ", ")
     }
 
-    /// The actor that the audit trail records; `nil`: the origin is no user of this host.
+    /// The actor that the audit trail records; `nil`: the origin is no client.
     package func actor(of origin: Origin) -> Actor? {
         switch origin {
         case .client(let uid, let gid), .monitor(let uid, let gid), .plugin(let uid, let gid):
             localActor(uid: uid, gid: gid)
         // The daemon runs as root. The cluster as its actor would hide refusals and demotions from the audit trail.
         case .daemon: localActor(uid: 0, gid: 0)
+        case .user(let actor): actor
+        case .stranger(_, let host): Actor { ($0.kind, $0.host) = (.remote, host) }
         case .discovery, .unidentified, .manager, .worker: nil
         }
     }

@@ -14,10 +14,15 @@ extension Manager {
         guard channelEnd.isOpen else { return }
         registerChannelEnd(channelEnd)
         var opening = opening
-        if case .exec(var start) = opening, channelEnd.sender == .client {
-            start.actor = actor(of: channelEnd.origin(for: start.caller))
-            start.caller = nil
-            opening = .exec(start)
+        if channelEnd.sender == .client {
+            opening = opening.asked(by: actor(of: channelEnd.origin(for: opening.caller)))
+        }
+        do throws(Failure) {
+            if opening.kind == .paths, let rights = try Rights.of(channelEnd.origin.user, in: store, at: wallClock) {
+                throw rights.needsAdmin(to: "check the paths between the nodes")
+            }
+        } catch {
+            return channelEnd.sendMessage(opening.kind.refusal(error, stream: stream))
         }
         stepRelays(.opened(opening, on: channelEnd.streamAddress(stream), byClient: channelEnd.sender == .client))
     }
@@ -58,6 +63,7 @@ extension Manager {
                     "an exec may be missing from the audit trail",
                     ["task": exec.taskID.description, "by": actor?.shown ?? "", "why": failure.message])
             }
+        case .recordAccess(let record, let actor): recordAccess(record, by: actor)
         case .awaitEndOfTurn: relayAlarm.awaitEndOfTurn()
         case .wakeAt(let moment): relayAlarm.wakeAt(moment)
         }

@@ -67,6 +67,11 @@ extension Manager {
             var generator = environment.makeGenerator()
             let made = Result { () throws(Failure) in try keys.makeToken(role, in: store.cluster, from: &generator) }
             stepRequests(.tokenMade(number, made))
+        case .verifyToken(let number, let token, let issuer, let host):
+            tokens.verifyToken(token, of: issuer, from: host, by: hooks) { [weak self] in
+                self?.stepRequests(.tokenVerified(number, $0))
+            }
+        case .recordAccess(let record, let actor): recordAccess(record, by: actor)
         case .propose(let number, let proposal, let sealed):
             member.proposeEntry(proposal, sealed: sealed) { [weak self] in self?.stepRequests(.applied(number, $0)) }
         case .removeMember(let number, let leaver):
@@ -79,7 +84,8 @@ extension Manager {
             do throws(Failure) {
                 let reply = try Preview.previewCommand(
                     proposal, sealed: sealed, in: store, observed: observations.tasks)
-                sendReply(reply, to: stream)
+                let rights = try Rights.of(proposal.actor, in: store, at: proposal.time)
+                sendReply(rights?.cut(preview: reply, of: proposal) ?? reply, to: stream)
             } catch {
                 sendReply(Reply(failure: error), to: stream)
             }
@@ -89,7 +95,8 @@ extension Manager {
             let epoch = store.cluster?.epochInUse(.unlock) ?? 0
             sendShown(
                 shownUnlockKey.map(Result.success) ?? .failure(.keysAreMissing), version: UInt64(epoch), to: stream)
-        case .watchEvents(let watch, let stream): stepWatchers(.watching(watch, on: stream))
+        case .watchEvents(let watch, let stream):
+            stepWatchers(.watching(watch, on: stream, by: channelEnds[stream.channel]?.origin.user))
         case .sendBackup(let create, let stream):
             if let channelEnd = channelEnds[stream.channel] { sendBackup(create, on: stream.stream, to: channelEnd) }
         case .wakeAt(let moment): requestAlarm.wakeAt(moment)
@@ -98,7 +105,14 @@ extension Manager {
 
     private func sendReply(_ reply: Reply, to stream: StreamAddress, isLast: Bool = true) {
         var reply = reply
-        if case .status(let status)? = reply.result { reply.result = .status(addingOwnStatus(to: status)) }
+        if case .status(let status)? = reply.result {
+            do throws(Failure) {
+                reply.result = .status(
+                    try shown(addingOwnStatus(to: status), to: channelEnds[stream.channel]?.origin.user))
+            } catch {
+                reply = Reply(failure: error)
+            }
+        }
         channelEnds[stream.channel]?.sendReply(reply, stream: stream.stream, isLast: isLast)
     }
 

@@ -62,6 +62,9 @@ package final class Manager {
     private(set) var eventLogger: EventLogger
     var isPurgeDelayLogged = false
     private var dialler = ManagerDialler()
+    var recorder = AccessRecorder()
+    private(set) lazy var tokens = TokenVerifier(environment.time)
+    package private(set) lazy var visits = UserVisits(self)
     private(set) lazy var zoneFiles = ZoneFiles(environment, logger: logger)
 
     let requestEffects = EffectQueue<RequestTracker.Effect>()
@@ -199,6 +202,7 @@ package final class Manager {
         if members.members.count > 1 { knownAlone = nil }
         leadIfReady()
         leadership?.tickDuties()
+        visits.tickVisits()
         stepRequests(.tick)
         let consensus = member.consensus
         let silent = consensus.members.filter {
@@ -255,6 +259,7 @@ extension Manager {
 
     package func channelEndClosed(_ channelEnd: ChannelEnd) {
         channelEnds[channelEnd.number] = nil
+        visits.endVisit(of: channelEnd)
         if channelEnd === ownAgentChannel { ownAgentChannel = nil }
         stepRelays(.channelClosed(channelEnd.number))
         member.transfers.streamsClosed(channelEnd)
@@ -316,12 +321,14 @@ extension Manager: MemberEvents {
         schedule?.storeChanged()
         purgeAlarm.awaitEndOfTurn()
         leadIfReady()
+        visits.storeChanged()
         stepWatchers(.storeChanged)
     }
 
     package func storeRestored() {
         if store.level > FeatureLevel.lowest { host?.levelRaised(to: store.level) }
         links.recheckAll()
+        visits.recheckVisits()
         rememberManagers()
         schedule?.storeChanged()
         stepWatchers(.storeChanged)

@@ -42,22 +42,7 @@ package struct Joiner {
         _ payload: ResponderPayload, key: PublicKey, at time: Timestamp
     ) throws(IdentityError) -> InitiatorPayload {
         let clusterID = payload.parameters?.clusterID ?? .none
-        let offered = Anchor(clusterID: clusterID, rootKey: payload.rootKey, roots: payload.roots).roots
-        // A token of an earlier root still proves the cluster, whose leader can then say that it was rotated.
-        let trusted = offered.first { root in
-            VerifyingKey(root.key).map { Root.digest(clusterID: clusterID, rootKey: $0).matches(token.rootDigest) }
-                ?? false
-        }
-        guard let trusted else { throw .certificate("the token is for another cluster") }
-        let certified = try Anchor(clusterID: clusterID, rootKey: trusted.key, roots: [trusted]).extended(by: offered)
-            .checkChain(certificate: payload.certificate, issuer: payload.issuer, at: time)
-        guard certified.key == key, certified.role == .manager else { throw .certificate("it is not a manager") }
-        guard certified.isTimely else {
-            guard let skew = ClockSkew.seconds(of: payload.parameters?.time ?? .zero, against: time) else {
-                throw .certificate("its certificate is not valid now, and has not been renewed yet")
-            }
-            throw .clock(ClockSkew.sentence(-skew, of: "this host", against: "the manager"))
-        }
+        _ = try Anchor.checkManager(payload, key: key, in: clusterID, trusting: token.rootDigest, at: time)
         var own = greeting(at: time)
         own.enrol = enrol
         return own

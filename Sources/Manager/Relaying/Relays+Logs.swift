@@ -17,7 +17,9 @@ extension Relays {
     /// A reader that does not follow gives up a node that sends nothing for this long, or up to twice as long.
     static let silenceLimit = Duration.seconds(15)
 
-    mutating func addReader(_ start: LogsStart, on asker: StreamAddress, _ view: some ManagerView) throws(Failure) {
+    mutating func addReader(
+        _ start: LogsStart, on asker: StreamAddress, with right: StreamRight?, _ view: some ManagerView
+    ) throws(Failure) {
         let (services, tasks) = try view.store.logSources(start)
         let live = tasks.count { !$0.hasEnded }
         guard !start.follow || live <= Self.maxTasksRead else {
@@ -27,6 +29,7 @@ extension Relays {
         }
         dropAsker(asker)
         readers[asker] = LogReader(start, services: services, tasks: tasks)
+        rights[asker] = right
         schedulePoll(of: asker, view)
         advanceReader(asker, view)
     }
@@ -45,6 +48,8 @@ extension Relays {
 
     private mutating func dialTask(_ task: StoredTask, for asker: StreamAddress, _ view: some ManagerView) {
         let store = view.store
+        // A client names the tasks that it has read before, and may name any.
+        if let right = rights[asker], store.stack(of: task.serviceID) != right.stack { return }
         let source = LogsSource {
             $0.taskID = task.id
             $0.serviceID = task.serviceID

@@ -26,6 +26,8 @@ package struct Relays {
         case channelClosed(ChannelID)
         case turnEnded
         case wake
+        /// A user may have lost a right.
+        case rightsChanged
     }
 
     package enum Effect: Equatable {
@@ -41,6 +43,8 @@ package struct Relays {
         case discard(FramedMessage)
         /// At the leader: puts an `exec` on record.
         case recordExec(RecordExec, by: Actor?)
+        /// At the leader: puts a refusal, or the reading of logs, on record.
+        case recordAccess(RecordAccess, by: Actor)
         /// Asks for `turnEnded`, once this turn's messages have been queued.
         case awaitEndOfTurn
         case wakeAt(Moment)
@@ -83,6 +87,8 @@ package struct Relays {
     var pending: [StreamAddress: Pending] = [:]
     var joined: [StreamAddress: Link] = [:]
     var readers: [StreamAddress: LogReader] = [:]
+    /// At the leader: those of the askers who are users.
+    var rights: [StreamAddress: StreamRight] = [:]
     /// The asker of each leg.
     var legs: [StreamAddress: Link] = [:]
     /// The asker of each `connect` that is under way.
@@ -107,6 +113,7 @@ package struct Relays {
         case .received(let message, let channel): relayMessage(message, from: channel, view)
         case .connected(let dial, let leg): legConnected(dial, leg, view)
         case .channelClosed(let channel): dropStreams(of: channel, view)
+        case .rightsChanged: recheckRights(view)
         case .turnEnded:
             endSlowestReaders(view)
             returnOwedCredit(view)
@@ -158,9 +165,11 @@ extension Relays {
     private mutating func routeToTask(
         _ opening: StreamOpening, _ asker: StreamAddress, _ view: some ManagerView
     ) throws(Failure) {
+        let right = try admitUser(of: opening, view)
+        rights[asker] = right
         let session: ChannelID
         switch opening {
-        case .logs(let start): return try addReader(start, on: asker, view)
+        case .logs(let start): return try addReader(start, on: asker, with: right, view)
         case .exec(var start):
             (start.taskID, session) = try Self.runningTask(start.task, view)
             pending[asker]?.opening = .exec(start)
@@ -388,5 +397,6 @@ extension Relays {
         readers[stream] = nil
         legs[stream] = nil
         owed[stream] = nil
+        rights[stream] = nil
     }
 }

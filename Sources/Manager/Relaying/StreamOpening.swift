@@ -28,7 +28,39 @@ package enum StreamOpening: Equatable, Sendable {
         }
     }
 
-    var kind: StreamKind {
+    /// Who has asked; for all but `exec`, only a user.
+    var actor: Actor? {
+        switch self {
+        case .exec(let start): start.actor
+        case .logs(let start): start.actor
+        case .usage(let start): start.actor
+        case .paths: nil
+        }
+    }
+
+    /// A client's opening without the fields that only managers may set, and with its actor.
+    package func asked(by actor: Actor?) -> StreamOpening {
+        let user = actor?.userID == UserID.none ? nil : actor
+        switch self {
+        case .exec(var start):
+            (start.actor, start.caller, start.taskID) = (actor, nil, .none)
+            return .exec(start)
+        case .logs(var start):
+            (start.actor, start.taskID) = (user, .none)
+            return .logs(start)
+        case .usage(var start):
+            (start.actor, start.taskID) = (user, .none)
+            return .usage(start)
+        case .paths(var check):
+            check.isRouted = false
+            return .paths(check)
+        }
+    }
+
+    /// The user for whom a gateway asks.
+    package var caller: Actor? { if case .exec(let start) = self { start.caller } else { nil } }
+
+    package var kind: StreamKind {
         switch self {
         case .exec: .exec
         case .logs: .logs

@@ -26,11 +26,13 @@ enum SavedKind: UInt32, CaseIterable {
     case network = 16
     case volumeHome = 17
     case deployedChange = 18
+    case user = 19
+    case allowances = 20
 
     /// The kinds of rows, in the order of the stream.
     static let rowKinds: [any StoredKind.Type] = [
         Node.self, Secret.self, Config.self, Service.self, StoredTask.self, Rollout.self, Exposure.self,
-        Network.self, VolumeHome.self, DeployedChange.self,
+        Network.self, VolumeHome.self, DeployedChange.self, User.self, StackAllowances.self,
     ]
 
     /// The order of the stream; a record of any other kind belongs to the record before it.
@@ -47,6 +49,7 @@ struct Indexes: Sendable {
     var tasks = TaskIndexes()
     var rollouts = RolloutIndexes()
     var networks = NetworkIndexes()
+    var users = UserIndexes()
 
     // MARK: Shared by several kinds
 

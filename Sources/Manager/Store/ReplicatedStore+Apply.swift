@@ -82,7 +82,7 @@ extension ReplicatedStore {
             level: entry.minLevel == 0 ? level : entry.minLevel)
         var outcome: Outcome
         do throws(Failure) {
-            outcome = try executeCommand(command, at)
+            outcome = try executeIfPermitted(command, at)
             if at.isOfFirstLevel { finishFirstLevelEntry() }
         } catch {
             precondition(changes.isEmpty, "S1: a refused command changed \(changes.count) objects")
@@ -134,6 +134,7 @@ extension ReplicatedStore {
         var hash = RollingHash(UInt64(truncatingIfNeeded: actor?.kind.rawValue ?? 0))
         hash.fold(UInt64(actor?.uid ?? 0))
         hash.fold(Bytes(utf8: actor?.name ?? ""))
+        if let user = actor?.userID, user != .none { hash.fold(user.bytes) }
         return hash.value
     }
 
@@ -148,7 +149,7 @@ extension ReplicatedStore {
         let at = ApplyContext(
             index: index.next, time: proposal.time, actor: proposal.actor, sealed: sealed,
             footprintBytes: Int(StoreLimits.footprintBytes), level: level, isPreview: true)
-        _ = try trial.executeCommand(command, at)
+        _ = try trial.executeIfPermitted(command, at)
         return (trial, trial.changes)
     }
 

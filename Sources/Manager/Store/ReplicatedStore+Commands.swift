@@ -47,7 +47,10 @@ extension ReplicatedStore {
             return try changeAcceptances(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
         case .raiseLevel(let command): return try raiseLevel(command, at)
-        case .recordExec: return Outcome { $0.revision = at.index }
+        case .changeUser(let command): return try changeUser(command, at)
+        case .changeAllowances(let command): return try changeAllowances(command, at)
+        case .admitKey(let command): return try admitKey(command, at)
+        case .recordExec, .recordAccess: return Outcome { $0.revision = at.index }
         }
     }
 }
@@ -133,6 +136,18 @@ extension ReplicatedStore {
             return AuditRecord("node.compromised", at, name: change.compromised)
         case .changeCluster(let change): return AuditRecord("cluster.update", at, detail: Self.detail(change))
         case .raiseLevel(let raise): return AuditRecord("cluster.upgrade", at, detail: "level \(raise.level)")
+        case .changeUser(let change):
+            return AuditRecord("user.\(change.verb)", at, name: change.name, id: outcome.id, detail: change.auditDetail)
+        case .changeAllowances(let change):
+            return AuditRecord("stack.allow", at, name: change.stack, detail: auditDetail(of: change, at))
+        case .admitKey(let admit):
+            let (key, name) = (admit.key ?? UserKey(), users[admit.userID]?.name ?? "")
+            return AuditRecord(
+                "user.login", at, name: name, id: admit.userID.bytes, detail: "key \(key.digits), \(key.note)")
+        case .recordAccess(let record):
+            var audited = AuditRecord(record.action, at, name: record.name, detail: record.detail)
+            audited.refusal = record.isRefusal ? UInt32(FailureCode.denied.exitCode) : 0
+            return audited
         case .observeNodes, .approveMember, .changeTasks, .stagePiece, .renewNode, .hookResult: return nil
         }
     }

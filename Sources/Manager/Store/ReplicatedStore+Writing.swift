@@ -15,6 +15,7 @@ extension ReplicatedStore {
         if old == nil, at.level >= FeatureLevel.networks { meta.stack = object.labelledStack }
         object.meta = meta
         var change = Change(object.watchedAs, old == nil ? .created : .updated, name: object.name, at)
+        change.stack = meta.stack
         object.describe(in: &change)
         object.compare(with: old?.value, in: &change)
         changes.append(change)
@@ -60,6 +61,7 @@ extension ReplicatedStore {
         let old = Object.rows(in: self)[object.rowKey]
         Object.replace(old, with: nil, at: object.rowKey, in: &self)
         var change = Change(object.watchedAs, .removed, name: old?.name ?? "", at)
+        change.stack = old?.meta?.stack ?? ""
         old?.describe(in: &change)
         changes.append(change)
     }

@@ -24,6 +24,9 @@ package struct ReplicatedStore: Sendable {
         var exposures = OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>()
         var volumeHomes = OrderedMap<CompositeKey<String, String>, VolumeHome>()
         var deployedChanges = OrderedMap<CompositeKey<String, String>, DeployedChange>()
+        var users = OrderedMap<UserID, User>()
+        var allowances = OrderedMap<String, StackAllowances>()
+        var confinedStacks: Set<String> = []
         var deployments = OrderedMap<DeploymentID, Deployment>()
         var requests: RequestMemory
         var audit = AuditTrail()
@@ -93,6 +96,23 @@ package struct ReplicatedStore: Sendable {
         get { contents.shared.value.deployedChanges }
         _modify { yield &contents.owned.value.deployedChanges }
     }
+    /// Including removed ones that are remembered.
+    package internal(set) var users: OrderedMap<UserID, User> {
+        get { contents.shared.value.users }
+        _modify { yield &contents.owned.value.users }
+    }
+    /// By the stack's name.
+    var allowances: OrderedMap<String, StackAllowances> {
+        get { contents.shared.value.allowances }
+        _modify { yield &contents.owned.value.allowances }
+    }
+    /// Stacks that were found confined, while entries change nothing but values. It only saves time, and is not saved.
+    var confinedStacks: Set<String> {
+        get { contents.shared.value.confinedStacks }
+        _modify { yield &contents.owned.value.confinedStacks }
+    }
+    /// Grows with each change of a user or an allowance; not saved.
+    package internal(set) var accessChanges = 0
     /// Stacks whose pieces wait to be published.
     var deployments: OrderedMap<DeploymentID, Deployment> {
         get { contents.shared.value.deployments }

@@ -6,7 +6,7 @@ import Text
 @main
 struct Main {
     private enum Work {
-        case showVersion, showSupportFile
+        case showVersion, showSupportFile, verifyToken
         case drive(any Driver.Type)
     }
 
@@ -26,6 +26,9 @@ struct Main {
         command("postgres", "Make a login of PostgreSQL for each version", PostgresRotator.self),
         command("redis", "Give a user of Redis a password for each version", RedisRotator.self),
         command("vault", "Fetch values, logins or certificates from Vault", VaultDriver.self),
+        Command(
+            TokenContract.name, "Verify the OIDC token of a CI job that logs in", arguments: [Argument("verify")],
+            action: .verifyToken),
     ])
 
     private static func command(_ name: String, _ summary: String, _ driver: any Driver.Type) -> Command<Work> {
@@ -64,6 +67,9 @@ struct Main {
             guard parsed.has("version") else { throw parsed.failure("the name of a driver is needed") }
             return "\(declaration.name) \(programVersion)\n"
         case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
+        case .verifyToken:
+            restrictProcess()
+            return try TokenVerification().verifyInput()
         case .drive(let kind):
             restrictProcess()
             let run = try DriverRun(driver: parsed.command.name, settings: kind.settings)

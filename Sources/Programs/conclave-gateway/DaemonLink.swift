@@ -9,7 +9,7 @@ final class DaemonLink {
     let loop: Loop
     /// None in a host's gateway.
     let task: TaskID
-    private let host: String
+    private let host: ControlHost
     /// For all requests that have one answer.
     private var shared: ControlConnection?
     private var requests = 0
@@ -23,14 +23,14 @@ final class DaemonLink {
     /// Half of the streams that one connection can number.
     private static let connectionRequests = 1 << 30
 
-    init(_ loop: Loop, path: String, task: TaskID) {
+    init(_ loop: Loop, host: String, task: TaskID) {
         self.loop = loop
         self.task = task
-        host = "unix://\(path)"
+        self.host = ControlHost(host)
     }
 
     /// A connection for one stream, which ends when it is closed.
-    func openConnection() -> ControlConnection { ControlConnection(loop, dialling: host) }
+    func openConnection() -> ControlConnection { host.beginDial(loop) }
 
     func makeRequest(_ operation: Operation, caller: Actor? = nil) -> Request {
         var request = Request(operation, timeout: Self.timeout)
@@ -72,7 +72,7 @@ final class DaemonLink {
             guard case .failure(let failure) = result else { return done(result) }
             let isLost = !connection.isOpen || failure == .managerStops
             let mayBeDone = mayBeDone || request.isChange && isLost && connection.receivedBytes > 0
-            let restarts = isLost && ControlHost.socket(host).hasStopped(within: ControlHost.restartLimit)
+            let restarts = isLost && failure.code != .denied && host.hasStopped(within: ControlHost.restartLimit)
             guard restarts || failure.reason == .askingPeers, !request.actsOnDaemon, loop.now < deadline else {
                 let isVerdict = !failure.isPassing && failure.code != .denied
                 return done(mayBeDone && !isVerdict ? .failure(.unknownOutcome(why: failure.message)) : result)

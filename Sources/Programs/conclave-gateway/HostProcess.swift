@@ -1,3 +1,4 @@
+import Bytes
 import CommandLine
 import DockerAPI
 import Glibc
@@ -19,6 +20,11 @@ enum HostProcess {
         return isUnlimited && mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0
             ? nil
             : "warning: its memory can't be locked, so a new secret may reach swap; try: ulimit -l unlimited, or as root"
+    }
+
+    /// Whether the kernel lists swap space below its heading. Unknown counts as yes.
+    static var hasSwap: Bool {
+        (try? LinuxFiles().read("/proc/swaps", limit: 1 << 16))?.count { $0 == 0x0A } != 1
     }
 
     static func becomeUser(_ name: String, joining group: UInt32?) throws(SystemError) {

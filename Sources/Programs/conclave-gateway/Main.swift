@@ -5,10 +5,11 @@ import HTTPServing
 import Linux
 import Model
 import Platform
+import Text
 
 @main
 struct Main {
-    private enum Work { case serveHost, serveTask, showDefaults, showSupportFile }
+    private enum Work { case serveHost, serveTask, serveUser, showDefaults, showSupportFile }
 
     private static let settings = Settings(
         program: "conclave-gateway", path: "/etc/conclave/conclave-gateway.conf",
@@ -38,7 +39,15 @@ struct Main {
                 .text("listen", nil, "string", "Socket to serve on, in place of descriptor 3"),
                 .text("host", "H", "string", "Discovery socket of the daemon"),
                 .text("engine", nil, "string", "Socket of the engine that answers all else"),
+                .truth("as-user", nil, "The daemon's socket gives the task a user's role"),
             ], arguments: [Argument("TASK")], action: .serveTask),
+        Command(
+            "user", "Serve one user; conclave proxy starts this itself",
+            flags: [
+                .text("listen", nil, "string", "Socket to serve on"),
+                .text("host", "H", "string", "Context, or control socket"),
+                .truth("announce", nil, "Print the value for DOCKER_HOST"),
+            ], action: .serveUser),
     ])
 
     static func main() {
@@ -56,6 +65,7 @@ struct Main {
         case .showDefaults: return settings.commentedFile
         case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
         case .serveTask: try serveTask(parsed)
+        case .serveUser: try serveUser(parsed)
         case .serveHost, nil:
             try settings.checkVariables(programEnvironment())
             try serveHost(try settings.complete(parsed, environment: environmentVariable))
@@ -72,7 +82,7 @@ struct Main {
             if let warning = HostProcess.protectMemory(keepsRoot: getuid() == 0 && user.isEmpty) { report(warning) }
             if !user.isEmpty { try HostProcess.becomeUser(user, joining: socket.group) }
             let loop = Loop()
-            let gateway = Gateway(DaemonLink(loop, path: socket.daemonPath, task: .none), engine: nil)
+            let gateway = Gateway(DaemonLink(loop, host: "unix://\(socket.daemonPath)", task: .none), engine: nil)
             gateway.beforeRequest = socket.exitIfAdmissionChanged
             socket.watchAdmission(on: loop)
             try gateway.startServer(on: socket.descriptor)
@@ -92,7 +102,9 @@ struct Main {
         let path = parsed.isGiven("listen") ? try socketPath("listen", parsed) : nil
         let engine = parsed.isGiven("engine") ? try socketPath("engine", parsed) : nil
         let loop = Loop()
-        let gateway = Gateway(DaemonLink(loop, path: try socketPath("host", parsed), task: task), engine: engine)
+        let host = "unix://\(try socketPath("host", parsed))"
+        if parsed.has("as-user") { _ = HostProcess.protectMemory(keepsRoot: false) }
+        let gateway = Gateway(DaemonLink(loop, host: host, task: parsed.has("as-user") ? .none : task), engine: engine)
         do throws(SystemError) {
             try hardenProcess()
             if let path {
@@ -105,6 +117,32 @@ struct Main {
             exit(1)
         }
         while true { loop.run() }
+    }
+
+    /// The socket is its account's alone, since every caller gets the rights of that account's context.
+    private static func serveUser(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        let (path, loop) = (try socketPath("listen", parsed), Loop())
+        do throws(SystemError) {
+            try leaveNoTraces()
+            try hardenProcess()
+            if let warning = HostProcess.protectMemory(keepsRoot: getuid() == 0), HostProcess.hasSwap {
+                report(warning)
+            }
+            let gateway = Gateway(DaemonLink(loop, host: parsed.text("host") ?? "", task: .none), engine: nil)
+            try gateway.startServer(
+                on: Loop.openListeningSocket(.unix(path: path), ListenOptions(mode: 0o600)).descriptor)
+            if parsed.has("announce") {
+                write("export DOCKER_HOST=\("unix://\(path)".shellWord)\n", to: STDOUT_FILENO)
+            } else {
+                // The user's command gets the terminal's signals too, and may need the socket while it ends.
+                for number in [SIGINT, SIGQUIT] { signal(number, SIG_IGN) }
+            }
+            ServiceManager.notify("READY=1")
+            while true { loop.run() }
+        } catch {
+            report("can't \(error)")
+            exit(1)
+        }
     }
 
     private static func socketPath(_ option: String, _ parsed: Parsed<Work>) throws(UsageError) -> String {

@@ -9,7 +9,7 @@ import Platform
 
 @main
 struct Main {
-    private enum Work { case serve, showDefaults, showSupportFile }
+    private enum Work { case serve, serveConsole, showDefaults, showSupportFile }
 
     private static let settings = Settings(
         program: "conclave-web", path: "/etc/conclave/conclave-web.conf",
@@ -39,6 +39,12 @@ struct Main {
     ).with(commands: [
         .completion(.showSupportFile),
         Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),
+        Command(
+            "console", "Serve one user's own console; conclave console starts this itself",
+            flags: [
+                .number("port", nil, "Port on 127.0.0.1"), .text("host", "H", "string", "Context, or control socket"),
+            ],
+            action: .serveConsole),
     ])
 
     static func main() {
@@ -55,6 +61,7 @@ struct Main {
         switch parsed.command.action {
         case .showDefaults: return settings.commentedFile
         case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
+        case .serveConsole: try serveConsole(parsed)
         case .serve, nil:
             try settings.checkVariables(programEnvironment())
             try serve(try settings.complete(parsed, environment: environmentVariable))
@@ -89,12 +96,35 @@ struct Main {
         }
     }
 
+    private static func serveConsole(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        guard let port = UInt16(exactly: parsed.number("port") ?? 0) else {
+            throw parsed.failure("a port is at most 65535")
+        }
+        do throws(SystemError) {
+            try hardenProcess()
+            let (host, token, loop) = (parsed.text("host") ?? "", drawToken(), Loop())
+            let socket = try Loop.openListeningSocket(.tcp(host: "127.0.0.1", port: port), ListenOptions())
+            let observer = Observer(host: host, isOwn: true)
+            let site = Site(.token(token), observer, controls: observer)
+            try HTTPServer(loop, socket: socket.descriptor, bodyBytes: 0, handler: site.serve)
+            write("http://\(socket.address)/#token=\(token)\n", to: STDOUT_FILENO)
+            write("Open this address in a browser on this machine. Ctrl-C ends the console.\n", to: STDERR_FILENO)
+            while true { loop.run() }
+        } catch {
+            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            exit(1)
+        }
+    }
+
+    private static func drawToken() -> String {
+        var generator = SecureGenerator()
+        return Hex.text((0..<24).map { _ in UInt8.random(in: 0...255, using: &generator) })
+    }
+
     private static func token(at path: String) throws(SystemError) -> String {
         let files = LinuxFiles()
         if try files.status(path) == nil {
-            var generator = SecureGenerator()
-            let token = Hex.text((0..<24).map { _ in UInt8.random(in: 0...255, using: &generator) })
-            try files.replace(path, with: Bytes(utf8: token + "\n"), mode: 0o640)
+            try files.replace(path, with: Bytes(utf8: drawToken() + "\n"), mode: 0o640)
         }
         let words = String(decoding: try files.read(path, limit: 1024), as: UTF8.self).split(
             whereSeparator: \.isWhitespace)

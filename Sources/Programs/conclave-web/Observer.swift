@@ -20,13 +20,18 @@ final class Observer: SiteSource {
         }
     }
 
-    private let client: ClusterClient
+    let client: ClusterClient
+    private let isOwn: Bool
     private let statuses = Kept<ClusterSample>()
     private let lists = Kept<ClusterSample>()
     private let overview = Kept<Overview>()
     private var events = RecentEvents()
 
-    init(host: String) { client = ClusterClient(undialled: host, timeout: .seconds(2)) }
+    /// - Parameter isOwn: it serves one user's own console, perhaps from afar.
+    init(host: String, isOwn: Bool = false) {
+        self.isOwn = isOwn
+        client = ClusterClient(undialled: host, timeout: .seconds(isOwn ? 5 : 2))
+    }
 
     func readState() -> DaemonState { statuses.value(fetchStatuses).state }
 
@@ -37,7 +42,7 @@ final class Observer: SiteSource {
             var (sample, tasks) = (readCluster(), [ShownTask]())
             if sample.own?.role == .manager, sample.own?.locked == false {
                 attempt(&sample) { sample throws(Failure) in
-                    try fetchEvents()
+                    try fetchEvents(isRemote: sample.own?.asker != nil)
                     guard sample.cluster != nil, case .tasks(let list) = try ask(.listTasks(ListTasks()), sample)
                     else { return }
                     tasks = list.tasks
@@ -48,7 +53,7 @@ final class Observer: SiteSource {
                     }
                 }
             }
-            return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock)
+            return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock, isOwn: isOwn)
         }
     }
 
@@ -59,6 +64,8 @@ final class Observer: SiteSource {
             try client.reconnectIfLost()
             let own = try client.localStatus()
             sample.own = own
+            // A user always gets the leader's status.
+            guard own.asker == nil else { return sample.cluster = own }
             // Without a leader the request would only time out.
             guard own.role == .manager, own.counts?.hearsLeader ?? (own.leader != .none) else { return }
             if case .status(let status)? = try client.sendRequest(.getStatus(GetStatus())).result {
@@ -85,18 +92,25 @@ final class Observer: SiteSource {
                 default: throw .unexpected
                 }
             }
-            guard sample.own?.level ?? 0 >= FeatureLevel.consumers else { return }
+            guard sample.own?.level ?? 0 >= FeatureLevel.consumers, sample.own?.limitingPermits == nil else { return }
             if case .services(let list)? = try ask(.listGrants(all), sample) { sample.grants = list.services }
         }
         return sample
     }
 
-    private func fetchEvents() throws(Failure) {
+    private func fetchEvents(isRemote: Bool) throws(Failure) {
         var watch = WatchEvents()
         watch.since = events.lastTime
         watch.until = client.loop.wallClock
-        try client.replies(to: .watchEvents(watch), stale: true, until: client.loop.now + client.timeout) { reply in
-            if case .events(let list)? = reply.result { events.append(list.events) }
+        let patience = isRemote ? .milliseconds(500) : client.timeout
+        do throws(Failure) {
+            try client.replies(to: .watchEvents(watch), stale: !isRemote, until: client.loop.now + patience) { reply in
+                if case .events(let list)? = reply.result { events.append(list.events) }
+            }
+        } catch  where isRemote && error.code == .timedOut {
+            // This machine's clock is ahead of the manager's. All events so far have come, and the watch must be ended.
+            client.connection.closeConnection()
+            try client.reconnectIfLost()
         }
     }
 

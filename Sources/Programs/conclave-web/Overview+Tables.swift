@@ -18,10 +18,12 @@ extension Overview {
             "Problems", ["Problem", "Try", "Code", "Since", "State"], empty: "Nothing needs action.", rows)
     }
 
-    var sourceTable: PageTable {
+    var sourceTable: PageTable { sourceTable(of: sample.sources) }
+
+    func sourceTable(of sources: [SourceSummary]) -> PageTable {
         let rollouts = Dictionary(sample.rollouts.map { ($0.rollout?.id ?? .none, $0) }) { first, _ in first }
-        let hasRotations = sample.sources.contains { ($0.object as? Secret)?.rotation != nil }
-        let rows = sample.sources.map { source -> [Cell] in
+        let hasRotations = sources.contains { ($0.object as? Secret)?.rotation != nil }
+        let rows = sources.map { source -> [Cell] in
             [
                 Cell(Subject(source.object)), Cell(source.object.source.kind), Self.versionCell(source),
                 source.object.standing.flatMap { rollouts[$0.rolloutID] }.map {

@@ -35,6 +35,8 @@ struct Overview {
     let tasks: [ShownTask]
     let events: [ClusterEvent]
     let now: Timestamp
+    /// Whether this is a user's own console, which has logs and actions.
+    let isOwn: Bool
     let tasksByService: [ServiceID: [ShownTask]]
     /// The worst come first.
     private(set) var problems: [Notice] = []
@@ -45,7 +47,11 @@ struct Overview {
 
     private static let maxProblems = 20
 
-    init(sample: ClusterSample, tasks: [ShownTask] = [], events: [ClusterEvent] = [], now: Timestamp = .zero) {
+    init(
+        sample: ClusterSample, tasks: [ShownTask] = [], events: [ClusterEvent] = [], now: Timestamp = .zero,
+        isOwn: Bool = false
+    ) {
+        self.isOwn = isOwn
         self.sample = sample
         self.tasks = tasks
         self.events = events
@@ -56,6 +62,7 @@ struct Overview {
         if sample.own?.role == .manager, sample.state != .locked {
             clusterView = View(tables: [sourceTable, serviceTable, nodeTable, taskTable, eventTable])
             if !sample.grants.isEmpty { clusterView.tables.insert(grantTable, at: 2) }
+            if let stackTable { clusterView.tables.insert(stackTable, at: 0) }
         }
     }
 
@@ -69,6 +76,8 @@ struct Overview {
             "version": .string(sample.own?.version ?? ""), "summary": .array(summary),
             "problems": .array(problems.prefix(Self.maxProblems).map(\.json)),
             "moreProblems": JSON(max(0, problems.count - Self.maxProblems)),
+            "user": .string(sample.own?.asker?.name ?? ""), "actions": .array(query.subject.map(actions) ?? []),
+            "hasLogs": .bool(query.subject.map(showsLogs) ?? false),
             "acceptedProblems": JSON(problems.count(where: \.isAccepted)),
             "tables": .array(tables.map { $0.json(for: query) }),
             "sections": .array(clusterView.tables.map { .string($0.title) }),
@@ -85,6 +94,7 @@ struct Overview {
             return grantView(shown)
         }
         if let source = sample.sources.first(where: { Subject($0.object) == subject }) { return sourceView(source) }
+        if subject.kind == "stack", let view = stackView(subject.name) { return view }
         let isComplete = isLed && sample.failure == nil
         return View(facts: [
             ("State", Cell(isComplete ? "does not exist" : "not known to this node at present", .warning))
@@ -101,6 +111,15 @@ struct Overview {
             return sample.own?.role == .worker
                 ? [tile("Tasks", "\(sample.own?.counts?.tasks ?? 0)", "on this worker; a manager shows the cluster")]
                 : []
+        }
+        guard cluster.limitingPermits == nil else {
+            let (running, desired) = (
+                sample.services.reduce(0) { $0 + $1.running }, sample.services.reduce(0) { $0 + $1.desired }
+            )
+            return [
+                tile("Nodes", "\(cluster.nodesReady)/\(cluster.nodes)", "ready"),
+                tile("Tasks", "\(running)/\(desired)", "running in your stacks"),
+            ]
         }
         let stored = cluster.backups?.stored ?? .zero
         let caveat = cluster.has(.backupOutdated) ? ", outdated" : ""

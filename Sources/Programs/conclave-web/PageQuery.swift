@@ -29,7 +29,7 @@ struct PageQuery {
 
 /// An object that has a view of its own.
 struct Subject: Equatable {
-    /// `service`, `grant`, `secret` or `config`.
+    /// `stack`, `service`, `grant`, `secret` or `config`.
     var kind: String
     var name: String
 

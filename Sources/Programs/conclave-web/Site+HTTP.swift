@@ -15,6 +15,7 @@ extension Site {
         request.authorization = exchange.header("Authorization") ?? ""
         request.isProxied = ["Forwarded", "X-Forwarded-For"].contains { exchange.header($0) != nil }
         request.query = PageQuery { exchange.argument($0) }
+        request.action = Action { exchange.argument($0) }
         let answer = answer(request)
         let challenge = answer.status == 401 ? [("WWW-Authenticate", "Bearer")] : []
         let type = ("Content-Type", answer.type + "; charset=utf-8")

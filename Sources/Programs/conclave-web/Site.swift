@@ -11,6 +11,12 @@ protocol SiteSource {
     func readOverview() -> Overview
 }
 
+/// What a user's own console can do beyond the shared one.
+protocol SiteControls {
+    func perform(_ action: Action) throws(Failure)
+    func readLogs(of subject: Subject) throws(Failure) -> [ShownLine]
+}
+
 /// Which path shows what, and to whom.
 struct Site {
     enum Access {
@@ -29,6 +35,8 @@ struct Site {
         /// Whether a proxy says that it passes the request on.
         var isProxied = false
         var query = PageQuery()
+        /// `nil`: the arguments name none.
+        var action: Action?
     }
 
     struct Answer {
@@ -49,12 +57,16 @@ struct Site {
     private let access: Access
     private let source: any SiteSource
 
-    init(_ access: Access, _ source: any SiteSource) {
+    private let controls: (any SiteControls)?
+
+    init(_ access: Access, _ source: any SiteSource, controls: (any SiteControls)? = nil) {
+        self.controls = controls
         self.access = access
         self.source = source
     }
 
     func answer(_ request: Request) -> Answer {
+        if let controls, let answer = control(request, controls) { return answer }
         guard request.method == "GET" || request.method == "HEAD" else { return Answer(405, "only GET is served") }
         switch request.path {
         // The page's own files hold nothing of the cluster.
@@ -77,6 +89,35 @@ struct Site {
             return refusal(of: request)
                 ?? Answer(type: "application/json", source.readOverview().json(for: request.query).text.utf8)
         default: return Answer(404, "there are /, /metrics, /healthz and /readyz")
+        }
+    }
+
+    /// `nil`: the shared console's rules decide.
+    private func control(_ request: Request, _ controls: any SiteControls) -> Answer? {
+        // A foreign page can reach a loopback port through a name of its own that it makes resolve there.
+        guard SocketAddress(request.host, defaultPort: 80)?.isLoopback == true else {
+            return Answer(403, "this console answers only at its loopback address")
+        }
+        guard request.path == "/action" || request.path == "/logs.json" else { return nil }
+        if let refusal = refusal(of: request) { return refusal }
+        do throws(Failure) {
+            switch (request.method, request.path, request.action, request.query.subject) {
+            case ("POST", "/action", let action?, _):
+                try controls.perform(action)
+                return Answer(200, action.doneText)
+            case ("GET", "/logs.json", _, let subject?):
+                return Answer(
+                    type: "application/json", JSON.array(try controls.readLogs(of: subject).map(\.json)).text.utf8)
+            default:
+                return Answer(
+                    400, "an action is a POST with a verb and a name, and logs are a GET with a kind and a name")
+            }
+        } catch {
+            let lines = [error.message, error.why, error.advice.isEmpty ? "" : "Try: \(error.advice)"].filter {
+                !$0.isEmpty
+            }
+            return Answer(
+                error.code == .denied ? 403 : error.code == .notFound ? 404 : 409, lines.joined(separator: "\n"))
         }
     }
 

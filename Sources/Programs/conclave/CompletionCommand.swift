@@ -1,3 +1,4 @@
+import Client
 import CommandLine
 import Glibc
 import Model
@@ -36,13 +37,16 @@ enum CompletionCommand {
         signal(SIGALRM) { _ in _exit(0) }
         alarm(timeout)
         let completion = Tree.program.complete(words) { kind, options in
-            let host = options["host"]?.last.map { ["--host", $0] } ?? []
-            // A stale read, since names are useful even without a leader.
+            let host = ["host", "context"].flatMap { name in options[name]?.last.map { ["--\(name)", $0] } ?? [] }
+
             guard
                 case .run(let parsed)? = try? Tree.program.parse(
-                    host + ["--stale", "version"], environment: environment)
+                    host + ["version"], environment: environment)
             else { return [] }
-            return (try? ObjectKind(rawValue: kind)?.names(Session(parsed))) ?? []
+            let session = Session(parsed)
+            // Names are useful even without a leader, but only administrators may read a manager's own copy.
+            session.isStale = session.contextName == nil
+            return (try? ObjectKind(rawValue: kind)?.names(session)) ?? []
         }
         Output.writeText(completion.text, to: STDOUT_FILENO)
     }
@@ -50,7 +54,7 @@ enum CompletionCommand {
 
 /// The kinds of named objects in a cluster.
 enum ObjectKind: String {
-    case service, task, secret, config, node, network, stack, grant, volume
+    case service, task, secret, config, node, network, stack, grant, volume, user, context
 
     /// The names of all objects of this kind, as commands take them.
     fileprivate func names(_ session: Session) throws(Failure) -> [String] {
@@ -74,6 +78,8 @@ enum ObjectKind: String {
         case .network: return try NetworkCommands.listNetworks(all, session).compactMap(\.network?.name)
         case .grant: return try GrantCommands.listGrants(all, session).compactMap(\.service?.spec?.name)
         case .volume: return try VolumeCommands.listVolumes(all, session).map(\.name)
+        case .user: return try UserCommands.listUsers(all, session).compactMap(\.user?.name)
+        case .context: return ContextFiles().names
         case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
         }
     }
@@ -88,6 +94,8 @@ extension Offer {
     static let networks = Offer.names(ObjectKind.network.rawValue)
     static let grants = Offer.names(ObjectKind.grant.rawValue)
     static let volumes = Offer.names(ObjectKind.volume.rawValue)
+    static let users = Offer.names(ObjectKind.user.rawValue)
+    static let contexts = Offer.names(ObjectKind.context.rawValue)
     static let stacks = Offer.names(ObjectKind.stack.rawValue)
 
     static let availabilities = Offer.words(["active", "pause", "drain"])

@@ -43,7 +43,10 @@ enum DockerHabits {
             for kind in kinds {
                 do throws(Failure) {
                     return try json(of: kind, reference, session)
-                } catch  where [.notFound, .unimplemented].contains(error.code) && kinds.count > 1 {
+                } catch
+                    where ([.notFound, .unimplemented].contains(error.code) || kind == .grant && error.code == .denied)
+                    && kinds.count > 1
+                {
                     // A cluster that is being upgraded has no networks yet.
                     continue
                 }
@@ -61,15 +64,15 @@ enum DockerHabits {
         case .node: try NodeCommands.findNode(reference, session).dockerJSON
         case .network: try NetworkCommands.findNetwork(reference, session).dockerJSON
         case .grant: try GrantCommands.grantJSON(reference, session)
-        case .stack, .volume: preconditionFailure("a \(kind) is not an object that is inspected")
+        case .stack, .volume, .user, .context: preconditionFailure("a \(kind) is not an object that is inspected")
         }
     }
 
     // MARK: - Advice for unsupported commands
 
     static let program = table([
-        (["login"], "use docker login, then conclave service create --with-registry-auth"),
-        (["logout"], "use docker logout; logins that were sent to the cluster are listed by conclave secret ls"),
+
+        (["logout"], "for a cluster, use conclave context rm NAME; for a registry, use docker logout"),
         (["create", "start"], "programs run as services: conclave service create"),
         (["container", "containers"], "containers are tasks here: conclave ps"),
         (
@@ -82,7 +85,7 @@ enum DockerHabits {
         (["rm"], "name the type: conclave service rm, secret rm, config rm, network rm, stack rm or node rm"),
         (["attach", "top", "cp"], "run a program inside a task with conclave exec"),
         (["system"], "use conclave status or conclave events"),
-        (["context"], "use conclave --host ssh://HOST, or set CONCLAVE_HOST"),
+        (["whoami"], "use conclave status"),
         (["init", "join"], "use conclave swarm init or conclave swarm join"),
     ])
 

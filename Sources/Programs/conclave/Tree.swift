@@ -10,6 +10,10 @@ enum Tree {
                 "Control socket of the daemon, or ssh://HOST; several managers are tried in turn",
                 standard: "unix:///run/conclave/control.sock", variable: "CONCLAVE_HOST"
             ).offering([.absolutePaths]),
+            .text(
+                "context", nil, "name", "Act as the user of this context of conclave login",
+                variable: "CONCLAVE_CONTEXT"
+            ).offering([.contexts]),
             .text("timeout", nil, "duration", "How long to wait for an answer", standard: "30s"),
             .truth("stale", nil, "Read this manager's own copy of the state, which may be out of date"),
         ],
@@ -18,7 +22,9 @@ enum Tree {
             SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
             ServiceCommands.group, GrantCommands.group, NetworkCommands.group, VolumeCommands.group,
             StackCommands.group, TaskCommands.group,
-            BackupCommands.group, ProblemCommands.group,
+            BackupCommands.group, ProblemCommands.group, UserCommands.group, PermitCommands.group,
+            ContextCommands.group,
+            LoginCommand.command, ProxyCommand.command, ConsoleCommand.command,
             ExecCommand.command,
         ] + DockerHabits.commands + [
             EventsCommand.command, StatusCommands.status, VersionCommand.command, CompletionCommand.command,

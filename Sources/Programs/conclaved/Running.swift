@@ -222,10 +222,11 @@ final class Running {
     }
 
     private func addingGateways(to runners: [any Runner]) -> [any Runner] {
-        let gateways = GatewayRunner.Options(
+        var gateways = GatewayRunner.Options(
             runDirectory: options.runDirectory, discoverySocket: options.discoverySocket,
             user: Result { () throws(SystemError) in try options.taskUsers.gatewayUser(in: environment.files) },
             warn: { [logger] in logger.warning($0) })
+        gateways.taskSockets = { [weak self] in self?.daemon }
         return runners.map { GatewayRunner(around: $0, host: environment, options: gateways, finder: engineFinder) }
     }
 

@@ -4,14 +4,17 @@ package struct ClientPackage: Sendable {
     package let programs: [String]
     package let name: String
 
+    package static let curl = ClientPackage(programs: ["curl"], name: "curl")
+    package static let openssl = ClientPackage(programs: ["openssl"], name: "openssl")
+
     /// By the driver's name.
     package static let ofDrivers: [String: ClientPackage] = [
         "mariadb": ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client"),
         "mysql": ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client"),
-        "openbao": ClientPackage(programs: ["curl"], name: "curl"),
+        "openbao": curl,
         "postgres": ClientPackage(programs: ["psql"], name: "postgresql-client"),
         "redis": ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"),
-        "vault": ClientPackage(programs: ["curl"], name: "curl"),
+        "vault": curl,
     ]
 
     /// The places at which the program may be, in order, for a value of `PATH`.

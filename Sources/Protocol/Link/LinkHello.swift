@@ -14,6 +14,8 @@ package struct LinkHello: Equatable, Sendable {
         case readmit = 4
         /// To a locked manager, whose node ID is the handle. It answers with the key of its requests; there is no handshake.
         case locate = 5
+        /// From a user; the epoch and the handle are zero.
+        case user = 6
     }
 
     package var purpose: Purpose

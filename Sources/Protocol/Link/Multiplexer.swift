@@ -57,6 +57,8 @@ package struct Multiplexer: Sendable {
     package var sentFrameBytes = Limits.sentFrameBytes
     /// The maximum number of requests and programs that the peer may have under way; any more are answered "busy".
     package var maxRequests = Self.requestsOfOne
+    /// After this much silence the peer is given up.
+    package var silenceLimit = Self.dead
     var windows: [UInt32: SendingWindow] = [:]
     var streams: StreamTable
     /// Streams of messages that were refused while more of their parts are on the way.
@@ -107,6 +109,9 @@ package struct Multiplexer: Sendable {
     package var isFull: Bool { queuedBytes - creditlessBytes >= Self.fullBytes }
     /// The bytes that this channel holds: unsent frames and incomplete messages.
     package var heldBytes: Int { queuedBytes + partialBytes + reader.heldBytes }
+
+    /// The requests and programs that the peer has under way.
+    package var openRequests: Int { streams.requests }
 
     package mutating func openStream() -> UInt32 { streams.openLocalStream() }
     /// Whether this end has nearly run out of stream numbers: the channel must be replaced by a new one.
@@ -171,7 +176,7 @@ extension Multiplexer {
         streams.wasUsed = false
         if let failure { throw failure }
         let silence = now - heardAt
-        if silence >= Self.dead { throw .silent }
+        if silence >= silenceLimit { throw .silent }
         if silence >= Self.quiet, pingedAt == nil {
             pings += 1
             pingedAt = now

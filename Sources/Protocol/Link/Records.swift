@@ -25,7 +25,7 @@ package struct Records: Sendable {
         return sealed
     }
 
-    mutating func seal(_ pieces: [Bytes]) throws(LinkError) -> Bytes {
+    package mutating func seal(_ pieces: [Bytes]) throws(LinkError) -> Bytes {
         let total = pieces.reduce(0) { $0 + $1.count }
         guard total > 0 else { return Bytes() }
         let records = (total + Self.plainBytes - 1) / Self.plainBytes

@@ -104,6 +104,7 @@ public enum DeploymentKind {}
 public enum PageKind {}
 public enum RolloutKind {}
 public enum NetworkKind {}
+public enum UserKind {}
 
 public typealias ClusterID = ID<ClusterKind>
 public typealias NodeID = ID<NodeKind>
@@ -113,6 +114,7 @@ public typealias ServiceID = ID<ServiceKind>
 public typealias TaskID = ID<TaskKind>
 public typealias RolloutID = ID<RolloutKind>
 public typealias NetworkID = ID<NetworkKind>
+public typealias UserID = ID<UserKind>
 public typealias SessionID = ID<SessionKind>
 public typealias RequestID = ID<RequestKind>
 /// Binds a value's envelope to its place; 16 random bytes.

@@ -138,6 +138,11 @@ import Wire
         #expect(plan.refusal(credentials: nil) == nil)
         plan.isForPodman = true
         #expect(plan.refusal(credentials: nil)?.hasPrefix("Podman has no log driver fluentd") == true)
+        launch.spec.program = ProgramSpec {
+            $0.mounts = [Mount { ($0.type, $0.target) = (.volume, "/h,source=other") }]
+        }
+        plan = ContainerPlan(launch: launch, limits: EngineLimits(parsing: ""), node: "/state", isForPodman: true)
+        #expect(plan.refusal(credentials: nil)?.hasPrefix("Podman would read a part of the path /h,source") == true)
     }
 
     @Test(arguments: [(1_000_000, 10_000_000), (8_000_000_000, 2_000_000_000)] as [(UInt64, UInt64)])

@@ -12,7 +12,15 @@ extension ContainerPlan {
 
     /// The reason why this engine can't give the task its options; `nil`: it can be asked.
     var runtimeRefusal: String? {
-        guard isForPodman, let driver = launch.spec.logging?.effectiveName, !Self.podmanDrivers.contains(driver) else {
+        guard isForPodman else { return nil }
+        let paths =
+            program.mounts.flatMap { [$0.source, $0.target] }
+            + ContainerLayout(launch).binds.flatMap { [$0.source, $0.target] }
+        if let path = paths.first(where: { !Mount.isPlainPath($0) }) {
+            return "Podman would read a part of the path \(path.printable) as options of its mount: use a path without "
+                + "commas and quotes, or keep the service on nodes with Docker"
+        }
+        guard let driver = launch.spec.logging?.effectiveName, !Self.podmanDrivers.contains(driver) else {
             return nil
         }
         return "Podman has no log driver \(driver): use one of \(Self.podmanDrivers.joined(separator: ", ")), "

@@ -6,6 +6,7 @@ import Platform
 /// The process that holds one task's Docker socket and runs its gateway, and its folder. `Helper/keep.h`.
 final class GatewayKeeper {
     private let task: TaskID
+    private let service: ServiceID
     private let options: GatewayRunner.Options
     private let host: any Host
     private var process: (any ProcessHandle)?
@@ -28,7 +29,8 @@ final class GatewayKeeper {
         return usual + folders.prefix(1)
     }()
 
-    init(of task: TaskID, options: GatewayRunner.Options, host: any Host) {
+    init(of task: TaskID, service: ServiceID, options: GatewayRunner.Options, host: any Host) {
+        self.service = service
         self.task = task
         self.options = options
         self.host = host
@@ -37,6 +39,11 @@ final class GatewayKeeper {
     private var folder: String { "\(options.folder)/\(task)" }
     private var recordPath: String { "\(folder)/keeper" }
     private var hasEndedWithTask: Bool { HostPath.facts(of: "\(folder)/ended") != nil }
+    /// Exists if the task acts as a user.
+    private var roleMark: String { "\(folder)/role" }
+    /// Short, since a socket's path is.
+    private var rolePath: String { "\(folder)/r" }
+
     var socketPath: String { "\(folder)/docker.sock" }
     var isLost: Bool { process == nil && !hasEndedWithTask }
     /// The last line that the gateway has written to its standard error.
@@ -51,7 +58,16 @@ final class GatewayKeeper {
                 "conclave-gateway is not installed beside conclaved; the package has it, the static tarball not")
         }
         do throws(SystemError) {
-            let stream = try spawnKeeper(arguments(program, user: try options.user.get(), engine: engine))
+            let user = try options.user.get()
+            for path in [options.folder, folder] where !NameResolution.isFolder(path) {
+                try host.files.makeDirectory(path, mode: 0o700)
+            }
+            let hasRole = options.taskSockets()?.actsAsUser(service) == true
+            if hasRole {
+                try host.files.makeDirectory(roleMark, mode: 0o700)
+                try options.taskSockets()?.openSocket(at: rolePath, for: task, of: service)
+            }
+            let stream = try spawnKeeper(arguments(program, user: user, engine: engine, hasRole: hasRole))
             let content = EndOfStream { [weak self] in
                 guard let bytes = self?.report.take()?.content.content else { return }
                 let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
@@ -72,6 +88,10 @@ final class GatewayKeeper {
             return false
         }
         process = try? host.processes.adoptProcess(pid: pid, startTime: start)
+        guard service != .none, HostPath.facts(of: roleMark) != nil else { return true }
+        do throws(SystemError) { try options.taskSockets()?.openSocket(at: rolePath, for: task, of: service) } catch {
+            options.warn("task \(task) can no longer act as its user: \(error)")
+        }
         return true
     }
 
@@ -88,26 +108,25 @@ final class GatewayKeeper {
 
     func removeKeeper() {
         process.take()?.killWithGroup()
+        options.taskSockets()?.closeSocket(of: task)
         try? host.files.removeTree(folder)
     }
 
-    private func arguments(_ program: String, user: UInt32, engine: String?) -> [String] {
+    private func arguments(_ program: String, user: UInt32, engine: String?, hasRole: Bool) -> [String] {
         var words = ["conclave-keeper", "keep", "uid=\(user)", "gid=\(user)", "program=\(program)"]
         words.append("limit=\(RLIMIT_DATA.rawValue):\(Self.dataBytes):\(Self.dataBytes)")
         words.append("limit=\(RLIMIT_FSIZE.rawValue):\(Self.errorBytes):\(Self.errorBytes)")
-        words.append("discovery=\(options.discoverySocket)")
+        words.append("discovery=\(hasRole ? rolePath : options.discoverySocket)")
         words += Self.systemPaths.map { "show=\($0)" }
         if let engine { words.append("engine=\(engine)") }
         words += ["--", "/conclave-gateway", "task", "\(task)", "--host", "unix:///relays/discovery.sock"]
+        if hasRole { words.append("--as-user") }
         return engine == nil ? words : words + ["--engine", "unix:///relays/engine.sock"]
     }
 
     /// - Returns: the keeper's standard error.
     private func spawnKeeper(_ arguments: [String]) throws(SystemError) -> any Connection {
         let processes = host.processes
-        for path in [options.folder, folder] where !NameResolution.isFolder(path) {
-            try host.files.makeDirectory(path, mode: 0o700)
-        }
         var request = SpawnRequest(program: try Helper.path(on: host), arguments: arguments, environment: [])
         let nothing = try processes.openFile("/dev/null", append: true)
         defer { nothing.close() }

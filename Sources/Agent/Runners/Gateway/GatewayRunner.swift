@@ -13,6 +13,8 @@ package final class GatewayRunner: Runner {
         /// The gateways' user and group, or the reason why there is none.
         let user: Result<UInt32, SystemError>
         let warn: (String) -> Void
+        /// Asked only while the daemon runs.
+        package var taskSockets: () -> (any TaskSockets)? = { nil }
 
         package init(
             runDirectory: String, discoverySocket: String, user: Result<UInt32, SystemError>,
@@ -41,7 +43,7 @@ package final class GatewayRunner: Runner {
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
         let found = ((try? host.files.list(options.folder)) ?? []).compactMap { TaskID($0) }
         for orphan in Set(found).subtracting(tasks) {
-            let keeper = GatewayKeeper(of: orphan, options: options, host: host)
+            let keeper = GatewayKeeper(of: orphan, service: .none, options: options, host: host)
             _ = keeper.adoptKeeper()
             keeper.removeKeeper()
         }

@@ -21,7 +21,7 @@ final class GatewayTask {
     init(_ launch: TaskLaunch, runner: GatewayRunner) {
         self.launch = launch
         self.runner = runner
-        keeper = GatewayKeeper(of: launch.task, options: runner.options, host: runner.host)
+        keeper = GatewayKeeper(of: launch.task, service: launch.service, options: runner.options, host: runner.host)
     }
 
     /// - Parameter done: gets the launch with the socket that the task is to have.

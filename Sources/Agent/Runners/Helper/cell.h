@@ -43,8 +43,7 @@ static void enter_cell_root(const struct drop *drop, char **options) {
     cell_step(drop, CALL2(pivot_root, ".", "."));
     cell_step(drop, CALL2(umount2, ".", 2 /* MNT_DETACH */));
     cell_step(drop, CALL1(chdir, "/"));
-    // The daemon's protection from the kernel's OOM killer is not for a program that a task can make grow.
-    write_text(AT_FDCWD, "/proc/self/oom_score_adj", "0");
+    give_up_oom_protection();
     struct mount_attr flags = {.attr_set = MOUNT_ATTR_RDONLY | MOUNT_ATTR_NOSUID};
     cell_step(drop, CALL5(mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &flags, sizeof flags));
 }

@@ -118,6 +118,14 @@ static char **read_environment(const struct drop *drop, char **inherited) {
     return environment_words;
 }
 
+/// The daemon's protection from the kernel's OOM killer is not for a task, nor for a program that a task can make grow.
+static void give_up_oom_protection(void) {
+    long file = CALL4(openat, AT_FDCWD, "/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC, 0);
+    if (file < 0) return;
+    CALL3(write, file, "0", 1);
+    CALL1(close, file);
+}
+
 /// Restores the defaults that a program expects: no blocked or ignored signals, and a fixed umask.
 static void reset_process(void) {
     byte action[32];

@@ -144,6 +144,7 @@ __attribute__((noreturn)) static void enter_main(char **words, char **environmen
     drop_defaults(&drop);
     drop.report = 2;
     drop.dies_with_parent = 1;
+    give_up_oom_protection();
     for (; *words != 0 && !same(*words, "--"); words++) {
         if ((value = after(*words, "task="))) task = (int)number(&value, &ok);
         else if ((value = after(*words, "control="))) control = (int)number(&value, &ok);

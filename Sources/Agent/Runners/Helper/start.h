@@ -11,6 +11,7 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
     long result;
     drop_defaults(&drop);
     drop.report = 2;
+    give_up_oom_protection();
     for (; *words != 0 && !same(*words, "--"); words++) {
         if ((value = after(*words, "tasks="))) tasks = value;
         else if ((value = after(*words, "keep="))) keep = value;

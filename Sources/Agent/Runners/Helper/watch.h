@@ -29,7 +29,7 @@ static void wipe(int at, int depth) {
                 if (inner >= 0) wipe((int)inner, depth + 1);
             }
             if (entry->kind != 8) continue;
-            long file = CALL4(openat, at, entry->name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0);
+            long file = CALL4(openat, at, entry->name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0);
             if (file < 0) continue;
             long size = CALL3(lseek, file, 0, 2);
             for (long done = 0; done < size;) {

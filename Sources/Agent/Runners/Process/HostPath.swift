@@ -2,7 +2,7 @@ import Glibc
 import Text
 
 /// Resolves paths of the host for a privileged step, which then follows no link itself.
-enum HostPath {
+package enum HostPath {
     /// The kernel's limit on links in one path.
     private static let maxLinks = 40
 
@@ -54,7 +54,7 @@ enum HostPath {
     }
 
     /// The path of a program beside the daemon's own; `nil`: it is missing.
-    static func besideDaemon(_ name: String) -> String? {
+    package static func besideDaemon(_ name: String) -> String? {
         guard let own = (try? Folder("/proc/self/."))?.target(of: "exe"), let slash = own.lastIndex(of: "/") else {
             return nil
         }

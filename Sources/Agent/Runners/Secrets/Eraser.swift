@@ -54,7 +54,8 @@ enum Eraser {
     private static let setLease: Int32 = 1024
 
     private static func overwrite(_ name: String, in folder: borrowing Folder) {
-        let file = unsafe openat(folder.descriptor, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC)
+        // A task may have passed a descriptor with a lease on to another task.
+        let file = unsafe openat(folder.descriptor, name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
         guard file >= 0 else { return }
         zero(file)
         close(file)

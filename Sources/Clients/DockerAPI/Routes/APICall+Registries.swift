@@ -45,7 +45,8 @@ extension APICall {
         guard let login = RegistryLogin(header: request.registryAuth), var task = spec.task,
             var container = task.container
         else { return }
-        let (registry, stack) = (ImageName(container.image).registry, spec.labels[StackLabel.namespace])
+        let registry = ImageName(container.image).registry
+        let stack = try spec.labels[StackLabel.namespace] ?? spec.stackOfLogin(for: clusterStatus().limitingPermits)
         // Projects of one registry often have a token each. Another name for a service's login would restart its tasks.
         let repository = ImageName(container.image).repository
         let name = container.registry?.secretName ?? RegistrySecret.secretName(repository, stack: stack)

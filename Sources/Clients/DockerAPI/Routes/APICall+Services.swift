@@ -42,18 +42,23 @@ extension APICall {
 
     func updateService(_ reference: String) throws -> Answer {
         let revision = try request.revision(of: "service")
-        let held = try find(reference, in: services).service ?? Service()
+        let shown = try find(reference, in: services)
+        let held = shown.service ?? Service()
         guard held.meta?.specRevision == revision else { throw APIError.outOfSequence }
         var wish = ReplaceService { ($0.reference, $0.expected) = (held.id.description, revision) }
         switch request.text("rollback") {
         case "previous":
-            guard held.previousSpec != nil else {
+            guard held.previousSpec != nil || shown.isCut else {
                 throw APIError.rpc(400, "FailedPrecondition", "service \(held.id) does not have a previous spec")
             }
             wish.rollback = true
         case "", "none":
             let minor = request.version.map { Int($0.minor) } ?? .max
             var spec = try ServiceSpec(apiJSON: body(), held: held, networks: knownNetworks(), apiMinor: minor)
+            guard !shown.isCut else {
+                wish.operate(from: held.spec ?? ServiceSpec(), to: spec)
+                break
+            }
             try attachLogin(to: &spec)
             try checkNoJobIsScaled(held, to: spec)
             try keepExternalSecrets(of: spec)
@@ -84,5 +89,18 @@ extension APICall {
             "service \(spec.name) mounts the engine's socket, which makes it root on its node; if it only reads the "
                 + "swarm, give it the label conclave.docker-api=discover"
         ]
+    }
+}
+
+extension ReplaceService {
+    /// For a user who sees only a part of the spec: asks for other replicas or a restart, if nothing else differs.
+    /// Otherwise the request stays empty, and the manager's refusal says which role is missing.
+    fileprivate mutating func operate(from held: ServiceSpec, to new: ServiceSpec) {
+        var rest = new
+        rest.replicated = held.replicated
+        rest.task?.forceUpdate = held.task?.forceUpdate ?? 0
+        guard rest == held else { return }
+        restart = new.task?.forceUpdate != held.task?.forceUpdate
+        replicas = new.replicated?.replicas
     }
 }

@@ -7,9 +7,11 @@ import Wire
 
 extension APICall {
     func showSwarm() throws -> Answer {
-        var swarm = try clusterStatus().swarmMembers
+        let status = try clusterStatus()
+        var swarm = status.swarmMembers
         func token(_ role: Role) throws -> JSON {
-            scope == .host ? try askDaemon(.getJoinToken(GetJoinToken { $0.role = role })).tokenJSON : ""
+            guard scope == .host, status.limitingPermits == nil else { return "" }
+            return try askDaemon(.getJoinToken(GetJoinToken { $0.role = role })).tokenJSON
         }
         swarm["JoinTokens"] = ["Worker": try token(.worker), "Manager": try token(.manager)]
         return .json(200, .object(swarm))

@@ -24,7 +24,7 @@ extension Reply {
         case .events(let list):
             let events = list.events.filter { ClusterEvent.discoveredTypes.contains($0.type) }.map(\.discovered)
             cut.result = .events(EventList { ($0.events, $0.missed) = (events, list.missed) })
-        case .token, .joined, .folder, .rollouts, .preview, .audit, .volumes, nil: break
+        case .token, .joined, .folder, .rollouts, .preview, .audit, .volumes, .users, .stacks, .readers, nil: break
         }
         return cut
     }
@@ -62,7 +62,7 @@ extension ClusterStatus {
 extension ClusterEvent {
     fileprivate static let discoveredTypes: Set = ["config", "network", "node", "secret", "service", "task"]
 
-    fileprivate var discovered: ClusterEvent {
+    var discovered: ClusterEvent {
         var cut = ClusterEvent()
         cut.index = index
         cut.time = time
@@ -78,7 +78,7 @@ extension ClusterEvent {
 // MARK: - Nodes
 
 extension ShownNode {
-    fileprivate var discovered: ShownNode {
+    var discovered: ShownNode {
         var cut = ShownNode()
         cut.leader = leader
         cut.reachable = reachable
@@ -88,7 +88,7 @@ extension ShownNode {
 }
 
 extension Node {
-    fileprivate var discovered: Node {
+    var discovered: Node {
         var cut = Node()
         cut.id = id
         cut.meta = meta
@@ -108,7 +108,7 @@ extension Node {
 }
 
 extension NodeDescription {
-    fileprivate var discovered: NodeDescription {
+    var discovered: NodeDescription {
         var cut = NodeDescription()
         cut.hostname = hostname
         cut.os = os
@@ -121,7 +121,7 @@ extension NodeDescription {
 }
 
 extension NodeStatus {
-    fileprivate var discovered: NodeStatus {
+    var discovered: NodeStatus {
         var cut = NodeStatus()
         cut.state = state
         cut.address = address
@@ -133,7 +133,7 @@ extension NodeStatus {
 // MARK: - Services and tasks
 
 extension ShownService {
-    fileprivate var discovered: ShownService {
+    var discovered: ShownService {
         var cut = ShownService()
         cut.running = running
         cut.desired = desired
@@ -144,7 +144,7 @@ extension ShownService {
 }
 
 extension Service {
-    fileprivate var discovered: Service {
+    var discovered: Service {
         var cut = Service()
         cut.id = id
         cut.meta = meta
@@ -159,7 +159,7 @@ extension Service {
 }
 
 extension UpdateStatus {
-    fileprivate var discovered: UpdateStatus {
+    var discovered: UpdateStatus {
         var cut = UpdateStatus()
         cut.state = state
         cut.started = started
@@ -169,7 +169,7 @@ extension UpdateStatus {
 }
 
 extension ServiceSpec {
-    fileprivate var discovered: ServiceSpec {
+    var discovered: ServiceSpec {
         var cut = ServiceSpec()
         cut.name = name
         // Conclave's own labels hold commands, and the names of variables and files.
@@ -186,7 +186,7 @@ extension ServiceSpec {
 }
 
 extension TaskSpec {
-    fileprivate var discovered: TaskSpec {
+    var discovered: TaskSpec {
         var cut = TaskSpec()
         cut.networks = networks
         cut.ports = ports
@@ -198,7 +198,7 @@ extension TaskSpec {
 }
 
 extension ContainerSpec {
-    fileprivate var discovered: ContainerSpec {
+    var discovered: ContainerSpec {
         var cut = ContainerSpec()
         cut.image = image
         cut.labels = labels
@@ -207,7 +207,7 @@ extension ContainerSpec {
 }
 
 extension ShownTask {
-    fileprivate var discovered: ShownTask {
+    var discovered: ShownTask {
         var cut = ShownTask()
         cut.nodeName = nodeName
         cut.task = task.map(\.discovered)
@@ -216,7 +216,7 @@ extension ShownTask {
 }
 
 extension StoredTask {
-    fileprivate var discovered: StoredTask {
+    var discovered: StoredTask {
         var cut = StoredTask()
         cut.id = id
         cut.meta = meta
@@ -237,7 +237,7 @@ extension StoredTask {
 }
 
 extension TaskStatus {
-    fileprivate var discovered: TaskStatus {
+    var discovered: TaskStatus {
         var cut = TaskStatus()
         cut.state = state
         cut.since = since
@@ -250,7 +250,7 @@ extension TaskStatus {
 // MARK: - Networks, secrets and configs
 
 extension TaskNetwork {
-    fileprivate var discovered: TaskNetwork {
+    var discovered: TaskNetwork {
         var cut = TaskNetwork()
         cut.address = address
         cut.network = network.map(\.discovered)
@@ -259,7 +259,7 @@ extension TaskNetwork {
 }
 
 extension ShownNetwork {
-    fileprivate var discovered: ShownNetwork {
+    var discovered: ShownNetwork {
         var cut = ShownNetwork()
         cut.services = services
         cut.tasks = tasks
@@ -269,7 +269,7 @@ extension ShownNetwork {
 }
 
 extension Network {
-    fileprivate var discovered: Network {
+    var discovered: Network {
         var cut = Network()
         cut.id = id
         cut.meta = meta
@@ -283,7 +283,7 @@ extension Network {
 }
 
 extension NetworkSpec {
-    fileprivate var discovered: NetworkSpec {
+    var discovered: NetworkSpec {
         var cut = NetworkSpec()
         cut.name = name
         cut.labels = labels
@@ -296,7 +296,7 @@ extension NetworkSpec {
 }
 
 extension ShownSecret {
-    fileprivate var discovered: ShownSecret {
+    var discovered: ShownSecret {
         guard let secret else { return ShownSecret() }
         var cut = Secret()
         cut.id = secret.id
@@ -307,7 +307,7 @@ extension ShownSecret {
 }
 
 extension ShownConfig {
-    fileprivate var discovered: ShownConfig {
+    var discovered: ShownConfig {
         guard let config else { return ShownConfig() }
         var cut = Config()
         cut.id = config.id

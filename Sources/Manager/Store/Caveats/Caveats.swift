@@ -26,7 +26,8 @@ package struct Caveats {
             }
         }
         var said: Set<String> = []
-        return (lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
+        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }
+            .prefix(10).joined(separator: "\n")
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {

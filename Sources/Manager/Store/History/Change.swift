@@ -27,6 +27,8 @@ package struct Change: Equatable, Sendable {
     package var service = ServiceID.none
     // For event watchers: the object's details at the time, since it may be gone by now.
     package var name = ""
+    /// Of a service, secret, config or network.
+    package var stack = ""
     /// The state of a node, task or rollout.
     package var state = ""
     /// Whether the object had another state before, or did not exist.

@@ -42,7 +42,7 @@ extension ReplicatedStore {
     func auditRecords(of command: Command, _ outcome: Outcome, _ at: ApplyContext) -> [AuditRecord] {
         var audited: [AuditRecord] = []
         if var record = auditRecord(of: command, outcome, at) {
-            record.refusal = UInt32(outcome.failure?.code.exitCode ?? 0)
+            if let failure = outcome.failure { record.refusal = UInt32(failure.code.exitCode) }
             // Nobody asked for a command of the cluster itself, which tries again at once.
             if record.refusal == 0 || at.actor?.kind != .cluster { audited.append(record) }
         }

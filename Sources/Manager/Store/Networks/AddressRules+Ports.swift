@@ -41,7 +41,7 @@ extension AddressRules {
                 "port '\(port.published)' is already in use by service '\(other.name)' (\(other.id)) as "
                     + (theirs.isHostMode ? "a host-published port" : "an ingress port"),
                 try: "another published port, or take this one from that service with --publish-rm"
-            ).because(.portTaken)
+            ).because(.portTaken, subject: other.name)
         }
     }
 

@@ -10,7 +10,9 @@ extension ReplicatedStore {
     /// In the order of their fields.
     package func members(of head: Secret) -> [Secret] { head.rotationSpec.memberNames.compactMap { secret(named: $0) } }
 
-    func head(of member: Secret) -> Secret { member.head.isEmpty ? member : secret(named: member.head) ?? member }
+    package func head(of member: Secret) -> Secret {
+        member.head.isEmpty ? member : secret(named: member.head) ?? member
+    }
 
     /// Whether the completed version exists, and so does its credential if it has one.
     func hasValidValue(_ secret: Secret) -> Bool {
@@ -27,8 +29,11 @@ extension ReplicatedStore {
         }
         guard !at.isPreview, !at.awaitsValues, !hasValidValue(secret) else { return }
         let head = head(of: secret)
+        // A driver's output may quote a seed that a user must not know.
+        let (fault, isForUser) = (head.rotation?.fault, at.actor?.userID ?? .none != .none)
         throw Failure(
-            .conflict, "secret \(secret.name) has no valid value yet", why: head.rotation?.fault?.revealed ?? "",
+            .conflict, "secret \(secret.name) has no valid value yet",
+            why: (isForUser ? fault?.text : fault?.revealed) ?? "",
             try: "conclave secret rotate --wait \(head.name)")
     }
 

@@ -74,5 +74,5 @@ extension RotationRules {
 }
 
 extension Timestamp {
-    var wholeSecondsText: String { Moments.timestamp(Int64(clamping: rawValue - rawValue % 1_000_000_000)) }
+    package var wholeSecondsText: String { Moments.timestamp(Int64(clamping: rawValue - rawValue % 1_000_000_000)) }
 }

@@ -35,7 +35,9 @@ extension RotationRules {
 }
 
 extension ReplicatedStore {
-    func service(named name: String) -> Service? { indexes.services.byName[name.folded].flatMap { services[$0] } }
+    package func service(named name: String) -> Service? {
+        indexes.services.byName[name.folded].flatMap { services[$0] }
+    }
 
     package func taskIDs(ofServiceNamed name: String) -> [TaskID] {
         indexes.services.byName[name.folded].map { sharedTasks(of: $0).map(\.value.id) } ?? []

@@ -26,11 +26,13 @@ struct Deployment: Equatable, Sendable {
 
     /// When the first piece arrived; the deployment is dropped `StoreLimits.stagedNanoseconds` later.
     var begun: Timestamp
+    /// The user who has sent the first piece; none: an administrator at a socket.
+    let owner: UserID
     private(set) var pieces: [Piece] = []
     /// The bytes that the pieces add to the store's footprint.
     private(set) var specBytes = 0
 
-    init(begun: Timestamp) { self.begun = begun }
+    init(begun: Timestamp, owner: UserID = .none) { (self.begun, self.owner) = (begun, owner) }
 
     mutating func addPiece(_ piece: Piece) {
         pieces.append(piece)

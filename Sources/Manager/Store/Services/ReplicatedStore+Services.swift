@@ -157,6 +157,10 @@ extension ReplicatedStore {
                 task.drainMilliseconds = 0
                 put(task, at)
             }
+            // The stack's users go on seeing the task, and can wait for its end.
+            guard hasUsers, var ending = self.task(task.id) else { continue }
+            ending.meta?.stack = service.stack
+            putSilently(ending)
         }
         return Self.successOutcome(service.id, at)
     }

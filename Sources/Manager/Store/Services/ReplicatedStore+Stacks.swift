@@ -13,13 +13,16 @@ extension ReplicatedStore {
         if case .config(let config) = content { try Self.checkConfigData(data: config.data) }
         if !at.sealed.isEmpty { try Self.checkEnvelope(envelope: at.sealed) }
         let piece = Deployment.Piece(content: content.owned, sealed: Bytes(at.sealed.array).copied())
-        let kept = deployments.count { !Self.isExpired($0.value, at) }
-        var deployment = deployments[command.deployment] ?? Deployment(begun: at.time)
-        if Self.isExpired(deployment, at) { deployment = Deployment(begun: at.time) }
+        let owner = at.actor?.userID ?? .none
+        let kept = deployments.count { $0.value.owner == owner && !Self.isExpired($0.value, at) }
+        var deployment = deployments[command.deployment] ?? Deployment(begun: at.time, owner: owner)
+        if Self.isExpired(deployment, at) { deployment = Deployment(begun: at.time, owner: owner) }
+        guard deployment.owner == owner else { throw Self.idTaken(command.deployment) }
         guard deployment.pieces.count < StoreLimits.pieces else {
             throw Failure(.invalid, "a stack can have at most \(StoreLimits.pieces) services, secrets and configs")
         }
-        guard kept < StoreLimits.deployments || !deployment.pieces.isEmpty else {
+        let most = owner == .none ? StoreLimits.deployments : StoreLimits.userDeployments
+        guard kept < most || !deployment.pieces.isEmpty else {
             throw Failure(
                 .unavailable, "too many stacks are being deployed at once",
                 why: "an unfinished deployment counts for ten minutes", try: "again later")
@@ -38,7 +41,7 @@ extension ReplicatedStore {
     /// All or nothing: the pieces are carried out on a copy, which replaces the store only if no piece was refused. The
     /// staged pieces are dropped either way.
     mutating func publishStack(_ command: PublishStack, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at) else {
+        guard let deployment = deployment(command.deployment, of: at.actor), !Self.isExpired(deployment, at) else {
             throw Failure(
                 .notFound, "the deployment of stack \(command.stack) was not found",
                 why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again")
@@ -146,7 +149,12 @@ extension ReplicatedStore {
         for (id, deployment) in deployments where Self.isExpired(deployment, at) { forgetDeployment(id) }
     }
 
-    private mutating func forgetDeployment(_ id: DeploymentID) {
+    /// A deployment belongs to whoever has begun it.
+    func deployment(_ id: DeploymentID, of actor: Actor?) -> Deployment? {
+        deployments[id].flatMap { $0.owner == actor?.userID ?? .none ? $0 : nil }
+    }
+
+    mutating func forgetDeployment(_ id: DeploymentID) {
         weight -= deployments[id]?.weight ?? 0
         deployments[id] = nil
     }
@@ -178,11 +186,7 @@ extension ReplicatedStore {
         guard held.id == staged.id, spec.driver != nil || held.newest?.number == staged.current else {
             throw Self.changedMeanwhileFailure("secret", spec.name)
         }
-        // The secret keeps its existing name, including its case, and the settings that a stack file lacks.
-        spec.name = held.name
-        spec.keep = held.keep
-        spec.hook = held.hook
-        spec.keepRotation(of: held)
+        spec.keepSettings(of: held)
         spec.labels.followStack(of: held.meta, at)
         var command = UpdateSecret {
             $0.id = held.id
@@ -273,6 +277,14 @@ extension ReplicatedStore {
     private static func changedMeanwhileFailure(_ kind: String, _ name: String) -> Failure {
         Failure(
             .conflict, "\(kind) \(name) was changed while the stack was being deployed", try: "deploy the stack again")
+    }
+}
+
+extension SecretSpec {
+    /// A deployed secret keeps its existing name, including its case, and the settings that a stack file lacks.
+    mutating func keepSettings(of held: Secret) {
+        (name, keep, hook) = (held.name, held.keep, held.hook)
+        keepRotation(of: held)
     }
 }
 

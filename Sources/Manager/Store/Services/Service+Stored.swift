@@ -12,6 +12,7 @@ extension Service: StoredObject {
     static func replace(_ old: Service?, with new: Service?, at id: ServiceID, in store: inout ReplicatedStore) {
         store.indexes.replace(old, new)
         store.indexes.networks.replace(old, new)
+        store.indexes.services.stacks.replace(old, new)
         store.services[id] = new
     }
 
@@ -38,6 +39,7 @@ extension Service: StoredObject {
 
 struct ServiceIndexes: Sendable {
     var byName: [String: ServiceID] = [:]
+    var stacks = StackIndexes()
     var grants = OrderedMap<ServiceID, Present>()
     var global = OrderedMap<ServiceID, Present>()
     var held = OrderedMap<ServiceID, Present>()

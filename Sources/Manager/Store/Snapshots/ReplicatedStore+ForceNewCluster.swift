@@ -81,6 +81,7 @@ extension ReplicatedStore {
             if node.status?.state == .ready { node.status = .unheard(since: time) }
             putSilently(node)
         }
+        suspendUsers()
         cluster.lastMember = founder
         cluster.managersRevision = index
         cluster.certificateEpoch = epoch

@@ -53,6 +53,8 @@ package struct SavedStaged: Message {
     package var begun = Timestamp.zero
     /// An envelope follows.
     package var sealed = false
+    /// The user who has begun the deployment; none: an administrator at a socket.
+    package var owner = UserID.none
     var unknown = UnknownFields()
 
     package init() {}
@@ -61,6 +63,7 @@ package struct SavedStaged: Message {
         try coder.message(1, "piece", &piece)
         try coder.uint64(2, "begun", &begun)
         try coder.bool(3, "sealed", &sealed)
+        try coder.bytes(4, "owner", &owner)
         try coder.unknown(&unknown)
     }
 }

@@ -31,7 +31,7 @@ package struct SavedStore: Sendable {
     var configData: ArraySlice<Bytes> = []
     private let requests: RequestMemory
     /// Pieces of deployments that are still to come.
-    private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, piece: Deployment.Piece)>
+    private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, owner: UserID, piece: Deployment.Piece)>
     private var audit: ArraySlice<AuditChunk>
     private var requestOffset = 0
     /// Envelopes of the last record that are still to come.
@@ -63,7 +63,7 @@ package struct SavedStore: Sendable {
         audit = store.audit.chunks[...]
         staged =
             store.deployments.flatMap { (id, deployment) in
-                deployment.pieces.map { (id, deployment.begun, $0) }
+                deployment.pieces.map { (id, deployment.begun, deployment.owner, $0) }
             }[...]
     }
 
@@ -142,7 +142,7 @@ package struct SavedStore: Sendable {
             }
         case .staged:
             if let next = staged.popFirst() {
-                try addStagedPiece(next.piece, of: next.id, begun: next.begun)
+                try addStagedPiece(next.piece, of: next.id, begun: next.begun, by: next.owner)
             } else {
                 step = .audit
             }
@@ -164,7 +164,9 @@ package struct SavedStore: Sendable {
         return true
     }
 
-    private mutating func addStagedPiece(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp)
+    private mutating func addStagedPiece(
+        _ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp, by owner: UserID
+    )
         throws(Failure)
     {
         let piece = StagePiece {
@@ -174,6 +176,7 @@ package struct SavedStore: Sendable {
         var saved = SavedStaged()
         saved.piece = piece
         saved.begun = begun
+        saved.owner = owner
         saved.sealed = !staged.sealed.isEmpty
         if saved.sealed { sealed = [staged.sealed] }
         try addRecord(.staged, saved.encoded(), of: "a stack that is being deployed")

@@ -153,7 +153,7 @@ package struct StoreLoader: Sendable {
         guard let staged, let piece = staged.piece, piece.deployment != .none, let content = piece.piece else {
             throw .saved(.malformed(record: records))
         }
-        var deployment = store.deployments[piece.deployment] ?? Deployment(begun: staged.begun)
+        var deployment = store.deployments[piece.deployment] ?? Deployment(begun: staged.begun, owner: staged.owner)
         let kept = Deployment.Piece(content: content, sealed: sealed)
         // Taken out first, or each piece would copy all earlier ones.
         store.deployments[piece.deployment] = nil

@@ -15,6 +15,7 @@ extension ReplicatedStore {
             let old = volumeHomes[CompositeKey(volume, service.name)]
             guard old != nil || volumeHomes.count < StoreLimits.volumeHomes else { continue }
             var home = old ?? VolumeHome { ($0.volume, $0.service) = (volume, service.name) }
+            home.stack = service.stack
             if home.place?.nodeID != node.id {
                 if home.claimedBy == .none { home.before = home.place }
                 (home.claimedBy, home.since, home.isMissing) = (task.id, at.time, false)
@@ -137,6 +138,7 @@ extension ReplicatedStore {
         if homes.isEmpty { homes = [VolumeHome { $0.volume = volume }] }
         for old in homes {
             var home = VolumeHome { ($0.volume, $0.service, $0.since) = (volume, old.service, at.time) }
+            home.stack = old.stack
             home.place = VolumePlace {
                 ($0.nodeID, $0.nodeName) = (command.nodeID, node?.name ?? "")
                 $0.constraints = (owners.first { $0.name == old.service }?.spec?.task).constraintsHash
@@ -187,7 +189,7 @@ extension ReplicatedStore {
     }
 
     /// A number that stands for a volume's name in the pages of a list.
-    package static func pageID(ofVolume name: String) -> PageID {
+    package static func pageID(ofName name: String) -> PageID {
         let halves = [UInt64(1), 2].map { seed in
             var hash = RollingHash(seed)
             hash.fold(Bytes(utf8: name))

@@ -19,6 +19,10 @@ struct ClientProgram {
     /// Finds the client of a driver.
     init(of driver: String) throws(Failure) {
         guard let client = ClientPackage.ofDrivers[driver] else { preconditionFailure("\(driver) has no client") }
+        try self.init(client)
+    }
+
+    init(_ client: ClientPackage) throws(Failure) {
         guard let path = client.paths(in: DriverRun.variable("PATH")).first(where: { unsafe access($0, X_OK) == 0 })
         else {
             throw Failure("\(client.programs[0]) is not installed", try: "on every manager: apt install \(client.name)")

@@ -22,8 +22,10 @@ enum Files {
 
     /// Returns whether all of the text was written.
     @discardableResult
-    static func writeText(_ text: String, to descriptor: Int32) -> Bool {
-        var rest = Array(text.utf8)
+    static func writeText(_ text: String, to descriptor: Int32) -> Bool { writeBytes(Array(text.utf8), to: descriptor) }
+
+    private static func writeBytes(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
+        var rest = bytes
         while !rest.isEmpty {
             let count = unsafe write(descriptor, rest, rest.count)
             guard count > 0 else { return false }
@@ -33,10 +35,14 @@ enum Files {
     }
 
     static func writeText(_ text: String, at path: String) throws(Failure) {
+        try writeBytes(Array(text.utf8), at: path)
+    }
+
+    static func writeBytes(_ bytes: [UInt8], at path: String) throws(Failure) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
         guard descriptor >= 0 else { throw failure("\(path) can't be made") }
         defer { close(descriptor) }
-        guard writeText(text, to: descriptor) else { throw failure("\(path) can't be written") }
+        guard writeBytes(bytes, to: descriptor) else { throw failure("\(path) can't be written") }
     }
 
     /// The names in a folder that do not begin with a dot, sorted.

@@ -4,7 +4,10 @@
 
 const [main, nav, node, verdict, login, token, bar, filter] =
   ["main", "nav", "#node", "#verdict", "#login", "#token", "#bar", "#filter"].map((name) => document.querySelector(name));
-const limits = { problems: 5, rowsAmongTables: 10, rowsAlone: 100, unbrokenCharacters: 18 };
+const [dialog, question, replicas, confirmButton, cancelButton, outcome] =
+  ["dialog", "#question", "#replicas", "#confirm", "#cancel", "#outcome"].map((name) => document.querySelector(name));
+const limits = { problems: 5, rowsAmongTables: 10, rowsAlone: 100, unbrokenCharacters: 18, tablePixels: 960 };
+const authorization = () => (sessionStorage.token ? { Authorization: `Bearer ${encodeURI(sessionStorage.token)}` } : {});
 
 const currentView = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 const encode = (view) => String(new URLSearchParams(Object.entries(view).filter(([, value]) => value)));
@@ -16,8 +19,15 @@ function element(tag, className, ...children) {
   return made;
 }
 
+// A line breaks only between words, so that no name is torn apart. A word that is wider than its place ends in dots.
+function words(text) {
+  const word = (part) => Object.assign(element("span", "word", part), { title: part });
+  return text.split(/( +)/).map((part) => (/\S[-./:@]\S/.test(part) || part.length > limits.unbrokenCharacters ? word(part) : part));
+}
+
 function linked(text, view) {
-  return view ? Object.assign(element("a", "", text), { href: `#${encode(view)}` }) : element("span", "", text);
+  const made = element(view ? "a" : "span", "", ...words(text));
+  return view ? Object.assign(made, { href: `#${encode(view)}` }) : made;
 }
 
 function cell(tag, { text, tone, progress, link }, label) {
@@ -45,16 +55,29 @@ function section(table, view) {
   return element("section", "", element("h2", "", title), content, skipped + more && pages(table, view));
 }
 
-function subject({ kind, name }, facts) {
+function subject(view, { facts, actions, hasLogs }) {
+  const { kind, name } = view;
   const lines = facts.flatMap(({ label, value }) => [element("dt", "faint", label), cell("dd", value)]);
-  const title = element("h2", "subject", element("span", "faint", `${kind} `), name);
-  return element("div", "", title, element("dl", "card", ...lines));
+  const title = element("h2", "subject", element("span", "faint", `${kind} `), ...words(name));
+  const button = (action) => Object.assign(element("button", "", action.label), { value: JSON.stringify(action) });
+  const logs = hasLogs && (view.logs ? linked("Details", { kind, name }) : linked("Logs", { kind, name, logs: "on" }));
+  return element("div", "", title, (actions.length || logs) && element("p", "actions", ...actions.map(button), logs),
+    lines.length && !view.logs && element("dl", "card", ...lines));
+}
+
+// The newest line comes first, so that a refresh never moves the end out of sight.
+function logView(lines, view) {
+  if (typeof lines === "string") return element("p", "card faint reason", lines);
+  const filter = (view.filter ?? "").toLowerCase();
+  const shown = lines.filter(({ task, text }) => `${task} ${text}`.toLowerCase().includes(filter)).reverse();
+  const line = ({ time, task, text }) => element("div", "", element("span", "faint", ...words(`${time} ${task} `)), text);
+  return shown.length ? element("div", "card logs", ...shown.map(line)) : element("p", "card faint", "No output.");
 }
 
 function problem({ tone, text, advice, link, code, since, accepted }) {
   const details = [accepted && "accepted", code, since && `since ${since}`].filter(Boolean).join(", ");
-  const sentence = element("div", "", text, link && " ", link && linked("Open", link));
-  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", advice),
+  const sentence = element("div", "", ...words(text), link && " ", link && linked("Open", link));
+  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", ...words(advice)),
     details && element("small", "", details));
 }
 
@@ -85,25 +108,41 @@ function announce(text, tone) {
   document.title = `${text} · Conclave`;
 }
 
-function show(overview, view) {
+// Rows become blocks where a table would not fit.
+function fitTables() {
+  const page = document.documentElement;
+  document.body.classList.remove("cards");
+  document.body.classList.toggle("cards", innerWidth <= limits.tablePixels || page.scrollWidth > page.clientWidth);
+}
+
+function show(overview, view, logs) {
   const { problems, moreProblems, acceptedProblems } = overview;
   const count = problems.length + moreProblems;
   const open = count - acceptedProblems;
   const tone = problems.some((each) => each.tone === "bad") ? "bad" : open ? "warning" : "good";
   announce(open ? `${open} problem${open === 1 ? "" : "s"}` : count ? "No open problem" : "All is well", tone);
-  node.textContent = [overview.node, overview.standing.replace("-", " "), overview.version].filter(Boolean).join(" · ");
+  const standing = overview.user ? `as ${overview.user}` : overview.standing.replace("-", " ");
+  node.textContent = [overview.node, standing, overview.version].filter(Boolean).join(" · ");
   const isHome = !view.kind && !view.table && !view.filter;
-  const tables = overview.tables.filter((table) => !view.filter || table.rows.length);
+  const tables = logs ? [] : overview.tables.filter((table) => !view.filter || table.rows.length);
   const parts = [
-    view.kind && subject(view, overview.facts),
+    view.kind && subject(view, overview),
+    logs && logView(logs, view),
     isHome && element("div", "", ...problems.slice(0, limits.problems).map(problem),
       count > limits.problems && linked(`Show all ${count} problems`, { table: "Problems" })),
     isHome && element("div", "tiles", ...overview.summary.map(tile)),
     ...tables.map((table) => section(table, view)),
-    view.filter && !tables.length && element("p", "faint", "Nothing matches the filter."),
+    view.filter && !logs && !tables.length && element("p", "faint", "Nothing matches the filter."),
   ];
   update(nav, [undefined, ...overview.sections].map((table) => tab(table, view)));
   update(main, parts.filter(Boolean));
+  fitTables();
+}
+
+// Returns the lines, or the reason why there are none.
+async function fetchLogs({ kind, name }) {
+  const answer = await fetch(`logs.json?${encode({ kind, name })}`, { headers: authorization() });
+  return answer.ok ? answer.json() : answer.text();
 }
 
 async function refresh() {
@@ -114,14 +153,14 @@ async function refresh() {
   }
   const [hash, view] = [location.hash, currentView()];
   try {
-    const headers = sessionStorage.token ? { Authorization: `Bearer ${encodeURI(sessionStorage.token)}` } : {};
     const address = `overview.json?${encode({ ...view, rows: rowLimit(view) })}`;
-    const answer = await fetch(address, { headers, signal: AbortSignal.timeout(20000) });
+    const answer = await fetch(address, { headers: authorization(), signal: AbortSignal.timeout(20000) });
     const overview = answer.ok && await answer.json();
+    const logs = view.logs && overview.hasLogs && await fetchLogs(view);
     if (hash !== location.hash) return refresh();
     login.hidden = answer.status !== 401;
     main.hidden = bar.hidden = !login.hidden;
-    if (overview) show(overview, view);
+    if (overview) show(overview, view, logs);
     else if (login.hidden) announce(await answer.text(), "bad");
     else announce(sessionStorage.token ? "Wrong token" : "Token needed", "warning");
     main.className = answer.ok ? "" : "stale";
@@ -135,6 +174,25 @@ login.addEventListener("submit", (event) => {
   event.preventDefault();
   sessionStorage.token = token.value.trim();
   token.value = "";
+});
+
+let asked;
+
+main.addEventListener("click", ({ target }) => {
+  if (!target.matches("button")) return;
+  asked = JSON.parse(target.value);
+  [question.textContent, confirmButton.textContent, dialog.returnValue] = [asked.question, asked.label, ""];
+  Object.assign(replicas, { hidden: asked.replicas === null, required: asked.replicas !== null, value: asked.replicas ?? "" });
+  dialog.showModal();
+  (replicas.hidden ? cancelButton : replicas).focus();
+});
+
+dialog.addEventListener("close", async () => {
+  if (dialog.returnValue !== "confirm") return;
+  const address = `action?${encode({ verb: asked.verb, name: asked.name, replicas: replicas.value })}`;
+  const answer = await fetch(address, { method: "POST", headers: authorization() }).catch(() => null);
+  const text = answer ? await answer.text() : "The console does not answer, so it is not known whether this was done.";
+  Object.assign(outcome, { textContent: text, className: `card problem reason ${answer?.ok ? "good" : "bad"}`, hidden: false });
 });
 
 let [timer, isFetching] = [0, false];
@@ -151,6 +209,7 @@ async function keepFresh() {
 
 function openView() {
   filter.value = currentView().filter ?? "";
+  outcome.hidden = true;
   scrollTo(0, 0);
   keepFresh();
 }
@@ -160,4 +219,5 @@ filter.addEventListener("input", () => {
   keepFresh();
 });
 addEventListener("hashchange", openView);
+addEventListener("resize", fitTables);
 openView();

@@ -4,6 +4,7 @@ import HostChecks
 import Linux
 import Model
 import Platform
+import Text
 
 /// Runs shell scripts as root on the hosts of a hosts file, over ssh.
 ///

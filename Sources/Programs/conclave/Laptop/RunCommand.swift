@@ -47,8 +47,7 @@ enum RunCommand {
             session.reportFailure(error)
             return 125
         }
-        let error = becomeProgram(session.parsed.arguments)
-        throw Failure(error.code == ENOENT ? .programNotFound : .notExecutable, "can't \(error)")
+        throw Companion.become(session.parsed.arguments)
     }
 
     /// An option's value is not shown in an error: a careless user may have put the secret there.

@@ -122,7 +122,7 @@ enum AuditCommands {
     }
 
     /// Passes on the records up to the head that the first page names, and returns that head.
-    private static func readTrail(_ read: ReadAudit, _ session: Session, _ body: (AuditRecord) -> Void) throws(Failure)
+    static func readTrail(_ read: ReadAudit, _ session: Session, _ body: (AuditRecord) -> Void) throws(Failure)
         -> AuditHead
     {
         var (read, end) = (read, AuditHead?.none)

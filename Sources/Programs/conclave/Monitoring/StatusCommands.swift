@@ -49,7 +49,7 @@ enum StatusCommands {
     static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
         let own = try session.client().localStatus()
         if own.locked { return (own, .locked) }
-        guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
+        guard own.role == .manager, own.asker == nil, !session.parsed.has("local") else { return (own, nil) }
         if own.has(.nodeRemoved) { return (own, .nodeRemoved) }
         // Without a leader the request would only time out.
         if own.leader == .none {
@@ -86,6 +86,11 @@ enum StatusCommands {
     static func text(_ status: ClusterStatus, _ session: Session) -> String {
         var head = [("Node", status.name + (status.nodeID == .none ? "" : " (\(status.nodeID.short))"))]
         let warnings = ProblemCommands.lines(of: status, session)
+        if let user = status.asker {
+            let permits = user.permits.map { $0.text(with: session) }.joined(separator: "; ")
+            head.insert(("User", "\(user.name): \(permits.isEmpty ? "no permit" : permits)"), at: 0)
+        }
+        guard status.limitingPermits == nil else { return Showing.block([head[0]] + usersLines(status) + warnings) }
         guard !status.locked else {
             if !status.state.isEmpty { head.append(("State", status.state)) }
             return Showing.block(head + [("Lock", "locked")] + warnings + [("Version", status.version)])
@@ -153,6 +158,18 @@ enum StatusCommands {
             ])
         }
         return Showing.block(head) + "\n" + table.text
+    }
+
+    /// What a user who is no administrator is told of the cluster.
+    private static func usersLines(_ status: ClusterStatus) -> [(String, String)] {
+        let lines = [
+            ("Cluster", status.clusterID.description), ("Manager", "\(status.name), version \(status.version)"),
+        ]
+        guard !status.members.isEmpty else { return lines }
+        return lines + [
+            ("Leader", status.members.first(where: \.leader)?.name ?? "none"),
+            ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
+        ]
     }
 
     /// The members as this manager last saw them; empty if it has a leader.

@@ -12,14 +12,14 @@ enum RegistryAuth {
         "with-registry-auth", nil, "Send your registry login to the nodes; the login is stored as a secret")
 
     /// Stores the login for a task's image as a secret, and refers to it in the task's spec.
-    static func attachLogin(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
+    static func attachLogin(_ task: inout TaskSpec, of spec: ServiceSpec, _ session: Session) throws(Failure) {
         guard session.parsed.has("with-registry-auth") else { return }
         guard let container = task.container else {
             throw Failure(.invalid, "--with-registry-auth is for images; the service runs a program of the host")
         }
         let registry = ImageName(container.image).registry
         guard let login = try credentials(for: registry, session) else { return }
-        let name = RegistrySecret.secretName(registry)
+        let name = RegistrySecret.secretName(registry, stack: spec.stackOfLogin(for: try session.limitingPermits()))
         try storeLogin(login, to: registry, name, session)
         task.container?.registry = RegistrySecret.reference(name)
     }

@@ -89,18 +89,7 @@ enum RolloutFlags {
         if session.parsed.isGiven("generate") { _ = try Recipe(change.recipe) }
         change.rollout = try rolloutSpec(session)
         change.force = session.parsed.has("force")
-        guard let text = session.parsed.text("expires") else { return change }
-        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { Int64($0) * 86_400_000_000_000 } : nil
-        let life = days ?? (try? Moments.read(duration: text))
-        let end =
-            life.map { session.now.addingReportingOverflow($0).partialValue }
-            ?? (try? Moments.read(timestamp: text.count == 10 ? text + "T00:00:00Z" : text))
-        guard let end, end > 0, life ?? 0 >= 0 else {
-            throw session.invalid(
-                text, "expires", "give a date (2030-01-31), a time (2030-01-31T12:00:00Z) or a duration (90d)")
-        }
-        if end <= session.now { session.printWarning("--expires \(text.printable) is not in the future") }
-        change.expires = Timestamp(rawValue: UInt64(end))
+        change.expires = try session.expiryOption() ?? .zero
         return change
     }
 }

@@ -103,13 +103,13 @@ enum ServiceCreate {
         spec.labels = session.labels(parsed.list("label"))
         SpecFlags.applyVolumePolicy(&spec.labels, session)
         try ModeFlags.setMode(&spec, session)
-        spec.task = try task(session)
+        spec.task = try task(of: spec, session)
         try PortFlags.applyPortFlags(&spec, session)
         try UpdateFlags.applyUpdateFlags(&spec, session)
         return spec
     }
 
-    private static func task(_ session: Session) throws(Failure) -> TaskSpec {
+    private static func task(of spec: ServiceSpec, _ session: Session) throws(Failure) -> TaskSpec {
         let parsed = session.parsed
         var task = TaskSpec()
         var program = try program(session)
@@ -134,7 +134,7 @@ enum ServiceCreate {
         if placement != Placement() { task.placement = placement }
         try SpecFlags.checkDockerAPI(against: session.labels(parsed.list("label")), session)
         try SpecFlags.apply(&task, session)
-        try RegistryAuth.attachLogin(&task, session)
+        try RegistryAuth.attachLogin(&task, of: spec, session)
         return task
     }
 

@@ -84,11 +84,17 @@ enum ServiceUpdate {
             throw Failure(
                 .invalid, "--dry-run and --with-registry-auth can't be used together", why: "the login would be stored")
         }
-        let service = try ServiceCommands.findService(parsed.arguments[0], session)
+        guard let shown = try ServiceCommands.listServices(session.objectRequest(parsed.arguments[0]), session).first,
+            let service = shown.service
+        else { throw .unexpected }
         var replace = ReplaceService()
         replace.reference = service.id.description
         replace.expected = parsed.number("revision").map { Index($0) } ?? service.meta?.specRevision ?? .zero
         session.warnOfStackLabel()
+        if shown.isCut {
+            return try replaceService(
+                operation(replace, parsed), parsed.arguments[0], isScaled: !parsed.has("force"), session)
+        }
         replace.spec = try SpecChange.applyUpdateOptions(to: service, session)
         FileReference.warnOfModes(in: ["secret-add", "config-add"], session)
         let isScaled = replace.spec?.task == service.spec?.task && replace.spec?.replicated != service.spec?.replicated
@@ -108,6 +114,18 @@ enum ServiceUpdate {
         flags: [Flags.revision, Flags.detach, .truth("quiet", "q", "Show no progress")],
         arguments: [Argument("SERVICE", offering: [.services])]
     ) { session throws(Failure) in try rollBack(session) }
+
+    /// The request of a user who sees only a part of the spec. Beyond scaling and restarting, the manager's refusal says
+    /// what is missing.
+    private static func operation(_ base: ReplaceService, _ parsed: Parsed<Handler>) -> ReplaceService {
+        let known = ["force", "replicas", "revision", "detach", "quiet", "dry-run"]
+        guard parsed.arguments.count == 1,
+            !parsed.command.flags.contains(where: { parsed.isGiven($0.name) && !known.contains($0.name) })
+        else { return base }
+        var replace = base
+        (replace.restart, replace.replicas) = (parsed.has("force"), parsed.number("replicas"))
+        return replace
+    }
 
     private static func rollBack(_ session: Session) throws(Failure) -> Int32 {
         var replace = ReplaceService()

@@ -19,7 +19,7 @@ enum SpecChange {
         try changePlacement(&task, session)
         try SpecFlags.checkDockerAPI(against: spec.labels, session)
         try SpecFlags.apply(&task, session)
-        try RegistryAuth.attachLogin(&task, session)
+        try RegistryAuth.attachLogin(&task, of: spec, session)
         if parsed.has("force") { task.forceUpdate &+= 1 }
         if parsed.has("no-deps") { spec.dependencies = [] }
         spec.task = task

@@ -13,10 +13,13 @@ final class Session {
     let now: Int64
     /// Commands that report on the daemon itself say at once that it is away.
     var awaitsRestart = true
+    /// Whether a manager may answer from its own copy of the state.
+    var isStale: Bool
     private var connected: ClusterClient?
 
     init(_ parsed: Parsed<Handler>) {
         self.parsed = parsed
+        isStale = parsed.has("stale")
         now = Self.wallClock
     }
 
@@ -33,11 +36,13 @@ final class Session {
     func client() throws(Failure) -> ClusterClient {
         if let connected { return connected }
         let client = try ClusterClient(
-            host: parsed.text("host") ?? "", timeout: try duration("timeout") ?? .seconds(30),
+            host: host, timeout: try timeout(),
             awaitsRestart: awaitsRestart)
         connected = client
         return client
     }
+
+    func timeout() throws(Failure) -> Duration { try duration("timeout") ?? .seconds(30) }
 
     /// The next request makes a new connection.
     func dropConnection() { connected = nil }
@@ -57,7 +62,7 @@ final class Session {
 
     private func sendAgainIfOvertaken(_ operation: Operation, tries: Int = 10) throws(Failure) -> Reply {
         do throws(Failure) {
-            return try client().sendRequest(operation, stale: parsed.has("stale"))
+            return try client().sendRequest(operation, stale: isStale)
         } catch {
             guard tries > 1, error.reason == .staleRevision, operation.editsAnyRevision else { throw error }
             return try sendAgainIfOvertaken(operation, tries: tries - 1)
@@ -131,6 +136,22 @@ final class Session {
         // Whole seconds since 1970, as Docker takes them.
         if let seconds = UInt64(text), seconds < 1 << 33 { return Timestamp(seconds: seconds) }
         throw invalid(text, name, "give a time (2026-11-23T18:53:07Z) or an age (10m, 7d)")
+    }
+
+    /// The time of `--expires`, given as a date, a time or a duration; `nil`: not given.
+    func expiryOption() throws(Failure) -> Timestamp? {
+        guard let text = parsed.text("expires") else { return nil }
+        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { Int64($0) * 86_400_000_000_000 } : nil
+        let life = days ?? (try? Moments.read(duration: text))
+        let end =
+            life.map { now.addingReportingOverflow($0).partialValue }
+            ?? (try? Moments.read(timestamp: text.count == 10 ? text + "T00:00:00Z" : text))
+        guard let end, end > 0, life ?? 0 >= 0 else {
+            throw invalid(
+                text, "expires", "give a date (2030-01-31), a time (2030-01-31T12:00:00Z) or a duration (90d)")
+        }
+        if end <= now { printWarning("--expires \(text.printable) is not in the future") }
+        return Timestamp(rawValue: UInt64(end))
     }
 
     /// The failure for an option's invalid value.

@@ -16,7 +16,7 @@ enum StackCommands {
             """,
         commands: [
             config, deploy, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback, SecureCommand.command,
-            services,
+            services, AllowanceCommands.allow, AllowanceCommands.disallow, AllowanceCommands.list,
         ])
 
     static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(

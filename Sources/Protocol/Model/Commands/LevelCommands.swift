@@ -46,6 +46,7 @@ extension Command {
         case .rotationResult: FeatureLevel.drivers
         case .moveVolume: FeatureLevel.volumes
         case .undoDeploy: FeatureLevel.provenSpecs
+        case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks
         default: FeatureLevel.lowest
         }

@@ -74,6 +74,10 @@ public indirect enum Command: OneOf {
     case rotationResult(RotationResult)
     case moveVolume(MoveVolume)
     case undoDeploy(UndoDeploy)
+    case changeUser(ChangeUser)
+    case changeAllowances(ChangeAllowances)
+    case admitKey(AdmitKey)
+    case recordAccess(RecordAccess)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -175,6 +179,18 @@ public indirect enum Command: OneOf {
         }
         try coder.message(80, "undo_deploy", &value, Self.undoDeploy) {
             if case .undoDeploy(let message) = $0 { message } else { nil }
+        }
+        try coder.message(81, "change_user", &value, Self.changeUser) {
+            if case .changeUser(let message) = $0 { message } else { nil }
+        }
+        try coder.message(82, "change_allowances", &value, Self.changeAllowances) {
+            if case .changeAllowances(let message) = $0 { message } else { nil }
+        }
+        try coder.message(83, "admit_key", &value, Self.admitKey) {
+            if case .admitKey(let message) = $0 { message } else { nil }
+        }
+        try coder.message(84, "record_access", &value, Self.recordAccess) {
+            if case .recordAccess(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -41,6 +41,8 @@ public struct ClusterEvent: Message {
     public var state = ""
     /// A node's new claims about itself, in words; at most 512 bytes.
     public var claims = ""
+    /// The object's stack; empty: none, or it is no longer known. Level 11.
+    public var stack = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -57,6 +59,7 @@ public struct ClusterEvent: Message {
         try coder.message(7, "actor", &actor)
         try coder.string(8, "state", &state)
         try coder.string(9, "claims", &claims)
+        try coder.string(10, "stack", &stack)
         try coder.unknown(&unknown)
     }
 }

@@ -48,6 +48,12 @@ public indirect enum Operation: OneOf {
     case listVolumes(ListObjects)
     case changeVolume(ChangeVolume)
     case rollBackStack(RollBackStack)
+    case listUsers(ListObjects)
+    case changeUser(ChangeUser)
+    case listStacks(ListObjects)
+    case changeAllowances(ChangeAllowances)
+    case listReaders(ListReaders)
+    case logIn(LogIn)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -183,6 +189,24 @@ public indirect enum Operation: OneOf {
         try coder.message(106, "roll_back_stack", &value, Self.rollBackStack) {
             if case .rollBackStack(let message) = $0 { message } else { nil }
         }
+        try coder.message(112, "list_users", &value, Self.listUsers) {
+            if case .listUsers(let message) = $0 { message } else { nil }
+        }
+        try coder.message(113, "change_user", &value, Self.changeUser) {
+            if case .changeUser(let message) = $0 { message } else { nil }
+        }
+        try coder.message(114, "list_stacks", &value, Self.listStacks) {
+            if case .listStacks(let message) = $0 { message } else { nil }
+        }
+        try coder.message(115, "change_allowances", &value, Self.changeAllowances) {
+            if case .changeAllowances(let message) = $0 { message } else { nil }
+        }
+        try coder.message(116, "list_readers", &value, Self.listReaders) {
+            if case .listReaders(let message) = $0 { message } else { nil }
+        }
+        try coder.message(117, "log_in", &value, Self.logIn) {
+            if case .logIn(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -240,7 +264,8 @@ extension Operation {
 
         case .listServices(let list): Row(.leader, .lists(list), .view, .service)
         case .putService(let put): Row(.leader, .changes, .create, .service, level: put.spec?.level)
-        case .replaceService(let replace): Row(.leader, .changes, .update, .service, level: replace.spec?.level)
+        case .replaceService(let replace):
+            Row(.leader, .changes, .update, .service, level: replace.restart ? FeatureLevel.users : replace.spec?.level)
         case .deleteService: Row(.leader, .changes, .remove, .service)
         case .listTasks: Row(.leader, .lists(byName: false), .view, .task)
 
@@ -255,6 +280,12 @@ extension Operation {
 
         case .listVolumes(let list): Row(.leader, .lists(list), .view, .volume, level: FeatureLevel.volumes)
         case .changeVolume: Row(.leader, .changes, .update, .volume, level: FeatureLevel.volumes)
+
+        case .listUsers(let list): Row(.leader, .lists(list), .read, .user, level: FeatureLevel.users)
+        case .listReaders: Row(.leader, .reads, .read, .user, level: FeatureLevel.users)
+        case .changeUser, .changeAllowances: Row(.leader, .changes, .update, .user, level: FeatureLevel.users)
+        case .listStacks(let list): Row(.leader, .lists(list), .view, .stack, level: FeatureLevel.users)
+        case .logIn: Row(.leader, .changes, .logIn, .user, level: FeatureLevel.users)
 
         case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
         case .changeRollout: Row(.leader, .changes, .update, .rollout)

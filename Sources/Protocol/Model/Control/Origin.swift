@@ -1,3 +1,5 @@
+import Bytes
+
 /// Who asks, as the kernel or a handshake has established it. Only the host's gateway may name another user.
 package enum Origin: Equatable, Sendable {
     /// A user of the control socket.
@@ -8,6 +10,10 @@ package enum Origin: Equatable, Sendable {
     case plugin(uid: UInt32, gid: UInt32)
     /// A user of the discovery socket: a task's gateway.
     case discovery
+    /// A user who has opened a connection with a key, or a task that has a user's role.
+    case user(Actor)
+    /// A connection with a key that no user has.
+    case stranger(key: Bytes, host: String)
     /// A connection to a socket for which the kernel gave no credentials.
     case unidentified
     /// This daemon itself, which records a backup or an unlock, or leaves its cluster.
@@ -17,12 +23,19 @@ package enum Origin: Equatable, Sendable {
 
     /// The one decision on who may ask for what: requests, exec, logs and usage, on all sockets and on links.
     ///
-    /// Every user of the control socket is an administrator, and a manager speaks for the actor that it names.
+    /// Every user of the control socket is an administrator, and a manager speaks for the actor that it names. What a
+    /// user may do depends on the store, so `Rights` decides that, where the request is served.
     ///
     /// - Throws: `denied`.
     package func authorize(_ permission: Permission) throws(Failure) {
         switch self {
         case .client, .daemon, .manager: return
+        case .user:
+            guard permission.object == .daemon else { return }
+            throw Failure(
+                .denied, "that can be done only at the node itself", try: "the same command as root on that host")
+        case .stranger:
+            if permission.action != .logIn { throw .keyUnknown }
         case .monitor:
             if permission.action == .view { return }
             throw Failure(.denied, "the monitor socket only shows the cluster's state", try: "the control socket")
@@ -54,7 +67,10 @@ package enum Origin: Equatable, Sendable {
     package var node: NodeID? {
         switch self {
         case .manager(let node), .worker(let node): node
-        case .client, .monitor, .plugin, .discovery, .unidentified, .daemon: nil
+        case .client, .monitor, .plugin, .discovery, .user, .stranger, .unidentified, .daemon: nil
         }
     }
+
+    /// `nil`: whoever asks is no user.
+    package var user: Actor? { if case .user(let actor) = self { actor } else { nil } }
 }

@@ -7,6 +7,8 @@ package struct Permission: Equatable, Sendable {
         case read
         case create, update, remove, exec
         case join, leave, unlock
+        /// Adds the key of a connection to a user.
+        case logIn
         /// Asks a node to hold a granted folder; shows nothing of its content.
         case claim
         /// Shows what a task may know of its cluster: names, labels, states and addresses.
@@ -16,7 +18,7 @@ package struct Permission: Equatable, Sendable {
     package enum Object: Sendable {
         /// The daemon that is asked, and its membership of a cluster.
         case daemon
-        case cluster, keys, backup, audit, events
+        case cluster, keys, backup, audit, events, user
         case node, secret, config, service, stack, rollout, network, grant, volume
         case task, logs, usage
     }

@@ -60,6 +60,9 @@ public indirect enum Answer: OneOf {
     case audit(AuditPage)
     case networks(NetworkList)
     case volumes(VolumeList)
+    case users(UserList)
+    case stacks(StackList)
+    case readers(ReaderList)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -107,6 +110,15 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(41, "volumes", &value, Self.volumes) {
             if case .volumes(let message) = $0 { message } else { nil }
+        }
+        try coder.message(42, "users", &value, Self.users) {
+            if case .users(let message) = $0 { message } else { nil }
+        }
+        try coder.message(43, "stacks", &value, Self.stacks) {
+            if case .stacks(let message) = $0 { message } else { nil }
+        }
+        try coder.message(44, "readers", &value, Self.readers) {
+            if case .readers(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -272,6 +284,8 @@ public struct ClusterStatus: Message {
     public var omittedProblems: UInt64 = 0
     /// From the leader; also those whose problem is absent now.
     public var acceptances: [Acceptance] = []
+    /// The user who has asked, with only a name and permits; absent: an administrator at a socket. Level 11.
+    public var asker: User?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -318,6 +332,7 @@ public struct ClusterStatus: Message {
         try coder.bool(37, "lists_problems", &listsProblems)
         try coder.uint64(38, "omitted_problems", &omittedProblems)
         try coder.messages(39, "acceptances", &acceptances)
+        try coder.message(40, "asker", &asker)
         try coder.unknown(&unknown)
     }
 }
@@ -488,6 +503,8 @@ public struct ShownService: Message {
     public var nodes: UInt64 = 0
     /// Absent: no deploy is held back, or it is about to go on.
     public var holdReason: HoldReason?
+    /// The asker may see only a part of the spec, and must not send that back. Level 11.
+    public var isCut = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -503,6 +520,7 @@ public struct ShownService: Message {
         try coder.uint64(6, "consumers", &consumers)
         try coder.uint64(7, "nodes", &nodes)
         try coder.message(8, "hold_reason", &holdReason)
+        try coder.bool(9, "is_cut", &isCut)
         try coder.unknown(&unknown)
     }
 }

@@ -51,7 +51,15 @@ extension Reply {
             for case .volumes(let page)? in more { list.volumes += page.volumes }
             sort(&list.volumes) { $0.name }
             result = .volumes(list)
-        case .status?, .token?, .joined?, .folder?, .events?, .preview?, .audit?, nil: break
+        case .users(var list)?:
+            for case .users(let page)? in more { list.users += page.users }
+            sort(&list.users) { $0.user?.name }
+            result = .users(list)
+        case .stacks(var list)?:
+            for case .stacks(let page)? in more { list.stacks += page.stacks }
+            sort(&list.stacks) { $0.name }
+            result = .stacks(list)
+        case .status?, .readers?, .token?, .joined?, .folder?, .events?, .preview?, .audit?, nil: break
         }
     }
 }

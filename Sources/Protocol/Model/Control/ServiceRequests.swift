@@ -27,6 +27,8 @@ public struct ReplaceService: Message {
     public var replicas: UInt64?
     /// Rolls back to the previous spec; `spec` and `replicas` are then absent.
     public var rollback = false
+    /// Replaces the tasks, which keep their image; `spec` is then absent. Level 11.
+    public var restart = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -39,6 +41,7 @@ public struct ReplaceService: Message {
         try coder.message(3, "spec", &spec)
         try coder.uint64(4, "replicas", &replicas)
         try coder.bool(5, "rollback", &rollback)
+        try coder.bool(6, "restart", &restart)
         try coder.unknown(&unknown)
     }
 }

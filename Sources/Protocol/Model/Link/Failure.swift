@@ -110,6 +110,10 @@ extension Failure {
         .unavailable, "this node was removed from the cluster",
         try: "conclave swarm leave, which stops its tasks and erases its state; then it can join again"
     ).because(.nodeRemoved)
+    package static let keyUnknown = Failure(
+        .denied, "the cluster does not know this key", why: "it has expired, or it or its user was removed",
+        try: "conclave login with a new invitation, which an administrator makes with: conclave user invite NAME")
+
     package static let managerStops = Failure(.unavailable, "the manager is stopping")
     package static let keysAreMissing = Failure(
         .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")

@@ -60,6 +60,8 @@ public struct ResponderPayload: Message {
     public var rootKey = Bytes()
     /// The roots that lead to the one above `issuer`, for a peer that has missed a rotation.
     public var roots: [RootTransition] = []
+    /// For a user: this manager hears no leader, so another one may serve better.
+    public var isLeaderless = false
 
     @inlinable
     public init() {}
@@ -73,6 +75,7 @@ public struct ResponderPayload: Message {
         try coder.uint32(5, "root_epoch", &rootEpoch)
         try coder.bytes(6, "root_key", &rootKey)
         try coder.messages(32, "roots", &roots)
+        try coder.bool(33, "is_leaderless", &isLeaderless)
         coder.dropUnknown()
     }
 }
@@ -111,6 +114,8 @@ public struct InitiatorPayload: Message {
 @frozen
 public struct Welcome: Message {
     public var parameters: LinkParameters?
+    /// For a user: the managers' addresses.
+    public var managers: [String] = []
 
     @inlinable
     public init() {}
@@ -118,6 +123,7 @@ public struct Welcome: Message {
     @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "parameters", &parameters)
+        try coder.strings(2, "managers", &managers)
         coder.dropUnknown()
     }
 }

@@ -30,6 +30,10 @@ public struct Actor: Message {
     public var host = ""
     /// The name of an operator, or of the cluster's component.
     public var name = ""
+    /// None: an administrator at a socket, or the cluster. Level 11.
+    public var userID = UserID.none
+    /// The first 8 bytes of the user's key; 0: a task acts as the user. Level 11.
+    public var keyID: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -42,6 +46,8 @@ public struct Actor: Message {
         try coder.uint32(3, "gid", &gid)
         try coder.string(4, "host", &host)
         try coder.string(5, "name", &name)
+        try coder.bytes(6, "user_id", &userID)
+        try coder.fixed64(7, "key_id", &keyID)
         try coder.unknown(&unknown)
     }
 }

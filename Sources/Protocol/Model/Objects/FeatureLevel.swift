@@ -40,4 +40,6 @@ package enum FeatureLevel {
     package static let logins: UInt32 = 11
     /// Nodes probe their paths, and the ranges of addresses are settings.
     package static let paths: UInt32 = 11
+    /// Users with permits, and stacks with allowances.
+    package static let users: UInt32 = 11
 }

@@ -99,6 +99,17 @@ package enum StoreLimits {
     package static let shownSlots: UInt64 = 64
     /// Accepted problems, which are a part of the cluster's row.
     package static let acceptances = 256
+    /// Including removed ones that are remembered.
+    package static let users = 4096
+    /// Of one user: permits, also ended ones; keys, of which a CI job gets one for each run; and open invitations.
+    package static let permits = 256
+    package static let userKeys = 512
+    package static let invitations = 16
+    /// Of one stack, and the stacks that have any.
+    package static let allowances = 512
+    package static let allowedStacks = 4096
+    /// The unfinished deployments of one user.
+    package static let userDeployments = 4
     /// The problems of one code in a status, which must fit into one message.
     package static let problemsPerCode = 32
 

@@ -19,6 +19,11 @@ extension Service {
 }
 
 extension Mount {
+    /// Podman joins a mount's fields with commas, and parses that text again.
+    package static func isPlainPath(_ path: String) -> Bool {
+        path.utf8.allSatisfy { $0 >= 0x20 && $0 != UInt8(ascii: ",") && $0 != UInt8(ascii: "\"") }
+    }
+
     /// Where the data of a mount lies.
     package enum Storage: Sendable {
         /// In a named volume on the node's disk.

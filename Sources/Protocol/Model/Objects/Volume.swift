@@ -63,6 +63,8 @@ public struct VolumeHome: Message {
     public var leftBehind: VolumePlace?
     /// The node has reported the volume, and no longer does.
     public var isMissing = false
+    /// The service's stack.
+    public var stack = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -78,6 +80,7 @@ public struct VolumeHome: Message {
         try coder.message(6, "before", &before)
         try coder.message(7, "left_behind", &leftBehind)
         try coder.bool(8, "is_missing", &isMissing)
+        try coder.string(9, "stack", &stack)
         try coder.unknown(&unknown)
     }
 }

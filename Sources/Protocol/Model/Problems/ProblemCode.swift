@@ -54,6 +54,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case seedRefused = "seed-refused"
     case setIncomplete = "set-incomplete"
     case driverMissing = "driver-missing"
+    case stackNotConfined = "stack-not-confined"
+    case usersSuspended = "users-suspended"
     case auditFull = "audit-full"
     case backupOutdated = "backup-outdated"
     case unlockKeyUnseen = "unlock-key-unseen"
@@ -72,7 +74,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
-            .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .unclassified:
+            .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
+            .unclassified:
             .warning
         }
     }

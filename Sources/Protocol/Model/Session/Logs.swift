@@ -20,6 +20,8 @@ public struct LogsStart: Message {
     public var known: [LogsPosition] = []
     /// `reference` names a stack, whose present services are read. Level 11.
     public var isOfStack = false
+    /// The user who asks; set by the manager that was asked. Level 11.
+    public var actor: Actor?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -34,6 +36,7 @@ public struct LogsStart: Message {
         try coder.uint64(5, "since", &since)
         try coder.messages(6, "known", &known)
         try coder.bool(7, "is_of_stack", &isOfStack)
+        try coder.message(8, "actor", &actor)
         try coder.unknown(&unknown)
     }
 }

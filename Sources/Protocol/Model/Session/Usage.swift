@@ -6,6 +6,8 @@ public struct GetUsage: Message {
     public var taskID = TaskID.none
     /// The task as the user named it; used until `taskID` is known.
     public var task = ""
+    /// The user who asks; set by the manager that was asked. Level 11.
+    public var actor: Actor?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -15,6 +17,7 @@ public struct GetUsage: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.string(2, "task", &task)
+        try coder.message(3, "actor", &actor)
         try coder.unknown(&unknown)
     }
 }

@@ -1,0 +1,9 @@
+import Model
+
+/// The daemon's sockets for tasks that act as users.
+package protocol TaskSockets: AnyObject {
+    /// Whether a new task of the service gets a user's role on this node.
+    func actsAsUser(_ service: ServiceID) -> Bool
+    func openSocket(at path: String, for task: TaskID, of service: ServiceID) throws(SystemError)
+    func closeSocket(of task: TaskID)
+}

@@ -1,0 +1,56 @@
+import Model
+import Store
+import Wire
+
+extension RequestPlanner {
+    func listUsers(_ list: ListObjects, _ page: inout Page) throws(Failure) -> UserList {
+        let filters = try Filters(list.filters, known: ["name"])
+        var answer = UserList()
+        answer.users = try page.rows(of: store.users, named: list.references, find: store.findUser) { user in
+            user.removed == .zero && filters.matchObject(id: "", name: user.name, labels: nil)
+        } row: { user in
+            var shown = ShownUser { ($0.user, $0.service) = (user, store.service(user.serviceID)?.name ?? "") }
+            shown.user?.spentTokens = []
+            shown.user?.endedPermits = []
+            return shown
+        }
+        return answer
+    }
+
+    /// A stack that is asked for by name need not have anything yet.
+    func listStacks(_ list: ListObjects, _ page: inout Page) throws(Failure) -> StackList {
+        var all = OrderedMap<PageID, String>()
+        for name in list.references.isEmpty ? store.stackNames : []
+        where rights?.grantedRole(on: name) ?? .admin >= .deploy {
+            all[ReplicatedStore.pageID(ofName: name)] = name
+        }
+        var answer = StackList()
+        answer.stacks = try page.rows(of: all, named: list.references) { name throws(Failure) in
+            // Who deploys a stack that is not confined may still learn why.
+            if let rights, rights.grantedRole(on: name) < .deploy {
+                try rights.require(.deploy, on: name, to: "see the allowances of stack \(name)")
+            }
+            return name
+        } accept: { _ in
+            true
+        } row: { name in
+            let bounds = StackBounds(of: name, in: store)
+            let trespass = bounds.trespass
+            return ShownStack {
+                ($0.name, $0.allowances, $0.obstacle) = (name, bounds.allowances, trespass?.text ?? "")
+                $0.missing = (trespass?.missing ?? []).prefix(fitting: Page.bytes)
+            }
+        }
+        return answer
+    }
+
+    func listReaders(_ list: ListReaders, at time: Timestamp) throws(Failure) -> ReaderList {
+        let readers = Readers(store, at: time)
+        guard list.user.isEmpty else {
+            let removed = store.users.values.filter { $0.name == list.user }.max { $0.removed < $1.removed }
+            if let user = store.user(named: list.user) ?? removed { return readers.secrets(of: user) }
+            return readers.secrets(of: try store.findUser(list.user))
+        }
+        return readers.readers(of: try store.findSecret(list.secret))
+    }
+}

@@ -1,0 +1,219 @@
+import Model
+import Store
+import Wire
+
+// MARK: - What a user is shown
+
+extension Rights {
+    /// How much of a stack's objects a user gets.
+    enum Detail: Comparable {
+        /// Names, numbers, times and states; no free text, since masking it would be no boundary.
+        case states
+        /// Also the texts of errors.
+        case errors
+        case whole
+    }
+
+    func detail(of stack: String) -> Detail {
+        has(.deploy, on: stack) ? .whole : readsLogs(of: stack) ? .errors : .states
+    }
+
+    /// The labels that a filter may test: only those that are shown.
+    func labels(of object: some Versioned, _ labels: StringMap?) -> StringMap? {
+        detail(of: object.stack) == .whole ? labels : labels?.ofStack
+    }
+
+    func labels(of service: Service) -> StringMap? {
+        detail(of: service.stack) == .whole ? service.spec?.labels : service.spec?.discovered.labels
+    }
+
+    /// Cuts the rows of a list, which has only objects that the user sees.
+    func cut(_ answer: Answer?) -> Answer? {
+        switch answer {
+        case .nodes(let list): .nodes(NodeList { ($0.nodes, $0.asked) = (list.nodes.map(\.discovered), list.asked) })
+        case .services(let list): .services(ServiceList { $0.services = list.services.map(cut) })
+        case .tasks(let list): .tasks(TaskList { $0.tasks = list.tasks.map(cut) })
+        case .secrets(let list): .secrets(SecretList { $0.secrets = list.secrets.map(cut) })
+        case .configs(let list): .configs(ConfigList { $0.configs = list.configs.map(cut) })
+        case .networks(let list): .networks(NetworkList { $0.networks = list.networks.map(cut) })
+        case .rollouts(let list): .rollouts(RolloutList { $0.rollouts = list.rollouts.map(cut) })
+        case .volumes(let list): .volumes(VolumeList { $0.volumes = list.volumes.map(cut) })
+        case .stacks: answer
+        case .status, .events, .preview, .token, .joined, .folder, .audit, .users, .readers, nil: nil
+        }
+    }
+
+    private func cut(_ shown: ShownService) -> ShownService {
+        let detail = detail(of: shown.service?.stack ?? "")
+        guard detail == .whole else { return shown.viewed(detail) }
+        var cut = shown
+        if let fault = shown.holdReason?.fault, usesGuardedSecret(shown.service?.stack ?? "") {
+            cut.holdReason?.fault = fault.viewed(.errors)
+        }
+        return cut
+    }
+
+    /// The reason for a hold may then have the output of a driver whose seed the stack is not allowed.
+    private func usesGuardedSecret(_ stack: String) -> Bool {
+        store.services(in: stack).flatMap { [$0.spec, $0.hold?.spec] }.flatMap { ($0?.task).references }.contains {
+            (store.versioned($0.source) as? Secret).flatMap { store.guardReason(of: store.head(of: $0)) } != nil
+        }
+    }
+
+    private func cut(_ shown: ShownTask) -> ShownTask {
+        let detail = detail(of: store.stack(of: shown.task?.serviceID ?? .none))
+        return detail == .whole ? shown : shown.viewed(detail)
+    }
+
+    private func cut(_ shown: ShownSecret) -> ShownSecret {
+        guard let secret = shown.secret else { return ShownSecret() }
+        var cut = ShownSecret()
+        let detail = detail(of: secret.stack)
+        if detail == .whole {
+            cut = shown
+            // A driver may quote a seed that the stack is not allowed.
+            if store.guardReason(of: store.head(of: secret)) != nil { cut.secret = secret.withoutOutputs }
+        } else {
+            (cut.secret, cut.current, cut.rollout) = (secret.viewed(detail), shown.current, shown.rollout)
+            (cut.holding, cut.using) = (shown.holding, shown.using)
+        }
+        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.seedOf = shown.seedOf.filter { name in store.secret(named: name).map { sees($0) } == true }
+        cut.set = cut.set.filter { sees($0.source) }
+        return cut
+    }
+
+    private func cut(_ shown: ShownConfig) -> ShownConfig {
+        guard let config = shown.config else { return ShownConfig() }
+        var cut = shown
+        if detail(of: config.stack) != .whole { cut.config = config.viewed }
+        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.set = shown.set.filter { sees($0.source) }
+        return cut
+    }
+
+    private func cut(_ shown: ShownNetwork) -> ShownNetwork {
+        var cut = detail(of: shown.network?.meta?.stack ?? "") == .whole ? shown : shown.discovered
+        cut.services = shown.services.filter(sees(serviceNamed:))
+        return cut
+    }
+
+    private func cut(_ shown: ShownVolume) -> ShownVolume {
+        var cut = ShownVolume { ($0.name, $0.nodes) = (shown.name, shown.nodes) }
+        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.homes = shown.homes.filter { $0.service.isEmpty || has(.view, on: $0.stack) }
+        if cut.services == shown.services { cut.obstacle = shown.obstacle }
+        return cut
+    }
+
+    /// A rollout may span stacks, and its own message may tell of a task of any of them.
+    private func cut(_ shown: ShownRollout) -> ShownRollout {
+        guard let rollout = shown.rollout else { return ShownRollout() }
+        let objects = rollout.steps.compactMap { store.versioned($0.source) }
+        var least = objects.flatMap { [$0.stack] + store.stacks(using: $0) }.map(detail).min() ?? .states
+        if objects.contains(where: { ($0 as? Secret).flatMap { store.guardReason(of: store.head(of: $0)) } != nil }) {
+            least = min(least, .errors)
+        }
+        func cut(_ troubles: [TaskTrouble]) -> [TaskTrouble] {
+            troubles.filter { sees(taskNamed: $0.task) }.map { trouble in
+                let stack = store.service(named: String(trouble.task.prefix { $0 != "." }))?.stack ?? ""
+                var cut = TaskTrouble { ($0.task, $0.node) = (trouble.task, trouble.node) }
+                cut.fault = trouble.fault?.ofTask(detail(of: stack))
+                return cut
+            }
+        }
+        guard least != .whole else { return shown }
+        var row = shown
+        row.rollout = Rollout {
+            ($0.id, $0.meta, $0.actor, $0.spec) = (rollout.id, rollout.meta, rollout.actor, rollout.spec)
+            ($0.state, $0.attempt, $0.reachesAll) = (rollout.state, rollout.attempt, rollout.reachesAll)
+            $0.steps = rollout.steps.filter { sees($0.source) }.map { step in
+                RolloutStep { ($0.source, $0.name, $0.from, $0.to) = (step.source, step.name, step.from, step.to) }
+            }
+            ($0.troubles, $0.unreachable) = (cut(rollout.troubles), cut(rollout.unreachable))
+            $0.fault = rollout.fault?.viewed(least)
+        }
+        row.waiting = cut(shown.waiting)
+        return row
+    }
+
+    // MARK: - Other answers
+
+    /// `nil`: the user does not get the event.
+    func cut(_ event: ClusterEvent) -> ClusterEvent? {
+        guard event.type == "node" || has(.view, on: event.stack) && !["grant", "folder"].contains(event.type) else {
+            return nil
+        }
+        var cut = event.discovered
+        if event.type != "node" { (cut.stack, cut.actor) = (event.stack, event.actor) }
+        return cut
+    }
+
+    /// The changes about which a command's warnings may speak.
+    func shown(of changes: [Change]) -> [Change] {
+        changes.filter { change in
+            guard case .rollout(let id) = change.object else { return has(.deploy, on: change.stack) }
+            let objects = store.rollouts[id]?.steps.compactMap { store.versioned($0.source) } ?? []
+            return objects.flatMap { [$0.stack] + store.stacks(using: $0) }.allSatisfy { has(.view, on: $0) }
+        }
+    }
+
+    /// A rotation may reach the tasks of other stacks, which the preview of an operator must not name.
+    package func cut(preview reply: Reply, of proposal: Proposal) -> Reply {
+        if case .updateService(let update)? = proposal.command, !has(.deploy, on: store.stack(of: update.id)) {
+            var cut = reply
+            cut.warning = ""
+            return cut
+        }
+        guard case .updateSecret(let update)? = proposal.command, case .preview(var preview)? = reply.result,
+            store.secret(update.id).map({ store.stacks(using: $0).allSatisfy { has(.deploy, on: $0) } }) != true
+        else { return reply }
+        preview.tasks = preview.tasks.filter { sees(serviceNamed: $0.service) }
+        return Reply { ($0.index, $0.result) = (reply.index, .preview(preview)) }
+    }
+
+    package func cut(_ status: ClusterStatus) -> ClusterStatus {
+        var cut = ClusterStatus()
+        (cut.nodeID, cut.clusterID, cut.name, cut.role) = (status.nodeID, status.clusterID, status.name, status.role)
+        (cut.leader, cut.level, cut.version, cut.address) = (
+            status.leader, status.level, status.version, status.address
+        )
+        guard !permits.isEmpty else { return cut }
+        (cut.nodes, cut.nodesReady, cut.meta) = (status.nodes, status.nodesReady, status.meta)
+        cut.settings = ClusterSpec { $0.name = status.settings?.name ?? "" }
+        cut.members = status.members.map { member in
+            MemberStatus {
+                ($0.member, $0.nodeID, $0.name, $0.address) = (
+                    member.member, member.nodeID, member.name, member.address
+                )
+                ($0.voter, $0.leader, $0.reachable) = (member.voter, member.leader, member.reachable)
+                ($0.level, $0.version) = (member.level, member.version)
+            }
+        }
+        cut.addProblems(status.problems.compactMap(self.cut), acceptances: [])
+        return cut
+    }
+
+    private func cut(_ problem: Problem) -> Problem? {
+        guard let object = problem.object else { return nil }
+        let stacks: [String] =
+            switch object.kind {
+            case "stack": [object.name]
+            case "service", "job": [store.service(named: object.name)?.stack ?? ""]
+            case "secret": store.secret(named: object.name).map { [$0.stack] + store.stacks(using: $0) } ?? []
+            case "config": store.config(named: object.name).map { [$0.stack] + store.stacks(using: $0) } ?? []
+            default: []
+            }
+        guard let own = stacks.first, has(.view, on: own) else { return nil }
+        var cut = Problem { ($0.code, $0.severity, $0.object) = (problem.code, problem.severity, object) }
+        (cut.since, cut.accepted) = (problem.since, problem.accepted)
+        guard stacks.allSatisfy({ grantedRole(on: $0) >= .deploy || readsLogs(of: $0) }) else {
+            cut.fault = Fault(text: "\(object.kind) \(object.name) has the problem \(problem.code)")
+            return cut
+        }
+        let mayQuoteSeed = object.kind == "secret" || problem.fault != nil && usesGuardedSecret(own)
+        cut.fault = mayQuoteSeed ? problem.fault?.viewed(.errors) : problem.fault
+        cut.advice = problem.advice
+        return cut
+    }
+}

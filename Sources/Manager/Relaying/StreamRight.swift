@@ -1,0 +1,89 @@
+import ManagerState
+import Model
+import Store
+import Wire
+
+/// What a user's stream to a task depends on. The leader decides it when the stream opens, and again while it lasts.
+struct StreamRight {
+    let actor: Actor
+    /// All tasks of the stream are in it; empty: in none.
+    let stack: String
+    /// The stack, service or task, by its name.
+    let target: String
+    let kind: StreamKind
+    /// Whether the program is to run as another user of the host than its task.
+    private var isAsOther = false
+
+    /// `nil`: an administrator has asked at a socket.
+    ///
+    /// - Throws: `notFound` for what the user may not see.
+    init?(for opening: StreamOpening, _ view: some ManagerView) throws(Failure) {
+        guard let actor = opening.actor, actor.userID != .none else { return nil }
+        let (store, rights) = (view.store, try Rights.of(actor, in: view.store, at: view.wallClock))
+        (self.actor, kind) = (actor, opening.kind)
+        func findTask(_ reference: String) throws(Failure) -> StoredTask {
+            if let rights { try rights.findTask(reference) } else { try store.findTask(reference) }
+        }
+        let task: StoredTask
+        switch opening {
+        case .exec(let start):
+            task = try findTask(start.task)
+            isAsOther = !start.user.isEmpty && task.spec?.container == nil
+        case .usage(let start): task = try findTask(start.task)
+        case .logs(let start) where start.isOfStack:
+            (stack, target) = (start.reference, start.reference)
+            return
+        case .logs(let start):
+            let service = try? store.findService(start.reference)
+            if let service, rights?.has(.view, on: service.stack) != false {
+                (stack, target) = (service.stack, service.name)
+                return
+            }
+            guard service == nil, let found = try? findTask(start.reference) else {
+                throw Failure(.notFound, "no such task or service: \(start.reference)")
+            }
+            task = found
+        case .paths: return nil
+        }
+        (stack, target) = (store.stack(of: task.serviceID), task.name)
+    }
+
+    /// - Throws: `denied`.
+    func check(_ view: some ManagerView) throws(Failure) {
+        guard let rights = try Rights.of(actor, in: view.store, at: view.wallClock) else { return }
+        switch kind {
+        case .usage, .paths: try rights.require(.view, on: stack, to: "see the usage of \(target)")
+        case .logs: try rights.requireLogs(of: stack, to: "read the logs of \(target)")
+        case .exec:
+            try rights.require(.deploy, on: stack, to: "run a program in \(target)")
+            if isAsOther { try rights.requireRoot(in: stack, for: "another user of the host") }
+        }
+    }
+}
+
+extension Relays {
+    /// Decides a user's opening at the leader.
+    mutating func admitUser(of opening: StreamOpening, _ view: some ManagerView) throws(Failure) -> StreamRight? {
+        guard let right = try StreamRight(for: opening, view) else { return nil }
+        do throws(Failure) { try right.check(view) } catch {
+            effects.append(.recordAccess(RecordAccess(refusal: error, of: right.actor), by: right.actor))
+            throw error
+        }
+        if opening.kind == .logs {
+            let name = String(decoding: right.target.utf8.prefix(StoreLimits.componentBytes), as: UTF8.self)
+            effects.append(.recordAccess(RecordAccess { ($0.action, $0.name) = ("logs.read", name) }, by: right.actor))
+        }
+        return right
+    }
+
+    /// Ends the streams whose users have lost the right to them.
+    mutating func recheckRights(_ view: some ManagerView) {
+        for (asker, right) in rights.sorted(by: { $0.key < $1.key }) {
+            do throws(Failure) { try right.check(view) } catch {
+                // Output that waits for credit is not delivered either.
+                effects.append(.closeStream(asker))
+                refuseAsker(asker, right.kind, error)
+            }
+        }
+    }
+}

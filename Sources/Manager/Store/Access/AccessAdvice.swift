@@ -1,0 +1,25 @@
+import Model
+import Text
+
+// An administrator may paste these commands, and a user has chosen some of their words.
+
+extension Permit {
+    /// The command that gives it to a user.
+    package func command(for user: String) -> String {
+        let scope = role == .admin ? "" : stack.isEmpty ? " --all-stacks" : " --stack \(stack.shellWord)"
+        return "conclave permit add \(user) \(role.word)\(scope)\(logs ? " --logs" : "")"
+    }
+}
+
+extension Allowance {
+    /// Such as `--port 443`.
+    package var flag: String { "--\(kind.word)" + (kind.hasValue ? " \(value.shellWord)" : "") }
+}
+
+extension Sequence<Allowance> {
+    /// Their flags, each once.
+    package var flags: String {
+        var seen: Set<String> = []
+        return map(\.flag).filter { seen.insert($0).inserted }.joined(separator: " ")
+    }
+}

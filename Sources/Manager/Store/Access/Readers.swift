@@ -1,0 +1,201 @@
+import Bytes
+import Model
+import Wire
+
+/// Who can read a secret's values, by any path through Conclave, and who once could.
+///
+///     user ──deploy──▶ stack ──owns, is allowed, uses, is called by its driver──▶ secret ◀──held── node
+///       └──logs──▶ service ──uses──▶ secret          stack ──shares data──▶ stack          stack ──root──▶ all
+package struct Readers {
+    /// How a stack reaches a secret, and when.
+    private struct Way {
+        /// Follows the words for the permit.
+        var words: String
+        var since = Timestamp.zero
+        /// Zero: it is open.
+        var until = Timestamp.zero
+    }
+
+    /// All ways to one secret.
+    private struct Ways {
+        var byStack: [String: [Way]] = [:]
+        /// One service of each stack that has the secret.
+        var services: [String: String] = [:]
+    }
+
+    private let store: ReplicatedStore
+    private let time: Timestamp
+    /// Permits and allowances from this time don't count.
+    private let ignored: Timestamp?
+    private let shared: SharedData
+    private var roots: [(stack: String, Allowance)] = []
+    private var allowed: [Bytes: [(stack: String, Allowance)]] = [:]
+
+    private static let mostRows = 8192
+
+    package init(_ store: ReplicatedStore, at time: Timestamp) { self.init(store, at: time, ignoring: nil) }
+
+    private init(_ store: ReplicatedStore, at time: Timestamp, ignoring ignored: Timestamp?) {
+        (self.store, self.time, self.ignored) = (store, time, ignored)
+        shared = SharedData(store) { $0.since != ignored }
+        for (stack, row) in store.allowances {
+            for allowance in row.allowances + row.ended where allowance.since != ignored {
+                if allowance.kind == .root { roots.append((stack, allowance)) }
+                if allowance.kind == .secret { allowed[allowance.id, default: []].append((stack, allowance)) }
+            }
+        }
+    }
+
+    /// The users and nodes that can read a secret, or could read a version that is still kept.
+    package func readers(of secret: Secret) -> ReaderList {
+        let ways = ways(to: secret)
+        return Self.list(store.users.compactMap { reader($0.value, of: secret, ways) } + nodes(holding: secret))
+    }
+
+    /// The secrets that a user can read, or could.
+    package func secrets(of user: User) -> ReaderList {
+        Self.list(store.secrets.compactMap { reader(user, of: $0.value, ways(to: $0.value)) })
+    }
+
+    /// What users can read by the permits and allowances of the entry with this time, and could not before.
+    package static func added(at time: Timestamp, in store: ReplicatedStore) -> ReaderList {
+        let (after, before) = (Readers(store, at: time), Readers(store, at: time, ignoring: time))
+        let all = store.users.values.filter { $0.permits.contains(where: \.showsValues) }
+        let permitted = all.filter { $0.permits.contains { $0.since == time && $0.showsValues } }
+        let hasAllowances = store.allowances.contains { $0.value.allowances.contains { $0.since == time } }
+        guard hasAllowances && !all.isEmpty || !permitted.isEmpty else { return ReaderList() }
+        var rows: [ValueReader] = []
+        for (_, secret) in store.secrets where rows.count <= mostRows {
+            let new = after.ways(to: secret)
+            let old = hasAllowances ? before.ways(to: secret) : new
+            let hasNewWays = new.byStack.mapValues(\.count) != old.byStack.mapValues(\.count)
+            for user in hasNewWays ? all : permitted where before.reader(user, of: secret, old)?.isPast != false {
+                if let row = after.reader(user, of: secret, new), !row.isPast { rows.append(row) }
+            }
+        }
+        return list(rows)
+    }
+
+    private static func list(_ rows: [ValueReader]) -> ReaderList {
+        func rank(_ row: ValueReader) -> (Int, String, String) {
+            ((row.kind == "user" ? 0 : 2) + (row.isPast ? 1 : 0), row.name, row.secret)
+        }
+        let shown = rows.sorted { rank($0) < rank($1) }.prefix(mostRows)
+        return ReaderList { ($0.readers, $0.omitted) = (Array(shown), UInt64(rows.count - shown.count)) }
+    }
+
+    // MARK: - Stacks
+
+    private func ways(to secret: Secret) -> Ways {
+        var ways = Ways()
+        func add(_ stack: String, _ words: String, _ allowance: Allowance = Allowance()) {
+            guard !stack.isEmpty else { return }
+            ways.byStack[stack, default: []].append(Way(words: words, since: allowance.since, until: allowance.ended))
+        }
+        add(secret.stack, "")
+        for (stack, allowance) in allowed[secret.id.bytes] ?? [] {
+            add(stack, ", which \(allowance.ended == .zero ? "is" : "was") allowed \(secret.name)", allowance)
+        }
+        let running = store.indexes.tasks.servicesBySource[secret.source].map { $0.keys.sorted() } ?? []
+        for service in store.services.values(of: store.serviceIDs(using: secret.source))
+            + running.compactMap(store.service)
+        where ways.services[SharedData.owner(of: service)] == nil {
+            ways.services[SharedData.owner(of: service)] = service.name
+            add(SharedData.owner(of: service), ", whose service \(service.name) has it")
+        }
+        // A driver gives the service that it calls both its seeds and the values that it makes.
+        for head in [store.head(of: secret)] + store.rotationRules.seededSecrets(of: secret) {
+            for bound in head.boundServices {
+                add(bound.stack, ", whose service \(bound.service) is called for \(head.name)")
+            }
+            if head.id != secret.id, store.guardReason(of: head) == nil, store.head(of: secret).id != head.id {
+                add(head.stack, ", which can change the driver of \(head.name)")
+            }
+        }
+        for (stack, allowance) in roots {
+            add(stack, ", which \(allowance.ended == .zero ? "is" : "was") allowed --root", allowance)
+        }
+        func isOpen(_ stack: String) -> Bool { ways.byStack[stack]?.contains { $0.until == .zero } == true }
+        var reached: Set<String> = []
+        for stack in ways.byStack.keys.sorted() where isOpen(stack) && !reached.contains(stack) {
+            for other in shared.group(of: stack) where reached.insert(other).inserted && !isOpen(other) {
+                add(other, ", which shares \(shared.words[other] ?? "data") and so reaches \(stack)")
+            }
+        }
+        return ways
+    }
+
+    // MARK: - Users
+
+    /// The first way that is open, or else the one that was open last.
+    private func reader(_ user: User, of secret: Secret, _ ways: Ways) -> ValueReader? {
+        var best: Way?
+        for permit in user.permits + user.endedPermits where permit.showsValues && permit.since != ignored {
+            for way in self.ways(of: permit, ways) where best?.until != .zero {
+                let ends = [permit.expires, way.until].filter { $0.hasPassed(at: time) }
+                let until = ends.min() ?? .zero
+                guard until == .zero || until > max(permit.since, way.since, best?.until ?? .zero) else { continue }
+                best = Way(words: way.words, until: until)
+            }
+        }
+        guard let best else { return nil }
+        var row = ValueReader { ($0.kind, $0.name, $0.secret, $0.path) = ("user", user.name, secret.name, best.words) }
+        guard best.until != .zero else { return row }
+        // Whoever deploys can pin any version that is kept.
+        let known = secret.versions.filter { $0.created <= best.until }.map(\.number)
+        guard let first = known.first, let last = known.last else { return nil }
+        if user.removed != .zero { row.path = "removed; had " + row.path }
+        (row.isPast, row.versions) = (true, Self.text(first, last))
+        row.isInUse = isInUse(secret) { $0 <= last }
+        return row
+    }
+
+    private func ways(of permit: Permit, _ ways: Ways) -> [Way] {
+        guard permit.role != .admin else { return [Way(words: "admin")] }
+        // The other owners are services outside stacks.
+        let stacks = permit.stack.isEmpty ? ways.byStack.keys.filter(Names.isHost).sorted() : [permit.stack]
+        return stacks.flatMap { stack -> [Way] in
+            guard permit.role == .deploy else {
+                return ways.services[stack].map { [Way(words: "logs of \($0)")] } ?? []
+            }
+            return (ways.byStack[stack] ?? []).map {
+                Way(words: "deploy on \(stack)\($0.words)", since: $0.since, until: $0.until)
+            }
+        }
+    }
+
+    private func isInUse(_ secret: Secret, _ includes: (UInt64) -> Bool) -> Bool {
+        includes(secret.completed) || store.pinnedVersions(of: secret.source).contains(where: includes)
+            || secret.versions.contains { $0.isUnretired && includes($0.number) }
+    }
+
+    private static func text(_ first: UInt64, _ last: UInt64) -> String {
+        first == last ? "v\(first)" : "v\(first)–v\(last)"
+    }
+
+    // MARK: - Nodes
+
+    private func nodes(holding secret: Secret) -> [ValueReader] {
+        func row(_ name: String, _ path: String) -> ValueReader {
+            ValueReader { ($0.kind, $0.name, $0.secret, $0.path) = ("node", name, secret.name, path) }
+        }
+        let managers = store.memberRows.filter { $0.role == .manager }
+        let present = Set(store.placements(using: secret.source).map(\.node))
+        var rows = managers.map { row(store.shownName($0), "root there; a manager can open every value") }
+        for exposure in store.exposures(of: secret.id) where !managers.contains(where: { $0.id == exposure.nodeID }) {
+            var held = row(exposure.nodeName, "root there")
+            held.isPast = !present.contains(exposure.nodeID)
+            held.versions = exposure.versions.map { Self.text($0.first, $0.last) }.joined(separator: ", ")
+            held.isInUse = isInUse(secret) { number in
+                exposure.versions.contains { $0.first <= number && number <= $0.last }
+            }
+            rows.append(held)
+        }
+        return rows
+            + store.exposures(of: .none).map { exposure in
+                var former = row(exposure.nodeName, "root there; was a manager")
+                former.isPast = true
+                return former
+            }
+    }
+}

@@ -1,0 +1,132 @@
+import Bytes
+import Model
+import Text
+import Wire
+
+extension ReplicatedStore {
+    mutating func changeAllowances(_ change: ChangeAllowances, _ at: ApplyContext) throws(Failure) -> Outcome {
+        try Names.checkStack(change.stack)
+        var row = allowances[change.stack] ?? StackAllowances { $0.stack = change.stack }
+        for named in change.removed {
+            let value = (try? resolved(named).value) ?? named.value
+            guard row.withdraw(at: at.time, where: { $0.kind == named.kind && $0.value == value }) else {
+                throw Failure(
+                    .notFound, "stack \(change.stack) is not allowed \(named.flag.printable)",
+                    try: "conclave stack allowances \(change.stack)")
+            }
+        }
+        for given in change.added + (change.addsCurrent ? currentNeeds(of: change.stack) : []) {
+            var allowance = try resolved(given)
+            guard !row.allowances.contains(where: { $0.isSame(as: allowance) && $0.id == allowance.id }) else {
+                continue
+            }
+            _ = row.withdraw(at: at.time) { $0.isSame(as: allowance) }
+            if allowance.kind == .bind { try checkNesting(of: allowance, beside: row) }
+            allowance.since = at.time
+            row.allowances.append(allowance)
+            guard row.allowances.count <= StoreLimits.allowances else {
+                throw Failure(
+                    .invalid, "a stack can have at most \(StoreLimits.allowances) allowances", try: "a range of ports")
+            }
+        }
+        guard allowances[change.stack] != nil || allowances.count < StoreLimits.allowedStacks else {
+            throw Failure(.unavailable, "at most \(StoreLimits.allowedStacks) stacks can have allowances")
+        }
+        if !row.ended.isEmpty {
+            let oldest = oldestVersionTime
+            row.ended = row.ended.filter { ended in oldest.map { $0 <= ended.ended } == true }.suffix(
+                StoreLimits.allowances)
+        }
+        if row.allowances.isEmpty, row.ended.isEmpty { removeSilently(row) } else { putSilently(row) }
+        return Outcome { $0.revision = at.index }
+    }
+
+    /// What a stack's services use now. A seed is left out: it is usually an administrator's password.
+    private func currentNeeds(of stack: String) -> [Allowance] {
+        (StackBounds(of: stack, in: self).trespass?.missing ?? []).filter { allowance in
+            allowance.kind != .secret
+                || secret(named: allowance.value).map { rotationRules.seededSecrets(of: $0).isEmpty } == true
+        }
+    }
+
+    /// The allowance in its usual spelling, with the ID of its object.
+    private func resolved(_ given: Allowance) throws(Failure) -> Allowance {
+        var allowance = Allowance(given.kind, given.value)
+        func require(_ isValid: Bool, _ form: String) throws(Failure) {
+            guard !isValid || given.value.utf8.count > StoreLimits.targetBytes else { return }
+            throw Failure(.invalid, "invalid allowance \(given.flag.prefix(bytes: 200).printable)", try: form)
+        }
+        switch given.kind {
+        case .secret:
+            let secret = try findSecret(given.value)
+            (allowance.value, allowance.id) = (secret.name, secret.id.bytes)
+        case .config:
+            let config = try findConfig(given.value)
+            (allowance.value, allowance.id) = (config.name, config.id.bytes)
+        case .network where given.value == "bridge": break
+        case .network where network(named: given.value) == nil && nodeWithEngineNetwork(given.value) != nil: break
+        case .network:
+            try require(
+                !["host", "none"].contains(given.value), "--root for the host's network; none needs no allowance")
+            let network = try findNetwork(given.value)
+            (allowance.value, allowance.id) = (network.name, network.id == .none ? Bytes() : network.id.bytes)
+        case .volume:
+            try require(Names.isVolume(Wildcard(given.value).start), "a volume's name, or the start of names and *")
+        case .bind:
+            let path = BindPath(given.value)
+            try require(
+                path != nil, "an absolute path without .., with :ro for reading only; only {{.Task.Slot}} may vary")
+            try require(path?.isOfSystem == false, "a path such as /srv/data; the system's own folders need --root")
+            allowance.value = path?.text ?? ""
+        case .port:
+            try require(StackBounds.ports(given.value) != nil, "a port such as 443, or a range such as 8000-8099")
+        case .driver: try require(Names.isHost(given.value), "the name of a driver or a hook, such as postgres")
+        case .subnet:
+            try require(Subnet(given.value) != nil, "a range such as 10.20.0.0/16")
+            allowance.value = Subnet(given.value)?.description ?? ""
+        case .hostPrograms, .discover, .root: allowance.value = ""
+        default: throw Failure(.invalid, "unknown kind of allowance")
+        }
+        return allowance
+    }
+
+    /// A task can plant links in a path that it may write, and so lead a mount below it anywhere.
+    private func checkNesting(of allowance: Allowance, beside row: StackAllowances) throws(Failure) {
+        guard let path = BindPath(allowance.value) else { return }
+        for other in allowances.values.filter({ $0.stack != row.stack }) + [row] {
+            for held in other.allowances.filter({ $0.kind == .bind }).compactMap({ BindPath($0.value) })
+            where held.canRedirect(path) || path.canRedirect(held) {
+                throw Failure(
+                    .conflict,
+                    "\(path.path.printable) can't be allowed beside \(held.path.printable) of stack \(other.stack)",
+                    why:
+                        "a task that writes the outer path could replace the inner one with a link to any file of the host",
+                    try: "paths beside each other, or the outer one with :ro")
+            }
+        }
+    }
+
+    func auditDetail(of change: ChangeAllowances, _ at: ApplyContext) -> String {
+        let current =
+            change.addsCurrent ? allowances[change.stack]?.allowances.filter { $0.since == at.time } ?? [] : []
+        let removed = change.removed.isEmpty ? "" : "no longer \(change.removed.flags)"
+        return [(change.added + current).flags, removed].filter { !$0.isEmpty }.joined(separator: "; ")
+    }
+}
+
+extension Allowance {
+    fileprivate func isSame(as other: Allowance) -> Bool { kind == other.kind && value == other.value }
+}
+
+extension StackAllowances {
+    /// - Returns: whether there was such an allowance.
+    fileprivate mutating func withdraw(at time: Timestamp, where matches: (Allowance) -> Bool) -> Bool {
+        let found = allowances.filter(matches)
+        for var allowance in found where [.secret, .root].contains(allowance.kind) {
+            allowance.ended = time
+            ended.append(allowance)
+        }
+        allowances.removeAll(where: matches)
+        return !found.isEmpty
+    }
+}

@@ -1,0 +1,108 @@
+import Model
+import Wire
+
+// The leader has decided a user's request before, but another entry may have come between. So apply decides again, by the
+// entry's time.
+
+extension ReplicatedStore {
+    mutating func executeIfPermitted(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let confined: [String]?
+        do throws(Failure) { confined = try checkRights(for: command, at) } catch {
+            throw dropPieces(of: command, at, after: error)
+        }
+        if command.changesOnlyValue {
+            if let confined, !confined.isEmpty { confinedStacks.formUnion(confined) }
+        } else if !confinedStacks.isEmpty {
+            confinedStacks = []
+        }
+        guard confined != nil, command.mayEndConfinement else { return try executeCommand(command, at) }
+        var trial = self
+        do throws(Failure) {
+            let outcome = try trial.executeCommand(command, at)
+            try Rights.of(at.actor, in: self, at: at.time)?.checkResult(trial)
+            self = trial
+            return outcome
+        } catch {
+            throw dropPieces(of: command, at, after: hidingOthers(error, at))
+        }
+    }
+
+    /// The rights hold a copy of the store, and must be gone before it is changed.
+    ///
+    /// - Returns: the stacks that were found confined on the way; `nil`: the actor is an administrator.
+    @inline(never)
+    private func checkRights(for command: Command, _ at: ApplyContext) throws(Failure) -> [String]? {
+        // The record of a refusal is made also for a user who is gone by now.
+        if case .recordAccess = command { return nil }
+        if case .recordExec = command { return nil }
+        guard let rights = try Rights.of(at.actor, in: self, at: at.time) else { return nil }
+        try rights.check(command, hasValue: !at.sealed.isEmpty)
+        return rights.trespasses.filter { $0.value == nil }.map(\.key)
+    }
+
+    /// A deployment that is refused loses its pieces, whatever the cause.
+    private mutating func dropPieces(of command: Command, _ at: ApplyContext, after failure: Failure) -> Failure {
+        if case .publishStack(let publish) = command, deployment(publish.deployment, of: at.actor) != nil {
+            forgetDeployment(publish.deployment)
+        }
+        return failure
+    }
+
+    /// The failure without the name of a service that the user may not see.
+    private func hidingOthers(_ failure: Failure, _ at: ApplyContext) -> Failure {
+        guard failure.reason == .portTaken, let holder = service(named: failure.subject),
+            (try? Rights.of(at.actor, in: self, at: at.time))?.has(.view, on: holder.stack) == false
+        else { return failure }
+        return Failure(
+            .conflict, "a published port is already in use by a service of another stack", try: "another published port"
+        ).because(.portTaken)
+    }
+}
+
+extension Rights {
+    /// Checks the store that a command would leave. That covers what no request names: a network that turns out local, an
+    /// earlier spec that comes back, or a neighbour whose volume is now shared.
+    fileprivate func checkResult(_ after: ReplicatedStore) throws(Failure) {
+        var stacks: Set<String> = []
+        for change in after.changes where change.action != .removed {
+            if case .service = change.object { stacks.insert(change.stack) }
+            guard case .network(let id) = change.object, change.name != Network.ingressName else { continue }
+            // A network that is allowed by its name may be made when a service first names it.
+            if after.networks[id]?.isImplicit == true, isAllowed({ $0.allows(network: change.name) }) { continue }
+            try require(.deploy, on: change.stack, to: "change network \(change.name)")
+            guard after.networks[id]?.isLocal == true else { continue }
+            let bounds = StackBounds(of: change.stack, in: after)
+            try refuse(
+                bounds.trespass("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
+        }
+        // An operator's change of a stack that is not confined passes.
+        for stack in stacks.sorted() where trespass(of: stack) == nil {
+            let bounds = StackBounds(of: stack, in: after)
+            try refuse(bounds.trespass, in: stack)
+            for other in bounds.neighbours where trespass(of: other) == nil {
+                guard let ended = StackBounds(of: other, in: after).trespass else { continue }
+                throw refusal(
+                    "make this change",
+                    why: "stack \(other) would no longer be confined, since it shares a name or a volume",
+                    try: ended.advice(for: other))
+            }
+        }
+    }
+}
+
+extension Command {
+    fileprivate var changesOnlyValue: Bool {
+        switch self {
+        case .updateSecret(let update): if case .none = update.spec { true } else { false }
+        case .updateConfig: true
+        default: false
+        }
+    }
+
+    fileprivate var mayEndConfinement: Bool {
+        switch self {
+        case .createService, .updateService, .createNetwork, .publishStack, .undoDeploy: true
+        default: false
+        }
+    }
+}

@@ -1,0 +1,141 @@
+import Model
+import Wire
+
+// MARK: - A stack's deployment
+
+extension Rights {
+    /// Checks only whose object a piece is, so that publishing can name all missing allowances at once.
+    func checkOwner(of piece: StagedPiece) throws(Failure) {
+        let (kind, name, labels, owner) = describe(piece)
+        if let owner, grantedRole(on: owner) >= .view, kind != "network" {
+            return try require(.deploy, on: owner, to: "change \(kind) \(name)")
+        }
+        guard kind != "network" else {
+            return try require(.deploy, on: labels[StackLabel.namespace] ?? "", to: "deploy network \(name)")
+        }
+        let stack = try stack(ofNew: kind, name, labels)
+        // The leader would compare the piece's value with those of that secret.
+        guard owner == nil else {
+            throw Failure(
+                .conflict, "\(kind) \(name) exists and does not belong to stack \(stack)", try: "another name")
+        }
+    }
+
+    /// - Returns: as `owner`, the stack of the object that has the piece's name; `nil`: there is no such object.
+    private func describe(_ piece: StagedPiece) -> (kind: String, name: String, labels: StringMap, owner: String?) {
+        switch piece {
+        case .secret(let staged):
+            let spec = staged.spec ?? SecretSpec()
+            return ("secret", spec.name, spec.labels, store.secret(named: spec.name)?.stack)
+        case .config(let staged):
+            let spec = staged.spec ?? ConfigSpec()
+            return ("config", spec.name, spec.labels, store.config(named: spec.name)?.stack)
+        case .service(let staged):
+            let spec = staged.spec ?? ServiceSpec()
+            return ("service", spec.name, spec.labels, store.service(named: spec.name)?.stack)
+        case .network(let staged):
+            let spec = staged.spec ?? NetworkSpec()
+            return ("network", spec.name, spec.labels, store.network(named: spec.name).map { $0.meta?.stack ?? "" })
+        }
+    }
+
+    func check(_ publish: PublishStack) throws(Failure) {
+        // The store refuses both, and an incomplete deployment is how a client discards its pieces.
+        guard let pieces = store.deployment(publish.deployment, of: actor)?.pieces, pieces.count == publish.pieces
+        else {
+            return
+        }
+        guard !publish.set else {
+            for piece in pieces { try checkMember(piece.content) }
+            return
+        }
+        let (stack, bounds) = (publish.stack, StackBounds(of: publish.stack, in: store))
+        try require(.deploy, on: stack, to: "deploy stack \(stack)")
+        let declared = Set(pieces.map { describe($0.content) }.filter { $0.kind == "network" }.map(\.name))
+        var found: [Trespass?] = []
+        for piece in pieces {
+            let (kind, name, labels, owner) = describe(piece.content)
+            guard labels[StackLabel.namespace] == stack else {
+                throw Failure(.invalid, "\(kind) \(name) lacks the label \(StackLabel.namespace)=\(stack)")
+            }
+            if owner != stack, kind != "network" { try checkName(name, of: kind, in: stack) }
+            switch piece.content {
+            case .secret(let staged): found.append(try trespass(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
+            case .config(let staged): try check(staged, in: stack)
+            case .service(let staged):
+                found.append(bounds.trespass(of: staged.spec ?? ServiceSpec(), declaring: declared))
+            case .network(let staged): found.append(try trespass(of: staged.spec ?? NetworkSpec(), bounds))
+            }
+        }
+        try refuse(Trespass.joined(found.compactMap(\.self)), in: stack)
+    }
+
+    /// A piece of a set is a new version of a secret or config of any stack.
+    private func checkMember(_ piece: StagedPiece) throws(Failure) {
+        switch piece {
+        case .secret(let staged):
+            guard let secret = store.secret(named: staged.spec?.name ?? "") else { return }
+            for source in [secret.source] + (staged.change?.along ?? []).map(\.source) {
+                try checkContentChange(of: source)
+            }
+        case .config(let staged):
+            guard let config = store.config(named: staged.spec?.name ?? "") else { return }
+            for source in [config.source] + (staged.change?.along ?? []).map(\.source) {
+                try checkContentChange(of: source)
+            }
+        // The store refuses these.
+        case .service, .network: break
+        }
+    }
+
+    private func trespass(of staged: StagedSecret, hasValue: Bool, in stack: String) throws(Failure) -> Trespass? {
+        var spec = staged.spec ?? SecretSpec()
+        guard let held = store.secret(named: spec.name), held.stack == stack else {
+            // A stack's secret gets its hooks by an update of its own.
+            spec.hook = ""
+            return try trespass(of: spec, in: stack)
+        }
+        spec.keepSettings(of: held)
+        var change = staged.change ?? VersionChange()
+        // These only say how a new value would be taken.
+        if !hasValue, !change.rotate { (change.force, change.recipe) = (false, "") }
+        let changesSettings = !spec.differsOnlyInLabels(from: held.spec)
+        guard hasValue || changesSettings || !change.onlyAnnotates else { return nil }
+        if !hasValue, !changesSettings, change.onlyRotates, store.head(of: held).rotatesByItself {
+            try checkTakeover(of: store.head(of: held))
+            return nil
+        }
+        try checkContentChange(of: held)
+        for other in change.along { try checkContentChange(of: other.source) }
+        return changesSettings ? try trespass(of: spec, in: stack) : nil
+    }
+
+    private func check(_ staged: StagedConfig, in stack: String) throws(Failure) {
+        guard let held = store.config(named: staged.spec?.name ?? ""), held.stack == stack else { return }
+        var change = staged.change ?? VersionChange()
+        change.force = false
+        let isSame = held[version: store.currentVersion(of: held)]?.data == staged.data
+        guard !isSame || held.spec?.templating != staged.spec?.templating || !change.onlyAnnotates else { return }
+        for source in [held.source] + change.along.map(\.source) { try checkContentChange(of: source) }
+    }
+
+    private func trespass(of spec: NetworkSpec, _ bounds: StackBounds) throws(Failure) -> Trespass? {
+        let (name, held) = (spec.name, store.network(named: spec.name))
+        let isOwn = held?.meta?.stack == bounds.stack
+        let isNew = held == nil && !store.isNamedByServices(name) && store.nodeWithEngineNetwork(name) == nil
+        if isOwn || isNew && bounds.owns(name: name) {
+            // A subnet that an administrator has given the network stays.
+            var changed = spec
+            if isOwn, spec.subnet == held?.spec?.subnet { changed.subnet = "" }
+            return bounds.trespass("network \(name)", bounds.missing(for: changed))
+        }
+        guard bounds.allows(network: name) || bounds.has(.root) else {
+            return bounds.trespass("the stack", [Allowance(.network, name)])
+        }
+        // A declared network of another stack stays as it is. Any other would join this stack.
+        guard held?.isImplicit != false else { return nil }
+        throw Failure(
+            .denied, "user \(self.name) may not take network \(name) into stack \(bounds.stack)",
+            try: "write external: true for that network")
+    }
+}

@@ -1,0 +1,16 @@
+import Model
+
+extension StackAllowances: StoredKind {
+    static var savedAs: SavedKind { .allowances }
+    var rowKey: String { stack }
+    var savedName: String { "the allowances of stack \(stack)" }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<String, StackAllowances> { store.allowances }
+
+    static func replace(
+        _ old: StackAllowances?, with new: StackAllowances?, at stack: String, in store: inout ReplicatedStore
+    ) {
+        store.allowances[stack] = new
+        store.accessChanges += 1
+    }
+}

@@ -1,0 +1,228 @@
+import Model
+import Text
+import Wire
+
+/// What the specs of one stack may use: its own objects, and what it is allowed.
+///
+/// A field that is not looked at here is free for whoever deploys. `AccessFieldTests` fails for a field without a class.
+package struct StackBounds {
+    let store: ReplicatedStore
+    let stack: String
+    package let allowances: [Allowance]
+
+    private static let usualCapabilities: Set = [
+        "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW",
+        "SETFCAP",
+        "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
+    ]
+
+    package init(of stack: String, in store: ReplicatedStore) {
+        (self.store, self.stack) = (store, stack)
+        allowances = store.allowances[stack]?.allowances ?? []
+    }
+
+    func has(_ kind: AllowanceKind, where matches: (Allowance) -> Bool = { _ in true }) -> Bool {
+        allowances.contains { $0.kind == kind && matches($0) }
+    }
+
+    /// Whether a new object of the stack may have this name.
+    func owns(name: String) -> Bool { name.begins(with: stack + "_") }
+
+    /// The allowances that a service's spec needs, and the stack lacks.
+    ///
+    /// - Parameter declared: the networks that the same deploy creates.
+    package func missing(for spec: ServiceSpec, declaring declared: Set<String> = []) -> [Allowance] {
+        guard !has(.root) else { return [] }
+        // The state of a dependency shows in the reason of a hold.
+        let waitsForOthers = spec.dependencies.contains {
+            !owns(name: $0.service) && store.service(named: $0.service)?.stack != stack
+        }
+        return missing(for: spec.task ?? TaskSpec(), of: spec.name, declaring: declared)
+            + (waitsForOthers ? [.root] : [])
+    }
+
+    func missing(for task: TaskSpec, of service: String, declaring declared: Set<String> = []) -> [Allowance] {
+        guard !has(.root) else { return [] }
+        let mounts = (task.program?.mounts ?? []).filter { !$0.isEngineSocket || task.dockerAPI != .discover }
+        var found = Optional(task).references.compactMap(missing)
+        found += missingNetworks(of: task, declared) + mounts.compactMap { missing(for: $0, of: service) }
+        found += task.ports.compactMap(missing)
+        if task.container == nil, !has(.hostPrograms) { found.append(Allowance(.hostPrograms)) }
+        if task.dockerAPI == .discover, !has(.discover) { found.append(Allowance(.discover)) }
+        return found + (rootReason(of: task) == nil ? [] : [.root])
+    }
+
+    /// The same for a secret. Whoever sets a driver's address gets its seeds.
+    func missing(for spec: SecretSpec) -> [Allowance] {
+        guard spec.driver != nil || !spec.hook.isEmpty || spec.rotation != nil, !has(.root) else { return [] }
+        let programs = [spec.driver?.name ?? "", spec.hook].filter { name in
+            !name.isEmpty && !has(.driver) { $0.value == name }
+        }
+        return programs.map { Allowance(.driver, $0) }
+            + (spec.rotation?.seedNames ?? []).compactMap { missing(.secret, store.secret(named: $0), named: $0) }
+    }
+
+    /// The same for a network. A subnet captures the nodes' traffic to its addresses.
+    func missing(for spec: NetworkSpec) -> [Allowance] {
+        guard !has(.root) else { return [] }
+        let found = spec.driver == "bridge" ? missingBridge : []
+        guard let subnet = Subnet(spec.subnet) else { return found }
+        let isAllowed = has(.subnet) {
+            Subnet($0.value).map { $0.prefix <= subnet.prefix && $0.overlaps(subnet) } == true
+        }
+        return found + (isAllowed ? [] : [Allowance(.subnet, "\(subnet)")])
+    }
+
+    /// Podman lets other networks into a local one.
+    var missingBridge: [Allowance] {
+        has(.root) || has(.network) { $0.value == "bridge" } ? [] : [Allowance(.network, "bridge")]
+    }
+
+    // MARK: - Objects
+
+    private func missing(for reference: SourceReference) -> Allowance? {
+        let name = reference.name
+        switch reference.source {
+        case .secret(let id):
+            let secret =
+                id != .none ? store.secrets[id] : SecretID(name).flatMap(store.secret) ?? store.secret(named: name)
+            return missing(.secret, secret, named: name)
+        case .config(let id):
+            let config =
+                id != .none ? store.configs[id] : ConfigID(name).flatMap(store.config) ?? store.config(named: name)
+            return missing(.config, config, named: name)
+        }
+    }
+
+    /// Another stack's object gets the same answer as one that does not exist.
+    private func missing(_ kind: AllowanceKind, _ object: (some Versioned)?, named name: String) -> Allowance? {
+        let isUsable = object.map { $0.stack == stack || allows($0.source) } ?? owns(name: name)
+        return isUsable ? nil : Allowance(kind, name)
+    }
+
+    package func allows(_ source: Source) -> Bool {
+        switch source {
+        case .secret(let id): has(.secret) { $0.id == id.bytes }
+        case .config(let id): has(.config) { $0.id == id.bytes }
+        }
+    }
+
+    /// An allowance is for one network, and not for a later one of the same name.
+    package func allows(network name: String) -> Bool {
+        has(.network) { $0.value == name && ($0.id.isEmpty || $0.id == store.network(named: name)?.id.bytes) }
+    }
+
+    private func missingNetworks(of task: TaskSpec, _ declared: Set<String>) -> [Allowance] {
+        let usesBridge =
+            task.networks.isEmpty ? task.container != nil : task.networks.contains { $0.network == "bridge" }
+        return (usesBridge ? missingBridge : [])
+            + task.networkNames.flatMap { name -> [Allowance] in
+                if allows(network: name) { return [] }
+                guard let network = store.network(named: name) else {
+                    return declared.contains(name) ? [] : [Allowance(.network, name)]
+                }
+                guard network.meta?.stack == stack else { return [Allowance(.network, name)] }
+                return network.isLocal ? missingBridge : []
+            }
+    }
+
+    // MARK: - The hosts
+
+    private func missing(for port: PortConfig) -> Allowance? {
+        let isAllowed = port.published == 0 || has(.port) { Self.ports($0.value)?.contains(port.published) == true }
+        return isAllowed ? nil : Allowance(.port, "\(port.published)")
+    }
+
+    /// Reads `443` or `8000-8099`.
+    static func ports(_ text: String) -> ClosedRange<UInt32>? {
+        let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false).map { UInt16($0) }
+        guard let low = ends[0], let high = ends[ends.count - 1], 0 < low, low <= high else { return nil }
+        return UInt32(low)...UInt32(high)
+    }
+
+    private func missing(for mount: Mount, of service: String) -> Allowance? {
+        if mount.type == .bind {
+            guard let path = BindPath(mount.source, isReadOnly: mount.readOnly), !path.isOfSystem else { return nil }
+            return has(.bind) { BindPath($0.value)?.allows(path) == true } ? nil : Allowance(.bind, path.text)
+        }
+        guard let volume = Wildcard(mount, of: service), !volume.start.isEmpty else { return nil }
+        return mayUse(volume) ? nil : Allowance(.volume, volume.text)
+    }
+
+    func mayUse(_ volume: Wildcard) -> Bool {
+        has(.volume) { Wildcard($0.value).includes(volume) }
+            || owns(name: volume.start) && store.stacks(using: volume).isSubset(of: [stack])
+                && !store.leadsElsewhere(volume)
+    }
+
+    /// What would make a task of this spec root on its node, in words; `nil`: nothing.
+    func rootReason(of task: TaskSpec) -> String? {
+        let (program, isOnHost) = (task.program ?? ProgramSpec(), task.container == nil)
+        if task.grant != nil { return "a grant" }
+        // The node fills in placeholders first, and may then find another path than the socket.
+        if let mount = task.engineSocketMounts.first(where: { $0.source.utf8.contains(UInt8(ascii: "{")) }) {
+            return "the path \(mount.source)"
+        }
+        let targets = program.mounts.map(\.target) + Optional(task).files.compactMap(\.target?.name)
+        if let target = targets.first(where: { $0.utf8.contains(UInt8(ascii: "{")) || !Mount.isPlainPath($0) }) {
+            return "the comma, quote or placeholder in the target \(target)"
+        }
+        if task.usesHostNetwork || isOnHost && task.networks.isEmpty { return "the host's network" }
+        if task.dockerAPI != .discover, task.dockerAPI != .unspecified || !task.engineSocketMounts.isEmpty {
+            return "the engine's socket"
+        }
+        if !program.devices.isEmpty { return "devices" }
+        if program.oomScoreAdjustment < 0 { return "a negative oom_score_adj" }
+        for limit in program.ulimits
+        where limit.name == "rtprio" && limit.hard != 0 || limit.name == "nice" && !(0...20).contains(limit.hard) {
+            return "the ulimit \(limit.name)"
+        }
+        if isOnHost, !program.user.isEmpty || !program.groups.isEmpty { return "a user or group of the host" }
+        // A host program sees the host's files, so the engines' usual capabilities would open them.
+        let usual = isOnHost ? ["NET_BIND_SERVICE"] : Self.usualCapabilities
+        for name in program.capabilitiesAdded.map({ $0.uppercased() })
+        where !usual.contains(name.hasPrefix("CAP_") ? String(name.dropFirst(4)) : name) {
+            return "the capability \(name)"
+        }
+        // Engines turn the dots into slashes, so two of them lead out of the folder.
+        for (key, _) in program.sysctls.pairs where !key.begins(with: "net.") || key.contains("..") || key.contains("/")
+        {
+            return "the kernel setting \(key)"
+        }
+        return Self.rootReason(of: task.logging) ?? rootReason(ofLabels: task.container?.labels ?? [:])
+            ?? program.mounts.lazy.filter { !$0.isEngineSocket }.compactMap(Self.rootReason).first
+    }
+
+    private static func rootReason(of logging: LogDriver?) -> String? {
+        guard let logging else { return nil }
+        guard ["", "json-file", "local", "none"].contains(logging.name) else { return "the log driver \(logging.name)" }
+        return logging.options.pairs.first { !["max-size", "max-file", "compress", "tag"].contains($0.key) }.map {
+            "the log option \($0.key)"
+        }
+    }
+
+    /// Nodes and other tools believe these labels of a container.
+    private func rootReason(ofLabels labels: StringMap) -> String? {
+        labels.pairs.first { key, value in
+            [StackLabel.namespace, StackLabel.dockerNamespace].contains(key)
+                ? value != stack : key.begins(with: "conclave.") || key.begins(with: "com.docker.")
+        }.map { "the container label \($0.key)" }
+    }
+
+    private static func rootReason(of mount: Mount) -> String? {
+        if mount.type == .bind {
+            if BindPath(mount.source, isReadOnly: mount.readOnly)?.isOfSystem != false {
+                return "the path \(mount.source)"
+            }
+            return ["", "private", "rprivate"].contains(mount.propagation)
+                ? nil : "the propagation \(mount.propagation)"
+        }
+        if !["", "local"].contains(mount.volumeDriver) { return "the volume driver \(mount.volumeDriver)" }
+        if !mount.volumeOptions.pairs.isEmpty { return "a volume's options" }
+        return Wildcard(mount, of: "-")?.start == "" ? "a volume of any name" : nil
+    }
+}
+
+extension Allowance {
+    static let root = Allowance(.root)
+}

@@ -1,0 +1,73 @@
+import Model
+
+/// The services of each stack, and those that name each volume.
+struct StackIndexes: Sendable {
+    var services = OrderedMap<CompositeKey<String, ServiceID>, Present>()
+    /// The number of services, by the folded name of their stack and then the exact one.
+    var names = OrderedMap<CompositeKey<String, String>, Int>()
+    /// Each service's stack, by `Wildcard.text`.
+    var byVolume = OrderedMap<CompositeKey<String, ServiceID>, String>()
+
+    mutating func replace(_ old: Service?, _ new: Service?) {
+        if let old { list(old, isPresent: false) }
+        if let new { list(new, isPresent: true) }
+    }
+
+    private mutating func list(_ service: Service, isPresent: Bool) {
+        let stack = service.stack
+        for volume in service.volumePatterns {
+            byVolume[CompositeKey(volume.text, service.id)] = isPresent ? stack : nil
+        }
+        guard !stack.isEmpty else { return }
+        services[CompositeKey(stack, service.id)] = isPresent ? Present() : nil
+        let key = CompositeKey(stack.folded, stack)
+        let count = (names[key] ?? 0) + (isPresent ? 1 : -1)
+        names[key] = count > 0 ? count : nil
+    }
+}
+
+extension Service {
+    /// Empty: none. A grant is in no stack, whatever its labels say.
+    package var stack: String { kind == .grant ? "" : meta?.stack ?? "" }
+
+    /// The specs that tasks are made from now, or would be if an update failed.
+    var runnableSpecs: [ServiceSpec] { [spec, hold?.spec, isBeingUpdated ? previousSpec : nil].compactMap(\.self) }
+
+    var volumePatterns: [Wildcard] {
+        runnableSpecs.flatMap { $0.task?.program?.mounts ?? [] }.compactMap { Wildcard($0, of: name) }
+    }
+}
+
+extension Versioned {
+    /// Empty: none.
+    package var stack: String { meta?.stack ?? "" }
+}
+
+extension ReplicatedStore {
+    func services(in stack: String) -> [Service] {
+        services.values(of: indexes.services.stacks.services.secondKeys(of: stack, from: ServiceID.none))
+    }
+
+    /// Empty: the service is in no stack, or was removed.
+    package func stack(of service: ServiceID) -> String { services.read(service) { $0.stack } ?? "" }
+
+    /// The stacks that have services or allowances, sorted.
+    package var stackNames: [String] {
+        Set(indexes.services.stacks.names.map(\.key.second) + allowances.map(\.key)).sorted()
+    }
+
+    /// The other stacks with services whose objects could have the same names, such as `shop_eu` for `shop`.
+    func stacks(overlapping stack: String) -> [String] {
+        let (names, folded) = (indexes.services.stacks.names, stack.folded)
+        let shorter = folded.utf8.indices.filter { folded.utf8[$0] == UInt8(ascii: "_") }.map { String(folded[..<$0]) }
+        var found: [String] = []
+        for start in shorter + [folded, folded + "_"] {
+            names.scan(from: CompositeKey(start, "")) { key, _ in
+                let matches = start == folded + "_" ? key.first.begins(with: start) : key.first == start
+                if matches { found.append(key.second) }
+                return matches
+            }
+        }
+        return found.filter { $0 != stack }
+    }
+}

@@ -1,0 +1,68 @@
+import Bytes
+import Model
+
+extension User: StoredKind {
+    static var savedAs: SavedKind { .user }
+    var rowKey: UserID { id }
+    var savedName: String { "user \(name)" }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<UserID, User> { store.users }
+
+    static func replace(_ old: User?, with new: User?, at id: UserID, in store: inout ReplicatedStore) {
+        if let old, old.removed == .zero { store.indexes.users.list(old, isPresent: false) }
+        if let new, new.removed == .zero { store.indexes.users.list(new, isPresent: true) }
+        store.users[id] = new
+        store.accessChanges += 1
+    }
+}
+
+/// The users that are not removed.
+struct UserIndexes: Sendable {
+    var byName: [String: UserID] = [:]
+    var byKey: [Bytes: UserID] = [:]
+    var byInvitation: [Bytes: UserID] = [:]
+    var byService: [ServiceID: UserID] = [:]
+    /// The number of `deploy` permits that name each stack; those for all stacks have the empty name.
+    var deployers: [String: Int] = [:]
+    var suspended = 0
+
+    fileprivate mutating func list(_ user: User, isPresent: Bool) {
+        let (id, sign) = isPresent ? (user.id, 1) : (UserID?.none, -1)
+        byName[user.name.folded] = id
+        for key in user.keys { byKey[key.key] = id }
+        for invitation in user.invitations { byInvitation[invitation.hash] = id }
+        if user.serviceID != .none { byService[user.serviceID] = id }
+        for permit in user.permits where permit.role == .deploy { deployers.addCount(sign, of: permit.stack) }
+        if user.isSuspended { suspended += sign }
+    }
+}
+
+extension ReplicatedStore {
+    package var hasUsers: Bool { !indexes.users.byName.isEmpty }
+
+    package func user(named name: String) -> User? { indexes.users.byName[name.folded].flatMap { users[$0] } }
+    package func user(invitedWith hash: Bytes) -> User? { indexes.users.byInvitation[hash].flatMap { users[$0] } }
+    package func user(of service: ServiceID) -> User? { indexes.users.byService[service].flatMap { users[$0] } }
+
+    /// The user that has a key, unless the key has expired.
+    package func user(withKey key: Bytes, at time: Timestamp) -> (user: User, key: UserKey)? {
+        guard let user = indexes.users.byKey[key].flatMap({ users[$0] }),
+            let found = user.keys.first(where: { $0.key == key && !$0.expires.hasPassed(at: time) })
+        else { return nil }
+        return (user, found)
+    }
+
+    /// `nil`: the actor's user was removed, or its key is no longer valid.
+    package func user(of actor: Actor, at time: Timestamp) -> User? {
+        guard let user = users[actor.userID], user.removed == .zero else { return nil }
+        guard actor.keyID != 0 else { return user.serviceID == .none ? nil : user }
+        return user.keys.contains { $0.shortID == actor.keyID && !$0.expires.hasPassed(at: time) } ? user : nil
+    }
+
+    package func findUser(_ name: String) throws(Failure) -> User {
+        guard let user = user(named: name) else {
+            throw Failure(.notFound, "user \(name) not found", try: "conclave user ls").because(.noSuchObject)
+        }
+        return user
+    }
+}

@@ -1,0 +1,75 @@
+import DriverContract
+import Glibc
+import Text
+import WebTokens
+
+/// Checks that an OIDC token is signed by its issuer: curl fetches the keys, and OpenSSL verifies.
+struct TokenVerification {
+    private let issuer = DriverRun.variable(TokenContract.issuer)
+
+    private static let documentBytes = 256 << 10
+
+    /// - Returns: the claims of the token on standard input.
+    func verifyInput() throws(Failure) -> String {
+        guard !issuer.isEmpty else {
+            throw Failure("only the leader verifies a token", try: "conclave login --oidc USER")
+        }
+        let text = try Files.readBytes(from: STDIN_FILENO)
+        let token: SignedToken
+        do { token = try SignedToken(text) } catch { throw refusal(error.why) }
+        guard token.issuer == issuer else {
+            throw refusal(
+                "its claim iss is \(String(token.issuer.prefix(80)).doubleQuoted), and must be \(issuer)")
+        }
+        var key = IssuerKey(token.keyID, in: knownKeys)
+        if key == nil, !DriverRun.variable(TokenContract.mayFetch).isEmpty {
+            key = IssuerKey(token.keyID, in: try fetchKeys())
+        }
+        guard let key else { throw refusal("it is signed with a key that \(issuer) does not list") }
+        let paths = ["key", "signature", "signed"].map(DriverRun.temporaryPath)
+        for (path, bytes) in zip(paths, [key.der, token.signature, token.signed]) {
+            try Files.writeBytes(bytes, at: path)
+        }
+        let result = try ClientProgram(.openssl).runClient([
+            "dgst", "-sha256", "-keyform", "DER", "-verify", paths[0], "-signature", paths[1], paths[2],
+        ])
+        guard result.exitCode == 0 else { throw refusal("its signature is not that of \(issuer)") }
+        return token.claimLines
+    }
+
+    private func refusal(_ why: String) -> Failure { Failure(why, exit: .refused) }
+
+    private var knownKeys: JSON {
+        let path = "\(DriverRun.variable("CONCLAVE_VALUES"))/\(TokenContract.keys)"
+        return (try? Files.readBytes(at: path)).flatMap { try? JSON.read($0) } ?? .null
+    }
+
+    /// OpenID Connect Discovery 1.0, section 4.
+    private func fetchKeys() throws(Failure) -> JSON {
+        let settings = try fetch((issuer.hasSuffix("/") ? issuer : issuer + "/") + ".well-known/openid-configuration")
+        // Only an issuer on loopback may do without TLS, and only for its own address.
+        guard settings["issuer"]?.string == issuer, let address = settings["jwks_uri"]?.string,
+            address.hasPrefix("https://") || address.hasPrefix(issuer + "/")
+        else { throw Failure("\(issuer) does not name itself and its keys as an OIDC issuer does") }
+        let keys = try fetch(address)
+        try Files.writeText(keys.text, at: "\(DriverRun.variable("CONCLAVE_OUTPUT"))/\(TokenContract.keys)")
+        return keys
+    }
+
+    private func fetch(_ address: String) throws(Failure) -> JSON {
+        let result = try ClientProgram(.curl).runClient([
+            "--disable", "--silent", "--show-error", "--fail", "--globoff", "--max-time",
+            "\(ClientProgram.connectSeconds)",
+            "--max-filesize", "\(Self.documentBytes)", "--url", address,
+        ])
+        guard result.exitCode == 0 else {
+            throw Failure(
+                "the leader can't fetch \(address)", why: result.errors.lines.first ?? "",
+                try: "let the managers reach that address, and trust its certificate")
+        }
+        guard let json = try? JSON.read(result.output, limits: JSONLimits(bytes: Self.documentBytes)) else {
+            throw Failure("\(address) has no JSON")
+        }
+        return json
+    }
+}

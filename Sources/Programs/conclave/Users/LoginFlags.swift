@@ -1,0 +1,114 @@
+import Bytes
+import Client
+import CommandLine
+import Cryptography
+import Identity
+import Model
+import Store
+import Text
+import Wire
+
+/// The options that say how a user logs in, and the text that is handed to it.
+enum LoginFlags {
+    static let address = Flag.list(
+        "address", nil, "host", "Address at which the user reaches a manager, if not its own")
+    static let handover: [Flag] = [.truth("key", nil, "Print a credential for CI in place of an invitation"), address]
+    static let identities: [Flag] = [
+        .text("github", nil, "id", "Accept the OIDC tokens of the GitHub repository with this number"),
+        .text("gitlab", nil, "id", "Accept the OIDC tokens of the GitLab project with this number"),
+        .list("ref", nil, "ref", "Branch or tag whose jobs are accepted, such as refs/heads/main or 'refs/tags/v*'"),
+        .text("environment", nil, "name", "Accept only jobs of this environment"),
+        .text("issuer", nil, "url", "Issuer of the tokens, for a GitHub or GitLab of your own"),
+        .text("service", nil, "service", "Service whose tasks act as the user").offering([.services]),
+    ]
+
+    static func addIdentity(to change: inout ChangeUser, _ session: Session) throws(Failure) {
+        let parsed = session.parsed
+        let ways = ["key", "github", "gitlab", "service"].filter(parsed.isGiven)
+        guard ways.count < 2 else { throw Failure(.invalid, "--\(ways[0]) and --\(ways[1]) can't be used together") }
+        change.service = parsed.text("service") ?? ""
+        guard let project = parsed.text("github") ?? parsed.text("gitlab") else {
+            guard let stray = ["ref", "environment", "issuer"].first(where: parsed.isGiven) else { return }
+            throw Failure(.invalid, "--\(stray) needs --github or --gitlab")
+        }
+        change.trust = TokenTrust {
+            ($0.kind, $0.project, $0.refs) = (parsed.isGiven("github") ? .github : .gitlab, project, parsed.list("ref"))
+            ($0.issuer, $0.environment) = (
+                parsed.text("issuer") ?? $0.kind.usualIssuer, parsed.text("environment") ?? ""
+            )
+        }
+    }
+
+    /// Makes the change, with an invitation or a key unless the user has another way in, and prints what the user needs.
+    ///
+    /// The secret is drawn here. The cluster gets only its hash or its public half.
+    static func handOver(_ wanted: ChangeUser, _ session: Session) throws(Failure) -> Int32 {
+        var (change, generator) = (wanted, SecureGenerator())
+        let form: UserContext.Form =
+            change.trust != nil ? .cluster : session.parsed.has("key") ? .credential : .invitation
+        var context: UserContext?
+        if change.service.isEmpty {
+            context = try self.context(for: change.name, session)
+            let secret = SecretBox(Random.secret(32, from: &generator))
+            // With a new user, the permits expire and the key stays.
+            let expires = change.creates ? .zero : try session.expiryOption() ?? .zero
+            context?.secret = secret
+            if form == .invitation {
+                change.invitation = OpenInvitation {
+                    ($0.hash, $0.keyExpires) = (OpenInvitation.hash(of: secret), expires)
+                }
+            }
+            if form == .credential {
+                change.key = UserKey {
+                    ($0.key, $0.expires, $0.note) = (
+                        AgreementKey(secret: secret).publicKey.bytes, expires, "credential"
+                    )
+                }
+            }
+        }
+        let reply = try session.askDaemon(.changeUser(change))
+        session.print(context?.text(as: form) ?? change.name)
+        if context != nil { session.printNote(instruction(form, change, context?.clusterID ?? .none)) }
+        ReaderCommands.showAdded(in: reply, session)
+        return 0
+    }
+
+    private static func instruction(_ form: UserContext.Form, _ change: ChangeUser, _ cluster: ClusterID) -> String {
+        switch form {
+        case .invitation:
+            "Send this invitation to \(change.name) privately. It works once, within a day: run \"conclave login\" and paste it."
+        case .credential: "Store this as the CI's secret variable \(ContextSource.variable). It is not shown again."
+        case .cluster:
+            "Set the CI's variable \(LoginCommand.clusterVariable) to this value, which is not secret, and let the job run "
+                + "\"conclave login --oidc \(change.name)\". Its tokens need the audience \(cluster.audience)."
+        }
+    }
+
+    private static func context(for user: String, _ session: Session) throws(Failure) -> UserContext {
+        let status = try session.leaderStatus()
+        // The manager's refusal names the permit that is missing.
+        if status.limitingPermits != nil { _ = try session.askDaemon(.changeUser(ChangeUser())) }
+        guard var context = UserContext(of: status, for: user) else { throw .unexpected }
+        try context.setAddresses(session.parsed.list("address"), session)
+        return context
+    }
+}
+
+extension UserContext {
+    /// Replaces the managers' own addresses, unless none is given. A host without a port gets theirs.
+    mutating func setAddresses(_ given: [String], _ session: Session) throws(Failure) {
+        guard !given.isEmpty else { return }
+        let port: UInt16 =
+            if case .tcp(_, let port)? = addresses.first.flatMap({ SocketAddress($0) }) { port } else { 7377 }
+        (addresses, hasFixedAddresses) = ([], true)
+        for text in given.flatMap({ $0.split(separator: ",") }).map(String.init) {
+            guard let address = SocketAddress(text, defaultPort: port).map({ "\($0)" }), Self.isAddress(address) else {
+                throw session.invalid(text, "address", "give a host, or HOST:PORT")
+            }
+            addresses.append(address)
+        }
+        guard (1...StoreLimits.managers).contains(addresses.count) else {
+            throw Failure(.invalid, "give from 1 to \(StoreLimits.managers) addresses")
+        }
+    }
+}

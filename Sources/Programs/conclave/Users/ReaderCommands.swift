@@ -1,0 +1,128 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// `conclave secret who-can` and `conclave user can`.
+enum ReaderCommands {
+    private static let otherWays = """
+        Not listed: root and the engine's group on those nodes, members of the control socket's group, whoever has a backup \
+        and its key, whoever can push a service's image, and a task that escapes its container or reaches a service of its \
+        host.
+        """
+
+    static let whoCan: Verb = Verb(
+        "who-can", "List who can read a secret, and who once could",
+        discussion: """
+            List the users and nodes that can read a secret by any path, and those that could read a version that is still kept.
+
+            Whoever deploys a stack can read its secrets and those that it is allowed, and also those of a stack with which \
+            it shares a volume or a path. Whoever reads a service's logs can read what its program prints.
+
+            \(otherWays)
+            """,
+        flags: [
+            Flags.listFormat, Flags.full, .truth("quiet", "q", "Show only the names of those who can read it now"),
+        ],
+        arguments: [Argument("SECRET", offering: [.secrets])]
+    ) { session throws(Failure) in
+        let list = try listReaders(ListReaders { $0.secret = session.parsed.arguments[0] }, session)
+        try show(list, [.name(), .init("Kind", "KIND", .whole)], id: \.name, session)
+        if !session.parsed.has("quiet"), !session.parsed.isGiven("format") { session.printNote("\n" + otherWays) }
+        return 0
+    }
+
+    static let can: Verb = Verb(
+        "can", "List the secrets that a user can read, or once could",
+        flags: [
+            Flags.listFormat, Flags.full, .truth("quiet", "q", "Show only the names of those that it can read now"),
+        ],
+        arguments: [Argument("NAME", offering: [.users])]
+    ) { session throws(Failure) in
+        try show(
+            try secrets(of: session.parsed.arguments[0], session), [.name("Secret", "SECRET")], id: \.secret, session)
+        return 0
+    }
+
+    private static func show(
+        _ list: ReaderList, _ columns: [Listing.Column], id: (ValueReader) -> String, _ session: Session
+    ) throws(Failure) {
+        var listing = Listing(columns + [.init("Can", "READS", .cut(28)), .init("Path", "BY", .cut(40))])
+        for reader in list.readers where !reader.isPast || !session.parsed.has("quiet") {
+            let past =
+                "\(reader.versions.isEmpty ? "earlier" : reader.versions) only\(reader.isInUse ? ", still in use" : "")"
+            listing.append(
+                id: id(reader).printable,
+                [
+                    "Name": .string(reader.name.printable), "Kind": .string(reader.kind),
+                    "Secret": .string(reader.secret),
+                    "Path": .string(reader.path.printable), "Can": .string(reader.isPast ? past : "now"),
+                    "Past": .bool(reader.isPast),
+                    "Versions": .string(reader.versions), "InUse": .bool(reader.isInUse || !reader.isPast),
+                ])
+        }
+        try listing.showListing(session)
+        if list.omitted > 0 { session.printWarning("\(list.omitted) more are not listed") }
+    }
+
+    static func secrets(of user: String, _ session: Session) throws(Failure) -> ReaderList {
+        try listReaders(ListReaders { $0.user = user }, session)
+    }
+
+    private static func listReaders(_ request: ListReaders, _ session: Session) throws(Failure) -> ReaderList {
+        guard case .readers(let list)? = try session.askDaemon(.listReaders(request)).result else { throw .unexpected }
+        return list
+    }
+
+    // MARK: - After a change
+
+    /// Says what a new permit or allowance lets users read.
+    static func showAdded(in reply: Reply, _ session: Session) {
+        guard case .readers(let list)? = reply.result else { return }
+        let byUser = Dictionary(grouping: list.readers, by: \.name)
+        for name in byUser.keys.sorted().prefix(20) {
+            let rows = byUser[name] ?? []
+            let how = rows.allSatisfy { $0.path.hasPrefix("logs") } ? ", if a program logs them" : ""
+            session.printNote(
+                "\(name) can now read \(shortList(rows.map(\.secret), more: "conclave user can \(name)"))\(how)")
+        }
+        if byUser.count > 20 {
+            session.printNote("and so can \(byUser.count - 20) more users: conclave secret who-can")
+        }
+    }
+
+    /// The services that the user has created or changed, as far as the audit trail tells.
+    static func lastSpecs(of user: User, _ session: Session) throws(Failure) -> [String] {
+        var names: Set<String> = []
+        _ = try AuditCommands.readTrail(ReadAudit { $0.since = user.created }, session) { record in
+            guard record.refusal == 0, ["service.create", "service.update", "service.remove"].contains(record.action)
+            else { return }
+            // Another's update may only have scaled the service, so only its removal takes it off the list.
+            if record.action == "service.remove" {
+                names.remove(record.name)
+            } else if record.actor.hasPrefix(user.name + "@") {
+                names.insert(record.name)
+            }
+        }
+        return names.sorted()
+    }
+
+    static func adviseAfterRemoval(of user: String, _ known: ReaderList, _ written: [String], _ session: Session) {
+        let secrets = known.readers.filter { !$0.isPast || $0.isInUse }.map(\.secret)
+        if !secrets.isEmpty {
+            session.printNote(
+                "\(user) may know values that are in use. Rotate: \(shortList(secrets, more: "conclave user can \(user)"))"
+            )
+        }
+        if !written.isEmpty {
+            session.printNote(
+                "\(user) has changed these services, so check their specs before that: \(shortList(written, more: "conclave audit"))"
+            )
+        }
+    }
+
+    private static func shortList(_ names: [String], more command: String) -> String {
+        names.prefix(20).joined(separator: ", ")
+            + (names.count > 20 ? " and \(names.count - 20) more (\(command))" : "")
+    }
+}

@@ -1,0 +1,218 @@
+import CommandLine
+import DockerJSON
+import Model
+import Store
+import Text
+import Wire
+
+/// `conclave user`.
+enum UserCommands {
+    static let group: Verb = Verb(
+        "user", "Manage the people, CI jobs and services that use the cluster",
+        discussion: """
+            Manage the people, CI jobs and services that use the cluster.
+
+            A user has a role on a stack, and reaches the managers' port from any machine, without root. Whoever can open a \
+            manager's control socket stays an administrator, so nobody can be locked out.
+            """,
+        commands: [add, invite, update, list, inspect, ReaderCommands.can, remove, resume])
+
+    private static let named = Argument("NAME", offering: [.users])
+
+    private static let add: Verb = Verb(
+        "add", aliases: ["create"], "Add a user, and print how it logs in",
+        discussion: """
+            Add a user, and print how it logs in.
+
+            A person gets an invitation for "conclave login", which works once and for a day. With --key, the output is a \
+            credential for the variable CONCLAVE_CREDENTIAL of a CI job. With --github or --gitlab, a job logs in with its \
+            OIDC token, and the output is the public value of CONCLAVE_CLUSTER. With --service, that service's tasks on \
+            managers get the role through their Docker socket.
+
+            \(PermitCommands.roles)
+            """,
+        examples: [
+            Example("conclave user add ann --role deploy --stack shop", "Let a person deploy one stack"),
+            Example("conclave user add bob --role view --stack shop --logs", "Let a person read its logs"),
+            Example(
+                "conclave user add ci --role deploy --stack shop --github 4711 --ref refs/heads/main",
+                "Let a workflow deploy it"),
+        ],
+        flags: [.choice("role", nil, UserRole.all.map(\.word), "Role of the user")] + PermitCommands.scope
+            + PermitCommands.terms
+            + LoginFlags.handover + LoginFlags.identities,
+        arguments: [Argument("NAME")]
+    ) { session throws(Failure) in
+        var change = ChangeUser { ($0.name, $0.creates) = (session.parsed.arguments[0], true) }
+        guard let role = session.parsed.text("role") else {
+            throw Failure(
+                .invalid, "a user needs a role",
+                try: "--role view, operate or deploy with --stack STACK, or --role admin")
+        }
+        change.permitsAdded = try PermitCommands.permits(role, session)
+        try LoginFlags.addIdentity(to: &change, session)
+        return try LoginFlags.handOver(change, session)
+    }
+
+    private static let invite: Verb = Verb(
+        "invite", "Print a new invitation for a user, or a new credential",
+        discussion: """
+            Print a new invitation for a user, as for a second machine, or with --key a new credential for CI.
+
+            The user's other keys stay; "conclave user update --key-rm" removes one.
+            """,
+        flags: LoginFlags.handover + [
+            .text("expires", nil, "time", "When the key expires: a date, a time, or a duration such as 90d")
+        ],
+        arguments: [named]
+    ) { session throws(Failure) in
+        try LoginFlags.handOver(ChangeUser { $0.name = session.parsed.arguments[0] }, session)
+    }
+
+    private static let update: Verb = Verb(
+        "update", "Remove a user's key, or change which CI jobs or which service act as the user",
+        examples: [Example("conclave user update --key-rm 3fa9 ann", "Lock out a lost laptop")],
+        flags: [.text("key-rm", nil, "key", "Remove a key by its first digits, which user inspect shows")]
+            + LoginFlags.identities + [LoginFlags.address],
+        arguments: [named]
+    ) { session throws(Failure) in
+        var change = ChangeUser { $0.name = session.parsed.arguments[0] }
+        let unchanged = change
+        change.keyRemoved = session.parsed.text("key-rm") ?? ""
+        try LoginFlags.addIdentity(to: &change, session)
+        guard change != unchanged else {
+            throw Failure(.invalid, "nothing to change", try: "\(session.parsed.path) --help")
+        }
+        guard change.trust == nil else { return try LoginFlags.handOver(change, session) }
+        _ = try session.askDaemon(.changeUser(change))
+        session.print(change.name)
+        return 0
+    }
+
+    private static let list: Verb = Verb(
+        "ls", aliases: ["list"], "List the users",
+        flags: [Flags.filter(["name": [.users]]), Flags.listFormat, Flags.full, Flags.quiet]
+    ) { session throws(Failure) in
+        var listing = Listing([
+            .name(), .init("Permits", "PERMITS", .cut(24)), .init("Login", "LOGS IN BY"),
+            .init("State", "STATE", .whole),
+        ])
+        for shown in try listUsers(try session.filteredListRequest(), session) {
+            let user = shown.user ?? User()
+            listing.append(
+                id: user.name,
+                [
+                    "Name": .string(user.name),
+                    "Permits": .string(user.permits.map { $0.text(with: session) }.joined(separator: "; ")),
+                    "Login": .string(logins(of: shown, session).printable),
+                    "State": user.isSuspended ? "suspended" : "active",
+                ])
+        }
+        try listing.showListing(session)
+        return 0
+    }
+
+    private static func logins(of shown: ShownUser, _ session: Session) -> String {
+        let user = shown.user ?? User()
+        let keys = user.keys.count { !$0.expires.hasPassed(at: session.time) }
+        let isInvited = user.invitations.contains { !$0.expires.hasPassed(at: session.time) }
+        let ways = [
+            user.trust?.text,
+            user.serviceID == .none ? nil : "service \(shown.service.isEmpty ? "(removed)" : shown.service)",
+            keys == 0 ? nil : keys == 1 ? "1 key" : "\(keys) keys", isInvited ? "an open invitation" : nil,
+        ].compactMap(\.self)
+        return ways.isEmpty ? "nothing" : ways.joined(separator: ", ")
+    }
+
+    private static let inspect: Verb = Verb(
+        "inspect", "Show users with their permits and keys", flags: [Flags.inspectFormat],
+        arguments: [Argument("NAME", .several, offering: [.users])]
+    ) { session throws(Failure) in
+        try session.inspect(session.parsed.arguments) { name throws(Failure) in try findUser(name, session).json }
+    }
+
+    private static let remove: Verb = Verb(
+        "rm", aliases: ["remove"], "Remove users, and list the secrets to rotate",
+        discussion: """
+            Remove users. Their connections end at once, with all their logs and programs.
+
+            The command lists the secrets whose values the user may still know, and the services that the user has \
+            changed: a spec can hand a value to its author for as long as it runs.
+            """,
+        arguments: [Argument("NAME", .several, offering: [.users])]
+    ) { session throws(Failure) in
+        session.tryEach(session.parsed.arguments) { name throws(Failure) in
+            let user = try findUser(name, session).user ?? User()
+            // An administrator may be removing their own user, and can ask nothing afterwards.
+            let (known, written) = (
+                try ReaderCommands.secrets(of: user.name, session), try ReaderCommands.lastSpecs(of: user, session)
+            )
+            _ = try session.askDaemon(.changeUser(ChangeUser { ($0.name, $0.removes) = (name, true) }))
+            session.print(name)
+            ReaderCommands.adviseAfterRemoval(of: user.name, known, written, session)
+        }
+    }
+
+    private static let resume: Verb = Verb(
+        "resume", "Let users in again after a restore or a recovery",
+        discussion: """
+            Let users in again after a restore or a recovery.
+
+            An earlier state may have users and keys that were removed since, so all users are suspended. Compare \
+            "conclave user ls" with what it should be, and remove those first.
+            """,
+        flags: [.truth("all", "a", "Resume all users")], arguments: [Argument("NAME", .any, offering: [.users])]
+    ) { session throws(Failure) in
+        guard session.parsed.has("all") == session.parsed.arguments.isEmpty else {
+            throw Failure(.invalid, "name the users, or give --all")
+        }
+        return session.tryEach(session.parsed.has("all") ? [""] : session.parsed.arguments) { name throws(Failure) in
+            _ = try session.askDaemon(.changeUser(ChangeUser { ($0.name, $0.resumes) = (name, true) }))
+            if !name.isEmpty { session.print(name) }
+        }
+    }
+
+    static func listUsers(_ list: ListObjects, _ session: Session) throws(Failure) -> [ShownUser] {
+        guard case .users(let answer)? = try session.askDaemon(.listUsers(list)).result else { throw .unexpected }
+        return answer.users
+    }
+
+    static func findUser(_ name: String, _ session: Session) throws(Failure) -> ShownUser {
+        guard let found = try listUsers(session.objectRequest(name), session).first else { throw .unexpected }
+        return found
+    }
+}
+
+extension ShownUser {
+    fileprivate var json: JSON {
+        let user = user ?? User()
+        let keys = user.keys.map { key -> JSON in
+            [
+                "Key": .string(key.digits), "Note": .string(key.note), "AddedAt": key.added.dockerJSON,
+                "ExpiresAt": key.expires.jsonUnlessZero,
+            ]
+        }
+        let tokens = user.trust.map { trust -> JSON in
+            [
+                "Kind": .string(trust.kind.word), "Issuer": .string(trust.issuer), "Project": .string(trust.project),
+                "Refs": .array(trust.refs.map(JSON.string)), "Environment": .string(trust.environment),
+            ]
+        }
+        return [
+            "ID": .string(user.id.description), "Name": .string(user.name), "CreatedAt": user.created.dockerJSON,
+            "Suspended": .bool(user.isSuspended), "Permits": .array(user.permits.map { .object($0.json) }),
+            "Keys": .array(keys),
+            "Invitations": .array(user.invitations.map { ["ExpiresAt": $0.expires.dockerJSON] }),
+            "Tokens": tokens ?? .null,
+            "Service": .string(service),
+        ]
+    }
+}
+
+extension Timestamp {
+    var jsonUnlessZero: JSON { self == .zero ? .null : dockerJSON }
+}
+
+extension Session {
+    var time: Timestamp { Timestamp(rawValue: UInt64(clamping: now)) }
+}

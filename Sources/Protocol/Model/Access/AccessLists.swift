@@ -1,0 +1,146 @@
+import Wire
+
+/// A user, with the name of its service. `ShownUser` in `proto/access.proto`.
+@frozen
+public struct ShownUser: Message {
+    /// Without `spent_tokens` and `ended_permits`.
+    public var user: User?
+    public var service = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.message(1, "user", &user)
+        try coder.string(2, "service", &service)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Users in natural order of their names. `UserList` in `proto/access.proto`.
+@frozen
+public struct UserList: Message {
+    public var users: [ShownUser] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.messages(1, "users", &users)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A stack's allowances, and what it lacks to be confined. `ShownStack` in `proto/access.proto`.
+@frozen
+public struct ShownStack: Message {
+    public var name = ""
+    public var allowances: [Allowance] = []
+    public var missing: [Allowance] = []
+    /// Why the stack is not confined; empty: it is.
+    public var obstacle = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "name", &name)
+        try coder.messages(2, "allowances", &allowances)
+        try coder.messages(3, "missing", &missing)
+        try coder.string(4, "obstacle", &obstacle)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Stacks in natural order of their names. `StackList` in `proto/access.proto`.
+@frozen
+public struct StackList: Message {
+    public var stacks: [ShownStack] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.messages(1, "stacks", &stacks)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Asks who can read a secret, or what a user can read. One field is set. `ListReaders` in `proto/access.proto`.
+@frozen
+public struct ListReaders: Message {
+    public var secret = ""
+    public var user = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "secret", &secret)
+        try coder.string(2, "user", &user)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// One way in which somebody can read a secret, or once could. `ValueReader` in `proto/access.proto`.
+@frozen
+public struct ValueReader: Message {
+    /// `user` or `node`.
+    public var kind = ""
+    public var name = ""
+    public var secret = ""
+    /// In words, such as `deploy on shop`.
+    public var path = ""
+    /// The way is closed now.
+    public var isPast = false
+    /// For a way that is closed: the kept versions that were open, such as `v1–v3`.
+    public var versions = ""
+    /// One of those is still in use.
+    public var isInUse = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "kind", &kind)
+        try coder.string(2, "name", &name)
+        try coder.string(3, "secret", &secret)
+        try coder.string(4, "path", &path)
+        try coder.bool(5, "is_past", &isPast)
+        try coder.string(6, "versions", &versions)
+        try coder.bool(7, "is_in_use", &isInUse)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Present readers first, then by their names and secrets. `ReaderList` in `proto/access.proto`.
+@frozen
+public struct ReaderList: Message {
+    /// At most 8,192.
+    public var readers: [ValueReader] = []
+    /// How many more there are.
+    public var omitted: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.messages(1, "readers", &readers)
+        try coder.uint64(2, "omitted", &omitted)
+        try coder.unknown(&unknown)
+    }
+}
