@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import secrets
 import shlex
 import subprocess
@@ -69,7 +70,7 @@ def tokens():
         trust = f"--role deploy --stack shop --issuer {ISSUER} --ref refs/heads/main"
         public = add_user(cluster, "hub", f"{trust} --github 42")
         add_user(cluster, "lab", f"{trust} --gitlab 43 --environment live")
-        audience = "conclave:" + json.loads(cluster.must("m1", "conclave status --format json"))["ClusterID"]
+        audience = "conclave:" + re.search(r"Cluster: +(\w+)", cluster.must("m1", "conclave status"))[1]
         key, now = SigningKey(cluster.folder, "first"), int(time.time())
 
         def claims(user, **changed):

@@ -9,7 +9,7 @@ SHOP = """
 services:
   web:
     image: standin
-    entrypoint: [sh, -c, 'while sleep 0.5; do echo tick; done']
+    command: [sh, -c, 'while sleep 0.5; do echo tick; done']
     stop_grace_period: 0s
     secrets: [key, session]
     configs: [page]
@@ -18,7 +18,7 @@ services:
       update_config: {monitor: 1s}
 secrets:
   key: {file: key.txt}
-  session: {x-generate: "hex:16", x-rotate: {every: 30d, monitor: 1s}}
+  session: {external: true, name: shop_session}
 configs:
   page: {file: key.txt}
 volumes:
@@ -29,6 +29,7 @@ SOCKET = "--mount type=bind,source=/var/run/docker.sock,target=/var/run/docker.s
 
 def deploy_shop(person):
     person.save("shop.yml", SHOP)
+    person.must("conclave secret create --generate hex:16 --rotate-every 30d --monitor 1s shop_session")
     person.must("echo one >key.txt; conclave stack deploy -c shop.yml --wait shop")
 
 
@@ -53,7 +54,7 @@ def laptop():
         ann.sees("conclave status", "deploy on shop")
         ann.sees("conclave exec shop_web.1 cat /run/secrets/key", "^one$")
         ann.must("echo two | conclave secret update --wait --monitor 1s shop_key -")
-        ann.sees("conclave service run shop_web cat /run/secrets/key", "tick|two")
+        ann.sees("conclave service run shop_web cat /run/secrets/key", "two")
         ann.must("conclave service update --env-add A=hidden shop_web; conclave service rollback shop_web")
         ann.sees("conclave proxy -- docker exec shop_web.1 cat /run/secrets/key", "^two$")
         for listing in ["node ls", "stack ls", "stack ps shop", "secret ls", "config ls", "network ls", "volume ls"]:

@@ -191,22 +191,6 @@ final class WebTests {
         #expect(result.output == "burst True\nidle True\n", "\(result.all)")
     }
 
-    /// Saves pictures for a phone and a desktop, and checks that the view fits both and follows the colour scheme.
-    private func photograph(_ name: String, in browser: Browser) throws {
-        var backgrounds: Set<String> = []
-        for (scheme, width) in [("dark", 360), ("light", 1200)] {
-            try browser.call(
-                "Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
-            try browser.call(
-                "Emulation.setDeviceMetricsOverride",
-                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
-            #expect(try browser.evaluate("document.documentElement.scrollWidth <= innerWidth") == "true")
-            backgrounds.insert(try browser.evaluate("getComputedStyle(document.body).backgroundColor"))
-            try browser.saveScreenshot(productsFolder.path + "/\(name)-\(scheme)-\(width).png")
-        }
-        #expect(backgrounds.count == 2)
-    }
-
     @Test func `the page is live, light and dark, fits a phone, and loads nothing from elsewhere`() throws {
         try formCluster()
         try startWeb()
@@ -240,14 +224,14 @@ final class WebTests {
             try browser.evaluate(
                 "performance.getEntriesByType('resource').every((each) => each.name.startsWith(origin))") == "true")
 
-        try photograph("page", in: browser)
+        try browser.photograph("page")
 
         func click(_ text: String) throws {
             #expect(try browser.evaluate("[...document.links].find((a) => a.text == '\(text)').click()") == "undefined")
         }
         try click("db")
         try waitShown("secret db", "History", "being replaced", "<b>yearly</b>", "v1 → v2", "Batch 1", "Stage")
-        try photograph("page-secret", in: browser)
+        try browser.photograph("page-secret")
         try click("web")
         try waitShown("service web", "No port is open.")
         try click("Overview")
@@ -260,7 +244,7 @@ final class WebTests {
         try click("bad")
         try waitShown("service bad", "Errors", "<img src=x")
         #expect(try browser.evaluate("document.images.length") == "0")
-        try photograph("page-service", in: browser)
+        try browser.photograph("page-service")
         _ = try browser.evaluate("history.back()")
         try cluster.waitUntil("the filter is back") {
             try browser.evaluate("document.querySelector('#filter').value") == "<IMG replicated"

@@ -13,7 +13,7 @@ extension AuditRecord {
         let text =
             refusal == 0
             ? "\(subject) \(Self.predicates[action] ?? Self.predicates[verb] ?? verb)"
-            : "\(subject): \(verb) was refused"
+            : kind == "access" ? "user \(name) was refused" : "\(subject): \(verb) was refused"
         let fields = [("action", action), ("by", actor), ("detail", detail), ("id", id.shownID), ("index", "\(index)")]
         return Logger.Line(level, text, fields)
     }
@@ -27,6 +27,7 @@ extension AuditRecord {
         "unlock": "was unlocked by its peers", "store": "was stored", "rehearse": "was rehearsed", "fail": "failed",
         "upgrade": "has a new feature level", "token.rotate": "replaces the standing token",
         "keys.rotate": "were rotated",
-        "cluster.create": "was founded",
+        "cluster.create": "was founded", "user.login": "has logged in", "user.resume": "is let in again",
+        "stack.allow": "has other allowances", "logs.read": "were read",
     ]
 }

@@ -1,4 +1,5 @@
 import Foundation
+import Testing
 
 /// Debian's Chromium without a window, with one page, driven by its DevTools protocol over two pipes.
 final class Browser {
@@ -50,6 +51,32 @@ final class Browser {
     func saveScreenshot(_ path: String) throws {
         let picture = try call("Page.captureScreenshot", ["captureBeyondViewport": true])["data"] as? String
         try Data(base64Encoded: picture ?? "")?.write(to: URL(filePath: path))
+    }
+
+    /// Saves pictures for a phone and a desktop. Checks that the view fits both, breaks no word, and follows the colour scheme.
+    func photograph(_ name: String) throws {
+        let brokenWords = """
+            [...document.querySelectorAll('td, td *')].flatMap((each) => [...each.childNodes])
+              .filter((node) => node.nodeType == Node.TEXT_NODE)
+              .flatMap((node) => [...node.data.matchAll(/\\S+/g)].filter((word) => {
+                const range = new Range();
+                range.setStart(node, word.index);
+                range.setEnd(node, word.index + word[0].length);
+                return new Set([...range.getClientRects()].map((box) => box.top)).size > 1;
+              })).join() + '.'
+            """
+        var backgrounds: Set<String> = []
+        for (scheme, width) in [("dark", 360), ("light", 1400)] {
+            try call("Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
+            try call(
+                "Emulation.setDeviceMetricsOverride",
+                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
+            #expect(try eventually { try evaluate("document.documentElement.scrollWidth <= innerWidth") == "true" })
+            #expect(try evaluate(brokenWords) == ".")
+            backgrounds.insert(try evaluate("getComputedStyle(document.body).backgroundColor"))
+            try saveScreenshot(productsFolder.path + "/\(name)-\(scheme)-\(width).png")
+        }
+        #expect(backgrounds.count == 2)
     }
 
     /// Chromium ends with its pipe.

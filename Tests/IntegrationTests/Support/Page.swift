@@ -19,6 +19,9 @@ struct Page {
     /// The comment that marks a command as waiting: only such a command is repeated.
     private static let waitingMark = " # after a moment"
 
+    /// The number of the machine that is no node.
+    static let laptop = 0
+
     let path: String
     private(set) var steps: [Step] = []
     /// The lines of the blocks that look like commands, and that `follow` does not run.
@@ -55,17 +58,18 @@ struct Page {
     }
 
     private mutating func addCommands(_ block: ArraySlice<String>) throws {
-        let prompt = /(?:host(\d))?\$ (.*)/
+        let prompt = /(?:host(\d)|(laptop))?\$ (.*)/
         var lines = block
         while let line = lines.popFirst() {
             guard let match = line.wholeMatch(of: prompt) else {
                 throw TestFailure("\(path): output without a command: \(line)")
             }
-            var command = String(match.2)
+            var command = String(match.3)
             while command.hasSuffix("\\"), let next = lines.popFirst() { command += "\n" + next }
             let shown = lines.prefix { $0.wholeMatch(of: prompt) == nil }
             lines = lines.dropFirst(shown.count)
-            steps.append(.run(Command(host: match.1.flatMap { Int($0) } ?? 1, line: command, shown: Array(shown))))
+            let host = match.2 != nil ? Self.laptop : match.1.flatMap { Int($0) } ?? 1
+            steps.append(.run(Command(host: host, line: command, shown: Array(shown))))
         }
     }
 
@@ -77,7 +81,9 @@ struct Page {
         for step in steps {
             switch step {
             case .write(let path, let text):
-                try hosts.must(1, "mkdir -p $(dirname \(path)) && cat >\(path)", input: text)
+                for host in commands.contains(where: { $0.host == Self.laptop }) ? [1, Self.laptop] : [1] {
+                    try hosts.must(host, "mkdir -p $(dirname \(path)) && cat >\(path)", input: text)
+                }
             case .run(let command):
                 printed += try run(command, on: hosts, after: printed).lines
             }
@@ -86,7 +92,7 @@ struct Page {
 
     private func run(_ command: Command, on hosts: some Hosts, after printed: [String]) throws -> Finished {
         let typed = command.line.components(separatedBy: Self.waitingMark)[0]
-        guard let line = typed.contains("…") ? printed.last(where: { Self.matches($0, typed) }) : typed else {
+        guard let line = typed.contains("…") ? Self.pasted(typed, from: printed) : typed else {
             throw TestFailure("\(path): nothing was printed that could be pasted as: \(typed)")
         }
         let first = try hosts.run(command.host, line)
@@ -100,6 +106,14 @@ struct Page {
         }
         guard succeeded else { throw TestFailure("\(report)\nat the last try: \(last.all)") }
         return last
+    }
+
+    private static func pasted(_ typed: String, from printed: [String]) -> String? {
+        if let line = printed.last(where: { matches($0, typed) }) { return line }
+        guard let pattern = typed.firstMatch(of: /[^\s=]+…/)?.0,
+            let found = printed.last(where: { matches($0, String(pattern)) })
+        else { return nil }
+        return typed.replacing(pattern, with: found)
     }
 
     private static func isAsShown(_ finished: Finished, _ shown: [String]) -> Bool {

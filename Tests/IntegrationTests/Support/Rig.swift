@@ -66,7 +66,10 @@ extension Rig {
     }
 
     func run(_ host: Int, _ line: String, input: String?) throws -> Finished {
-        try run(on: nodes[host - 1], line, input: input)
+        guard host == Page.laptop else { return try run(on: nodes[host - 1], line, input: input) }
+        let account = "setpriv --reuid 65534 --regid 65534 --clear-groups env -i PATH=$PATH HOME=/srv"
+        let word = "'\(line.replacing("'", with: #"'\''"#))'"
+        return try run(on: "outside", "chown 65534 /srv; \(account) bash -c \(word)", input: input)
     }
 
     /// Runs a line that must succeed, and returns its output without the last line end.

@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
-    case volumes, networks, gateway, data, logins
+    case volumes, networks, gateway, data, logins, team
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -26,6 +26,7 @@ enum Tour: CaseIterable {
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
         case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
+        case .team: Self.users("Team/AddUser", "Team/Allowances", "Team/CI", "Team/OwnTools", "Team/WhoCan")
         case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
         case .containers:

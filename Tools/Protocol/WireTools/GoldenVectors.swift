@@ -138,7 +138,7 @@ extension GoldenVectors {
     }
 
     /// Handmade messages that chance misses: consecutive entries, positions in a message that allows them, and a
-    /// short program with its last fields.
+    /// short program or status with its last fields.
     private static var made: [any Message] {
         var append = RaftMessage()
         append.kind = .append
@@ -165,7 +165,7 @@ extension GoldenVectors {
         program.dns = DNSConfig { $0.servers = ["192.0.2.53"] }
         program.devices = [Device { $0.source = "/dev/fuse" }]
         program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
-        return [append, heartbeat, program]
+        return [append, heartbeat, program, ClusterStatus { $0.asker = User { $0.name = "ann" } }]
     }
 
     private func write(_ name: String, _ vectors: [Vector]) throws(Failure) {

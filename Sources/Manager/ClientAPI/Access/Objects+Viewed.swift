@@ -111,7 +111,7 @@ extension Secret {
         }
         cut.spec?.driver = spec?.driver.map { driver in Driver { $0.name = driver.name } }
         cut.spec?.rotation = spec?.rotation.map { own in
-            RotationSpec { ($0.schedule, $0.members) = (own.schedule, own.members) }
+            RotationSpec { ($0.schedule, $0.members, $0.rollout) = (own.schedule, own.members, own.rollout) }
         }
         cut.rotation = rotation?.viewed(detail)
         cut.lastCheck = lastCheck?.viewed(detail)

@@ -10,7 +10,12 @@ extension Rights {
             try require(.operate, on: secret.stack, to: "rotate secret \(secret.name)")
             return try checkTakeover(of: store.head(of: secret))
         }
-        try require(.deploy, on: secret.stack, to: "change secret \(secret.name)")
+        let isByHand = change.onlyRotates && update.spec == nil && !hasValue
+        try require(
+            .deploy, on: secret.stack,
+            to: isByHand
+                ? "rotate secret \(secret.name), which has no driver, hook or schedule" : "change secret \(secret.name)"
+        )
         let changesSettings = update.spec.map { !$0.differsOnlyInLabels(from: secret.spec) } ?? false
         guard hasValue || changesSettings || !change.onlyAnnotates else { return }
         try checkContentChange(of: secret)

@@ -44,7 +44,7 @@ extension Versioned {
 }
 
 extension ReplicatedStore {
-    func services(in stack: String) -> [Service] {
+    package func services(in stack: String) -> [Service] {
         services.values(of: indexes.services.stacks.services.secondKeys(of: stack, from: ServiceID.none))
     }
 

@@ -1,0 +1,97 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Users without root. `Tools/soak hosts` runs the longer scenarios of `Tests/Hosts`.
+@Suite(.serialized, .enabled(if: RealEngine.canRun, "Docker is needed"))
+struct TeamTests {
+    @Test func `the pages for a team work`() throws {
+        let hosts = try Rig("team", ["m1": "docker"])
+        defer { hosts.tearDown() }
+        try hosts.control("image", ["busybox", "\(Rig.stacks)/Image"])
+        try hosts.control("image", ["docker", "\(Rig.stacks)/Image", try hosts.must(on: "m1", "command -v docker")])
+        try Tour.team.followPages(on: hosts)
+    }
+
+    @Test func `no restricted field gets a canary, and only a job with the right token logs in`() throws {
+        let finished = try run(
+            Repository.root.appending(path: "Tests/Hosts/run").path, ["canary", "tokens"],
+            environment: ["CONCLAVE_BIN": productsFolder.path])
+        #expect(finished.code == 0, "\(finished.all)")
+    }
+
+    @Test func `a user's console shows its stack and logs, and acts only after a confirmation`() throws {
+        let cluster = try TestCluster("console")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        let worker = "shop_order-confirmation-mailer.eu-central"
+        for (stack, name) in [("shop", "shop_web"), ("shop", worker), ("mail", "mail_web")] {
+            let (label, secret) = ("conclave.stack.namespace=\(stack)", "\(name)_key")
+            try cluster.must(
+                "m1", "secret", "create", "-l", label, "--generate", "hex:8", "--rotate-every", "30d", secret)
+            try cluster.must(
+                "m1", "service", "create", "-d", "-l", label, "--name", name, "--secret", secret, "--process", "--",
+                "sh", "-c",
+                "echo '<b>ready</b>'; exec sleep 1000")
+        }
+        let credential = try cluster.must(
+            "m1", "user", "add", "eve", "--role", "operate", "--stack", "shop", "--logs", "--key")
+        let console = try Running(
+            productsFolder.path + "/conclave", ["console"], environment: ["CONCLAVE_CREDENTIAL": credential])
+        defer {
+            kill(console.pid, SIGKILL)
+            _ = console.wait()
+        }
+        try cluster.waitUntil("the console prints its address") { console.output.hasSuffix("\n") }
+        let browser = try Browser(in: cluster.base.path)
+        defer { browser.close() }
+        func waitShown(_ texts: String...) throws {
+            try cluster.waitUntil("the page shows \(texts)") {
+                try texts.allSatisfy(browser.evaluate("document.body.innerText").contains)
+            }
+        }
+        func click(_ text: String, in place: String = "main") throws {
+            let choice =
+                "[...document.querySelectorAll('\(place) :is(a, button)')].find((each) => each.textContent == '\(text)')"
+            try cluster.waitUntil("\(text) can be clicked") { try browser.evaluate("\(choice).click()") == "undefined" }
+        }
+        func act(_ label: String, until shown: String) throws {
+            try click(label)
+            try click(label, in: "dialog")
+            try waitShown(shown)
+        }
+
+        try browser.call("Page.navigate", ["url": console.output.filter { $0 != "\n" }])
+        try waitShown("as eve", worker, "1/1 running")
+        #expect(try !browser.evaluate("document.body.innerText").contains("mail_"))
+        try browser.photograph("console")
+        try click("shop")
+        try click("Logs")
+        try waitShown("<b>ready</b>", "shop_web.1")
+        try browser.photograph("console-logs")
+
+        try click("Details")
+        try click("shop_web")
+        try click("Restart")
+        try click("Cancel", in: "dialog")
+        try click("Scale")
+        _ = try browser.evaluate("document.querySelector('#replicas').value = 2")
+        try browser.photograph("console-confirm")
+        try click("Scale", in: "dialog")
+        try cluster.waitRunning("m1", "shop_web", 2)
+        #expect(try cluster.must("m1", "audit").matches(of: /"eve@[^"]*","Action":"service\.update"/).count == 1)
+
+        try click("shop_web_key")
+        try act("Rotate", until: "A new version")
+        try cluster.must("m1", "secret", "rotate", "--parallelism", "1", "--delay", "1h", "shop_web_key")
+        try act("Pause", until: "The rollout is paused.")
+        try act("Resume", until: "The rollout goes on.")
+        try act("Abort", until: "is being rolled back")
+        try browser.photograph("console-secret")
+
+        let post =
+            "fetch('action?verb=restart&name=shop_web', {method: 'POST'}).then((answer) => window.code = answer.status)"
+        _ = try browser.evaluate(post)
+        try cluster.waitUntil("a request without the token is refused") { try browser.evaluate("window.code") == "401" }
+    }
+}
