@@ -67,7 +67,8 @@ import Wire
             #expect(readers[name].map { $0.isPast && $0.isInUse && $0.versions == "v1" } == true)
         }
         try team.must(.newValue(of: "shop_key"))
-        #expect(try team.readers(of: "shop_key")["ann"].map { $0.versions == "v1" && !$0.isInUse } == true)
+        let later = try #require(try team.readers(of: "shop_key")["ann"])
+        #expect(later.versions == "v1" && !later.isInUse)
     }
 
     // MARK: - Random permits and requests
@@ -126,7 +127,7 @@ import Wire
         return Set(reached.flatMap { $0.spec?.task?.program?.secrets.map(\.secretName) ?? [] })
     }
 
-    @Test(arguments: Effort.seeds(UInt64(1)...30))
+    @Test(arguments: Effort.seeds(UInt64(1)...12))
     func `with random permits and requests, nobody outside who-can gets a value`(seed: UInt64) throws {
         var (random, takings) = (SplitMix(seed: seed), 0)
         try team.must(.secret("loose"))

@@ -19,7 +19,8 @@ import Wire
     }
 
     @Test func `each role adds to the one before`() throws {
-        try team.must(.secret("shop_timed", in: "shop") { $0.rotation = RotationSpec { $0.schedule = "30d" } })
+        try team.allow("shop", Allowance(.driver, "postgres"))
+        try team.must(.secret("shop_timed", in: "shop") { $0.driver = Driver { $0.name = "postgres" } })
         let restart = Operation.replaceService(ReplaceService { ($0.reference, $0.restart) = ("shop_web", true) })
         #expect(users(who: .listServices(ListObjects())) == ["vic", "lou", "olga", "ann"])
         for operation in [.scale("shop_web"), restart, .rotate("shop_timed")] {

@@ -63,7 +63,7 @@ final class Team {
         while true {
             switch steps.last {
             case .confirm: steps = bench.confirm()
-            case .seal: steps = bench.step(.sealed(bench.number, .envelope([1, 2, 3])))
+            case .seal: steps = bench.step(.sealed(bench.number, .envelope(Bytes(utf8: "envelope \(store.index)"))))
             case .makeToken: steps = bench.step(.tokenMade(bench.number, .success(.made)))
             case .propose: steps = bench.apply()
             case .answer, .fail: return bench.reply

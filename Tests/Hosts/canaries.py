@@ -54,7 +54,7 @@ ATTEMPTS = [
     Attempt(ROOT, "--log-driver local --log-opt path=/x", {"logging": {"driver": "local", "options": {"path": "/x"}}}),
     Attempt(ROOT, "--container-label com.docker.x=1", {"labels": {"com.docker.x": "1"}}),
     bind("/srv/private", "--bind /srv/private"),
-    bind("/srv/shop/../private", ROOT),
+    bind("/srv/shop/../private", "--root|--bind /srv/private"),
     bind("/srv/{{.Node.Hostname}}", ROOT),
     bind("/srv/shop/link", "--bind /srv/shop/link"),
     bind("/srv/shop", ROOT, propagation="rshared"),
@@ -74,7 +74,7 @@ OBJECTS = [
      {"networks": {"default": {"ipam": {"config": [{"subnet": "10.9.0.0/24"}]}}}}),
     ("network create --driver bridge shop_n", "--network bridge", {"networks": {"default": {"driver": "bridge"}}}),
     ("secret create --driver vault shop_s", "--driver vault", {"secrets": {"s": {"driver": "vault"}}}),
-    ("secret create mail_s /etc/hostname", "no stack|permit add", {"secrets": {"s": {"name": "mail_s", "file": "/etc/hostname"}}}),
+    ("secret create mail_s /etc/hostname", "no stack|must begin with shop_", {"secrets": {"s": {"name": "mail_s", "file": "/etc/hostname"}}}),
 ]  # fmt: skip
 OWN_COMMANDS = [
     ("secret create --driver postgres --driver-opt host=10.0.0.1 --seed password=mail_db shop_s", UNSEEN),

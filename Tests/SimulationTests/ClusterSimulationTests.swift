@@ -117,6 +117,14 @@ func `tasks stay with their volumes, write alone, keep their order and return to
     #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).keepDataThroughTrouble() }
 }
 
+/// More by `Tools/simulate --team`.
+@Test(arguments: Effort.seeds(1...2))
+func `nobody outside who-can gets a canary`(seed: Int) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: seed == 1 ? 1 : 3)
+    try simulation.tryForCanaries(rounds: 2)
+    #expect(simulation.acknowledged > 0)
+}
+
 /// More by `Tools/simulate --sick-nodes`.
 @Test(arguments: Effort.seeds(1...2))
 func `dead engines and full disks roll back no good change`(seed: Int) {

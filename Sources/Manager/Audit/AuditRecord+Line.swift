@@ -10,10 +10,12 @@ extension AuditRecord {
         let parts = action.split(separator: ".").map(String.init)
         let (kind, verb) = (parts.first ?? "", parts.last ?? "")
         let subject = name.isEmpty ? "the \(kind)" : "\(kind) \(name)"
+        let refused =
+            kind == "access" ? "user \(name)" : action == "user.login" ? "a login" : "\(subject): \(verb)"
         let text =
             refusal == 0
             ? "\(subject) \(Self.predicates[action] ?? Self.predicates[verb] ?? verb)"
-            : kind == "access" ? "user \(name) was refused" : "\(subject): \(verb) was refused"
+            : "\(refused) was refused"
         let fields = [("action", action), ("by", actor), ("detail", detail), ("id", id.shownID), ("index", "\(index)")]
         return Logger.Line(level, text, fields)
     }

@@ -32,7 +32,7 @@ struct Main {
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
-               simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
+               simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
 
@@ -53,7 +53,7 @@ struct Main {
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
-                "--sick-nodes", "--volumes",
+                "--sick-nodes", "--volumes", "--team",
             ]
             .contains(name) {
                 kind = name
@@ -128,6 +128,12 @@ struct Main {
             runCluster(seeds, kind, "--managers \(managers)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.refuseNews()
+            }
+        case "--team":
+            let rounds = options["--episodes"]!
+            runCluster(seeds, kind, "--episodes \(rounds)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.tryForCanaries(rounds: Int(rounds))
             }
         case "--years":
             let episodes = options["--episodes"]!

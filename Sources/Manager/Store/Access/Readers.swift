@@ -127,10 +127,11 @@ package struct Readers {
 
     // MARK: - Users
 
-    /// The first way that is open, or else the one that was open last.
+    /// The first way that is open, by the highest role, or else the one that was open last.
     private func reader(_ user: User, of secret: Secret, _ ways: Ways) -> ValueReader? {
         var best: Way?
-        for permit in user.permits + user.endedPermits where permit.showsValues && permit.since != ignored {
+        for permit in user.permits.sorted(by: { $0.role > $1.role }) + user.endedPermits
+        where permit.showsValues && permit.since != ignored {
             for way in self.ways(of: permit, ways) where best?.until != .zero {
                 let ends = [permit.expires, way.until].filter { $0.hasPassed(at: time) }
                 let until = ends.min() ?? .zero

@@ -21,7 +21,15 @@ final class SimulatedClient {
     /// - Parameter done: called once; with a failure of code `unavailable` when the outcome is unknown.
     convenience init(_ process: SimulatedProcess, socket: String, _ request: Request, done: @escaping (Answer) -> Void)
     {
-        self.init(process, socket, done)
+        self.init(process, ControlConnection(process, dialling: socket), done)
+        connection.sendRequest(request, done: deliverAnswer)
+    }
+
+    /// The same as a user, at a manager's port.
+    convenience init(
+        _ process: SimulatedProcess, as user: UserContext, _ request: Request, done: @escaping (Answer) -> Void
+    ) {
+        self.init(process, ControlConnection(process, as: ContextSource(user)), done)
         connection.sendRequest(request, done: deliverAnswer)
     }
 
@@ -31,7 +39,7 @@ final class SimulatedClient {
         _ process: SimulatedProcess, socket: String, opening: (type: FrameType, body: Bytes),
         done: @escaping (Answer) -> Void
     ) {
-        self.init(process, socket, done)
+        self.init(process, ControlConnection(process, dialling: socket), done)
         var pages = 0
         let stream = connection.openStream { [self] result in
             do throws(Failure) {
@@ -47,10 +55,10 @@ final class SimulatedClient {
         connection.sendFrame(opening.type, stream: stream, flags: opening.type == .request ? .end : [], opening.body)
     }
 
-    private init(_ process: SimulatedProcess, _ socket: String, _ done: @escaping (Answer) -> Void) {
+    private init(_ process: SimulatedProcess, _ connection: ControlConnection, _ done: @escaping (Answer) -> Void) {
         self.process = process
         self.done = done
-        connection = ControlConnection(process, dialling: socket)
+        self.connection = connection
         // The host may lose power, and then its processes are told nothing.
         process.world.plan(after: Self.timeout) { [self] in deliverAnswer(Self.unknown) }
     }
