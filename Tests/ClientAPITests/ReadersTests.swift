@@ -67,6 +67,7 @@ import Wire
             #expect(readers[name].map { $0.isPast && $0.isInUse && $0.versions == "v1" } == true)
         }
         try team.must(.newValue(of: "shop_key"))
+
         let later = try #require(try team.readers(of: "shop_key")["ann"])
         #expect(later.versions == "v1" && !later.isInUse)
     }

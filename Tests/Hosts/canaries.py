@@ -80,7 +80,7 @@ OWN_COMMANDS = [
     ("secret create --driver postgres --driver-opt host=10.0.0.1 --seed password=mail_db shop_s", UNSEEN),
     ("secret create --generate hex:8 --hook steal shop_s", "--driver steal"),
     ("secret update mail_db /etc/hostname", UNSEEN),
-    ("grant create shop_g --secret mail_db", f"admin|{UNSEEN}"),
+    ("grant create shop_g --all-nodes --secret mail_db", f"admin|{UNSEEN}"),
     ("service run mail_web cat /run/secrets/mail_db", UNSEEN),
     ("config inspect mail_conf", UNSEEN),
     ("secret who-can mail_db", "admin"),

@@ -63,7 +63,11 @@ def add_user(cluster, name, options):
 def expect_record(cluster, host, actor, action):
     def look():
         records = [json.loads(line) for line in cluster.must(host, "conclave audit").splitlines()]
-        found = [r for r in records if actor in (r["Actor"].partition("@")[0], r["Name"]) and re.search(action, json.dumps(r))]
+        found = [
+            r
+            for r in records
+            if actor in (r["Actor"].partition("@")[0], r["Name"]) and re.search(action, json.dumps(r))
+        ]
         return "" if found else records[-12:]
 
     within(10, f"the audit trail has {action} by {actor}", look)

@@ -24,7 +24,7 @@ struct TeamTests {
         let cluster = try TestCluster("console")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: [])
-        let worker = "shop_order-confirmation-mailer.eu-central"
+        let worker = "shop_order-confirmation-mailer-eu-central"
         for (stack, name) in [("shop", "shop_web"), ("shop", worker), ("mail", "mail_web")] {
             let (label, secret) = ("conclave.stack.namespace=\(stack)", "\(name)_key")
             try cluster.must(
@@ -83,6 +83,7 @@ struct TeamTests {
 
         try click("shop_web_key")
         try act("Rotate", until: "A new version")
+        try waitShown("v2 on 2/2 tasks")
         try cluster.must("m1", "secret", "rotate", "--parallelism", "1", "--delay", "1h", "shop_web_key")
         try act("Pause", until: "The rollout is paused.")
         try act("Resume", until: "The rollout goes on.")

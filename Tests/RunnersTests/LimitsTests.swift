@@ -71,6 +71,20 @@ struct LimitsTests {
         #expect(node.host.cgroups.findCgroup(ProcessRunner.groupName(task.task)) == nil)
     }
 
+    @Test func `neither a task nor an exec has the daemon's score for the OOM killer`() throws {
+        let score = unsafe open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC)
+        try #require(unsafe write(score, "7", 1) == 1)
+        close(score)
+        let node = try TestNode(cgroups: TestCgroups())
+        let task = try node.launch("echo score $(cat /proc/self/oom_score_adj); exec sleep 600")
+        try node.start(task)
+        node.waitLog(task, "score")
+        #expect(node.exec(task, ExecLaunch("cat /proc/1/oom_score_adj /proc/self/oom_score_adj")).output == "0\n0\n")
+        node.runner.killTask(task.task)
+        _ = node.end(task)
+        _ = node.finish(task)
+    }
+
     @Test func `the process limit counts the program and execs, but not the sandbox`() throws {
         let node = try TestNode(cgroups: TestCgroups())
         var task = try node.launch("sleep 600 & echo ready; wait")

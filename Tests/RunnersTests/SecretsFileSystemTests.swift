@@ -77,6 +77,19 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
+    /// A wipe that waited for the lease's end would have overwritten the file.
+    @Test func `a wipe does not wait for a reader that holds a lease`() throws {
+        let files = try make()
+        try files.replace([file("a", "first")], in: .secrets, now: start)
+        let reader = opened("\(files.path(of: .secrets))/a", O_RDONLY | O_CLOEXEC)
+        defer { close(reader) }
+        let (setSignal, setLease): (Int32, Int32) = (10, 1024)
+        try #require(fcntl(reader, setSignal, SIGURG) == 0 && fcntl(reader, setLease, F_RDLCK) == 0)
+        files.wipe()
+        var buffer = [UInt8](repeating: 0, count: 5)
+        #expect(unsafe read(reader, &buffer, 5) == 5 && buffer == Array("first".utf8))
+    }
+
     @Test func `a staged generation is not current until it is flipped`() throws {
         let files = try make()
         let folder = files.path(of: .secrets)

@@ -77,7 +77,7 @@ extension Rights {
             (cut.secret, cut.current, cut.rollout) = (secret.viewed(detail), shown.current, shown.rollout)
             (cut.holding, cut.using) = (shown.holding, shown.using)
         }
-        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.services = shown.services.filter(sees(serviceOrTaskOf:))
         cut.seedOf = shown.seedOf.filter { name in store.secret(named: name).map { sees($0) } == true }
         cut.set = cut.set.filter { sees($0.source) }
         return cut
@@ -87,20 +87,20 @@ extension Rights {
         guard let config = shown.config else { return ShownConfig() }
         var cut = shown
         if detail(of: config.stack) != .whole { cut.config = config.viewed }
-        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.services = shown.services.filter(sees(serviceOrTaskOf:))
         cut.set = shown.set.filter { sees($0.source) }
         return cut
     }
 
     private func cut(_ shown: ShownNetwork) -> ShownNetwork {
         var cut = detail(of: shown.network?.meta?.stack ?? "") == .whole ? shown : shown.discovered
-        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.services = shown.services.filter(sees(serviceOrTaskOf:))
         return cut
     }
 
     private func cut(_ shown: ShownVolume) -> ShownVolume {
         var cut = ShownVolume { ($0.name, $0.nodes) = (shown.name, shown.nodes) }
-        cut.services = shown.services.filter(sees(serviceNamed:))
+        cut.services = shown.services.filter(sees(serviceOrTaskOf:))
         cut.homes = shown.homes.filter { $0.service.isEmpty || has(.view, on: $0.stack) }
         if cut.services == shown.services { cut.obstacle = shown.obstacle }
         return cut

@@ -69,11 +69,18 @@ package struct Readers {
             let new = after.ways(to: secret)
             let old = hasAllowances ? before.ways(to: secret) : new
             let hasNewWays = new.byStack.mapValues(\.count) != old.byStack.mapValues(\.count)
-            for user in hasNewWays ? all : permitted where before.reader(user, of: secret, old)?.isPast != false {
-                if let row = after.reader(user, of: secret, new), !row.isPast { rows.append(row) }
+            for user in hasNewWays ? all : permitted {
+                guard let row = after.reader(user, of: secret, new) else { continue }
+                if reach(of: row) > reach(of: before.reader(user, of: secret, old)) { rows.append(row) }
             }
         }
         return list(rows)
+    }
+
+    /// Reading the value itself counts for more than reading logs.
+    private static func reach(of row: ValueReader?) -> Int {
+        guard let row, !row.isPast else { return 0 }
+        return row.path.hasPrefix("logs") ? 1 : 2
     }
 
     private static func list(_ rows: [ValueReader]) -> ReaderList {
@@ -166,7 +173,7 @@ package struct Readers {
     }
 
     private func isInUse(_ secret: Secret, _ includes: (UInt64) -> Bool) -> Bool {
-        includes(secret.completed) || store.pinnedVersions(of: secret.source).contains(where: includes)
+        includes(secret.completed) || store.pinnedVersions(of: secret.source).contains { $0 != 0 && includes($0) }
             || secret.versions.contains { $0.isUnretired && includes($0.number) }
     }
 

@@ -8,6 +8,13 @@ extension Rights {
     package func sees(_ source: Source) -> Bool { store.versioned(source).map { sees($0) } ?? false }
     package func sees(service id: ServiceID) -> Bool { has(.view, on: store.stack(of: id)) }
     package func sees(serviceNamed name: String) -> Bool { has(.view, on: store.service(named: name)?.stack ?? "") }
+
+    /// Also a removed service, while one of its tasks is ending.
+    package func sees(serviceOrTaskOf name: String) -> Bool {
+        guard store.service(named: name) == nil else { return sees(serviceNamed: name) }
+        return store.tasks.contains { $0.value.serviceName == name && has(.view, on: $0.value.meta?.stack ?? "") }
+    }
+
     package func sees(_ rollout: Rollout) -> Bool { rollout.steps.contains { sees($0.source) } }
 
     package func sees(_ network: Network) -> Bool {

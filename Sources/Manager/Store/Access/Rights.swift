@@ -96,7 +96,7 @@ package final class Rights {
 
     package func refusal(of trespass: Trespass, in stack: String) -> Failure {
         Failure(
-            .denied, "stack \(stack) is not allowed all that this needs", why: trespass.text,
+            .denied, "stack \(stack) lacks an allowance", why: trespass.text,
             try: Self.byAdministrator(trespass.advice(for: stack)))
     }
 

@@ -92,7 +92,8 @@ function update(parent, children) {
   children.forEach((child, place) => {
     const old = parent.childNodes[place];
     if (!old) parent.append(child);
-    else if (old.cloneNode().isEqualNode(child.cloneNode())) update(old, [...child.childNodes]);
+    else if (child.tagName === "SECTION" ? old.tagName === "SECTION" : old.cloneNode().isEqualNode(child.cloneNode()))
+      update(old, [...child.childNodes]);
     else old.replaceWith(child);
   });
   while (parent.childNodes.length > children.length) parent.lastChild.remove();
@@ -110,9 +111,10 @@ function announce(text, tone) {
 
 // Rows become blocks where a table would not fit.
 function fitTables() {
-  const page = document.documentElement;
-  document.body.classList.remove("cards");
-  document.body.classList.toggle("cards", innerWidth <= limits.tablePixels || page.scrollWidth > page.clientWidth);
+  for (const each of main.querySelectorAll("section")) {
+    each.classList.remove("cards");
+    each.classList.toggle("cards", innerWidth <= limits.tablePixels || each.scrollWidth > each.clientWidth);
+  }
 }
 
 function show(overview, view, logs) {
