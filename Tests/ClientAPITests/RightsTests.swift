@@ -180,7 +180,7 @@ import Wire
     @Test func `a new version does not take over a set that has another stack's object`() throws {
         let id = DeploymentID(high: 9, low: 9)
         for stack in ["shop", "mail"] {
-            guard case .putConfig(let config) = Operation.config("\(stack)_conf", data: "new") else { return }
+            let config = PutConfig { ($0.spec, $0.data) = (ConfigSpec { $0.name = "\(stack)_conf" }, [9]) }
             try team.must(.putPiece(PutPiece { ($0.deployment, $0.piece) = (id, .config(config)) }))
         }
         try team.must(

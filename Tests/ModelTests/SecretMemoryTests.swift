@@ -14,8 +14,9 @@ import WireTools
         let names = Self.messages.map { MessageSchema($0).name }.sorted()
         #expect(
             names == [
-                "ClusterKeyring", "EnrolAnswer", "EpochKey", "JoinCluster", "Keyring", "PutSecret", "ReplaceSecret",
-                "RestoreCluster", "ShownToken", "UnlockAnswer", "UnlockNode",
+                "ClusterKeyring", "EnrolAnswer", "EpochKey", "JoinCluster", "Keyring", "LogIn", "PutSecret",
+                "ReplaceSecret",
+                "RestoreCluster", "ShownToken", "UnlockAnswer", "UnlockNode", "UserContext",
             ])
     }
 

@@ -34,7 +34,9 @@ def diagnose(guest):
     """diagnose and the node tell a working runner from a broken one"""
     # The guests have Podman without the packages that it recommends.
     verdict, advice = ("ok", "") if guest.engine == "docker" else ("warning", ".*install aardvark-dns")
-    working = rf"noswap +ramfs +ok.*bubblewrap +works +ok.*engines +{guest.engine} +{verdict}.*wireguard +kernel{advice}"
+    working = (
+        rf"noswap +ramfs +ok.*bubblewrap +works +ok.*engines +{guest.engine} +{verdict}.*wireguard +kernel{advice}"
+    )
     guest.check("diagnose finds that all works", "conclaved diagnose", working)
     # The engine still answers, and so does its runtime, until it is to create a container.
     runtime = "runc" if guest.engine == "docker" else "crun"

@@ -89,6 +89,14 @@ enum DockerHabits {
         (["init", "join"], "use conclave swarm init or conclave swarm join"),
     ])
 
+    /// The options of `docker login`.
+    static let loginFlags = table([
+        (
+            ["u", "username", "p", "password", "password-stdin"],
+            "for a registry, use docker login, and then conclave stack deploy --with-registry-auth"
+        )
+    ])
+
     static let swarm = table([(["status", "info"], "use conclave status")])
 
     static let volume = table([

@@ -35,8 +35,8 @@ enum UserCommands {
             Example("conclave user add ann --role deploy --stack shop", "Let a person deploy one stack"),
             Example("conclave user add bob --role view --stack shop --logs", "Let a person read its logs"),
             Example(
-                "conclave user add ci --role deploy --stack shop --github 4711 --ref refs/heads/main",
-                "Let a workflow deploy it"),
+                "conclave user add ci --role deploy --stack shop --key",
+                "Let a CI job deploy it"),
         ],
         flags: [.choice("role", nil, UserRole.all.map(\.word), "Role of the user")] + PermitCommands.scope
             + PermitCommands.terms
