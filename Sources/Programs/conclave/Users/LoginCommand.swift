@@ -32,7 +32,7 @@ enum LoginCommand {
             ),
             .text("oidc", nil, "user", "Log in as this user with the job's OIDC token"), LoginFlags.address,
         ],
-        arguments: [Argument("INVITATION", .optional)], refused: DockerHabits.loginFlags
+        refused: DockerHabits.loginFlags, arguments: [Argument("INVITATION", .optional)]
     ) { session throws(Failure) in
         var (context, login) = try readProof(session)
         try context.setAddresses(session.parsed.list("address"), session)
