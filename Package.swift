@@ -136,7 +136,7 @@ let targets: [Target] = [
     module(
         "Sources/Clients/Client", "Bytes", "Cryptography", "Identity", "Link", "Linux", "Model", "Platform", "Wire",
         exclude: ["README.md"]),
-    module("Sources/Clients/Compose", "CYAML", "Model", "Text", "Wire"),
+    module("Sources/Clients/Compose", "CYAML", "DriverContract", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
     module("Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "Model", "Registries", "Text", "Wire"),
@@ -147,14 +147,16 @@ let targets: [Target] = [
 
     program(
         "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DockerJSON",
-        "HostChecks", "Identity", "Linux", "Model", "Platform", "Provisioning", "Registries", "Runners", "Storage",
+        "DriverContract", "HostChecks", "Identity", "Linux", "Model", "Platform", "Provisioning", "Registries",
+        "Runners", "Storage",
         "Store", "Text",
         "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
         "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
     program(
-        "Sources/Programs/conclave-driver", "Bytes", "CommandLine", "Cryptography", "DriverContract", "Text",
+        "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DriverContract",
+        "Text",
         "WebTokens"),
     program(
         "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",

@@ -72,6 +72,11 @@ import Wire
         #expect(later.versions == "v1" && !later.isInUse)
     }
 
+    @Test func `a deployer of a stack that is not confined is listed as a later reader`() throws {
+        try team.must(.service(Team.spec { $0.task?.program?.mounts = [Mount(.bind, "/srv/x")] }))
+        #expect(try paths(to: "shop_key")["ann"] == "deploy on shop, once the stack is confined")
+    }
+
     // MARK: - Random permits and requests
 
     private static let stacks = ["shop", "mail", "shop_eu"]

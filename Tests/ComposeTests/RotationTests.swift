@@ -38,6 +38,20 @@ private func reference(_ keys: String) throws -> SecretReference? {
     #expect(throws: StackProblems.self) { try reference("source: db, x-verify: cat a|b") }
 }
 
+@Test func `x-certificate gives three files of one set, and restarts a program that is not told`() throws {
+    func read(_ keys: String) throws -> StackDefinition {
+        var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
+        return try reader.readStack([file("services: {web: {image: a, \(keys)}}")])
+    }
+    let files = try read("x-certificate: {names: [a.example], uid: '70'}").services[0].task?.program?.secrets ?? []
+    #expect(files.map(\.secretName) == ["s_web.tls.key", "s_web.tls.crt", "s_web.ca.crt"])
+    #expect(files[0].target?.mode == 0o400 && files.allSatisfy { $0.reaction?.restart == true })
+    let told = try read("x-certificate: true, x-on-change: 'signal:HUP'").services[0].task?.program?.secrets ?? []
+    #expect(told.map { $0.reaction?.onChangeText } == Array(repeating: "signal:HUP", count: 3))
+    #expect(try read("x-certificate: false").secrets.isEmpty)
+    #expect(throws: StackProblems.self) { try read("x-certificate: {names: ['a.example, b.example']}") }
+}
+
 @Test func `a mistyped or misplaced reaction gets a warning`() throws {
     var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
     let text = """

@@ -81,6 +81,17 @@ def laptop():
         bob.awaits(20, "events go on under another leader", "grep -q shop_web events.out")
         cluster.control("daemon", first)
 
+        ann.begin("ticks", "conclave logs -f --tail 1 shop_web")
+        ann.awaits(20, "the stream is open", "grep -q tick ticks.out")
+        pid = ann.must("pgrep -f '^conclave logs -f --tail'")
+        address = ann.must(f"ss -Htnp state established | grep pid={pid},").split()[3]
+        hung = f"m{int(address.split(':')[0].split('.')[-1]) - 10}"
+        daemon = f"$(cat {cluster.folder}/{hung}/pid)"
+        cluster.must(hung, f"kill -STOP {daemon}; sleep 1")
+        lines = int(ann.must("wc -l < ticks.out"))
+        ann.awaits(25, "logs go on when their manager hangs", f"[ $(grep -c tick ticks.out) -gt {lines} ]")
+        cluster.must(hung, f"kill -CONT {daemon}")
+
         ann.begin("logs", "conclave logs -f shop_web")
         ann.begin("exec", "conclave exec shop_web.1 sh -c 'echo in; sleep 1000'")
         ann.begin("proxied", "conclave proxy -- docker service logs -f shop_web")

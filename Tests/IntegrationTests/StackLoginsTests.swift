@@ -17,6 +17,7 @@ struct StackLoginsTests {
         try expectLostLoginIsFound(rig)
         try expectHeldServiceIsScaled(rig)
         try expectDataOutlivesStack(rig)
+        try Tour.certificates.followPages(on: rig)
     }
 
     /// The images of `Tools/quickstart web`; the migration of `shop:2` fails.

@@ -19,6 +19,7 @@ private struct World {
     /// The names in the node table.
     var rows: Set<String> = []
     var leader = "m1"
+    var hasAutolock = false
     /// A package whose daemon does not start.
     var broken = "none"
     /// Facts that w1 adds to the true ones, and that replace them.
@@ -47,7 +48,8 @@ private struct World {
         }
         let spare = managers.count { self[$0].isRunning } - managers.count / 2 - 1
         facts +=
-            "\n" + #"leader={"Members":[\#(members.joined(separator: ","))],"SurvivableFailures":\#(spare)}"#
+            "\n" + #"leader={"Members":[\#(members.joined(separator: ","))],"SurvivableFailures":\#(spare),"#
+            + #""Keys":{"Autolock":\#(hasAutolock)}}"#
             + "\nrows="
         facts += rows.sorted().map {
             "id-\($0) \(self[$0].cluster.isEmpty ? "Down" : "Ready") \(self[$0].isDrained ? "Drain" : "Active") \($0) \(self[$0].role == "manager" ? "Reachable" : ""),"
@@ -82,6 +84,7 @@ private struct World {
         case .install(let hosts): for host in hosts { install(host.name) }
         case .upgrade(let host): install(host.name)
         case .found(let host): enter(host)
+        case .lock: hasAutolock = true
         case .join(let hosts, _): hosts.forEach(enter)
         case .leave(let host): (self[host.name].cluster, self[host.name].role) = ("", "none")
         case .changeNode(let words, _, _):
@@ -102,7 +105,7 @@ private struct World {
         let verb = "\(step)".prefix { $0 != "(" }
         switch step {
         case .install(let hosts), .join(let hosts, _): return "\(verb) " + hosts.map(\.name).joined(separator: ",")
-        case .upgrade(let host), .start(let host), .unlock(let host), .found(let host), .leave(let host):
+        case .upgrade(let host), .start(let host), .unlock(let host), .lock(let host), .found(let host), .leave(let host):
             return "\(verb) \(host.name)"
         case .changeNode(let words, _, _): return "\(words[0]) \(words[words.count - 1].dropFirst(3))"
         case .wait(let text), .refuse(let text, _): return "\(verb) \(text)"
@@ -128,6 +131,12 @@ struct PlanTests {
         var world = try World()
         #expect(world.run(.up, maxSteps: steps) + world.run(.up) == building)
         #expect(world.run(.up) == [])
+    }
+
+    @Test func `a file with an unlock key locks the managers once, when the cluster is whole`() throws {
+        var world = try built()
+        world.file.unlockKey = "/d/unlock.key"
+        #expect(world.run(.up) == ["lock m1"] && world.run(.up) == [])
     }
 
     @Test func `another package is installed only by an upgrade, which takes the leader last`() throws {

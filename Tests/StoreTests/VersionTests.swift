@@ -212,6 +212,16 @@ extension Hand {
         #expect(hand.store.exposedSecrets(to: try hand.store.findExposedNodes(manager.id.description))(hand.db.id))
     }
 
+    @Test func `a former manager is listed with the versions of its time`() throws {
+        var hand = try Hand(isUsed: false)
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        let manager = Node { ($0.id, $0.role) = (NodeID(high: 7, low: 7), .manager) }
+        hand.store.put(manager, ApplyContext(index: hand.store.index, time: .zero, sealed: []), spec: true)
+        #expect(hand.run(.updateNode(UpdateNode { ($0.id, $0.role) = (manager.id, .worker) })).failure == nil)
+        let row = Readers(hand.store, at: hand.store.time).readers(of: hand.db).readers.first(where: \.isPast)
+        #expect(row?.versions == "v1" && row?.isInUse == true && row?.path == "root there; was a manager")
+    }
+
     @Test func `only the last ended rollouts are remembered`() throws {
         var hand = try Hand(isUsed: true)
         for round in 0..<StoreLimits.endedRollouts + 5 { hand.put(UInt8(2 + round % 200)) }

@@ -36,8 +36,9 @@ echo "$canary" | show secret create --label conclave.stack.namespace=mail mail_p
 show service create --quiet --label conclave.stack.namespace=mail --name mail_server --secret mail_password --init \
     centos sleep 1d || die "service create failed"
 
-title "The team, in six commands"
-show stack allow site --port 443 --driver postgres || die "stack allow failed"
+title "The team, in seven commands"
+show authority create || die "authority create failed"
+show stack allow site --port 443 --driver postgres --certificates || die "stack allow failed"
 invite ann --role deploy --stack site
 invite bob --role view --stack site --logs
 shown "conclave user add ci --role deploy --stack site --key"
@@ -46,7 +47,7 @@ show user ls
 
 title "Ann deploys the site, and rotates its login"
 mount --mkdir -t tmpfs -o size=1m,mode=0700 tmpfs "$site" || die "no memory could be mounted at $site"
-cp Tools/Demos/Web/{stack.yml,nginx.conf,index.html} "$site"
+cp Tools/Demos/Web/{stack.yml,nginx.conf,index.html,pg_hba.conf} "$site"
 make_certificate 1001
 use_certificate 1001
 for person in ann ci; do tar -C "$site" -c . | quietly_as $person 'tar -x --no-overwrite-dir'; done

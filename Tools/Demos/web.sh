@@ -12,6 +12,9 @@ deploy() {
 logins() { on m1 exec site_db.1 psql -XAt -U site -c "SELECT rolname FROM pg_roles WHERE rolname LIKE 'site\\_%'"; }
 has_other_login() { [[ $(logins) =~ ^site_[a-z0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
 count_visits() { on m1 service run site_app psql -XAt -c "SELECT count(*) FROM visits WHERE client = '203.0.113.7'"; }
+client_certificate() {
+    on m1 exec site_app.1 psql -XAt -c "SELECT client_dn, client_serial, issuer_dn FROM pg_stat_ssl WHERE pid = pg_backend_pid()"
+}
 placement() { on m1 stack ps --filter desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' site; }
 is_drained() { ! on m1 node ps w2 | grep -q Running && [ "$(placement | grep -c ' Running')" -eq 5 ]; }
 
@@ -30,7 +33,7 @@ start_site_hosts
 title "An ordinary compose file, with a password in its .env"
 # The keys and the password are made in memory.
 mount --mkdir -t tmpfs -o size=1m,mode=0700 tmpfs "$site" || die "no memory could be mounted at $site"
-cp Tools/Demos/Web/{compose.yml,stack.yml,nginx.conf,index.html} "$site"
+cp Tools/Demos/Web/{compose.yml,stack.yml,nginx.conf,index.html,pg_hba.conf} "$site"
 echo "DB_PASSWORD=$(openssl rand -hex 16)" >"$site/.env"
 make_certificate 1001
 make_certificate 1002
@@ -43,7 +46,8 @@ cat "$site/compose.yml"
 shown "rm .env compose.yml"
 rm "$site"/{.env,compose.yml}
 
-title "One file with the database, the migration, the application and its login"
+title "One file with the database, the migration, the application, its login and their certificates"
+show authority create || die "authority create failed"
 shown "diff compose.secure.yml stack.yml"
 diff "$site"/{compose.secure.yml,stack.yml}
 deploy
@@ -77,6 +81,15 @@ shown "conclave secret rotate --wait site_login"
 on m1 secret rotate --wait site_login >/dev/null || die "the rotation failed"
 wait_for 300 has_other_login "$before" || die "the database has the logins $(logins)"
 echo "the database's login was $before, and is $(logins)"
+expect_served 1002 1
+
+title "New certificates for the application and the database, and then a new root"
+before=$(client_certificate)
+for service in db app; do show secret rotate --wait "site_$service.tls.key" >/dev/null || die "the renewal failed"; done
+[ "$(client_certificate)" != "$before" ] || die "the application still shows its old certificate"
+show authority rotate || die "authority rotate failed"
+echo "the database saw $before, and sees $(client_certificate)"
+[[ $(client_certificate) == *"root 2"* && $(on m1 authority bundle | grep -c BEGIN) = 1 ]] || die "the old root is still in use"
 expect_served 1002 1
 
 title "A new release of the application, after its migration"

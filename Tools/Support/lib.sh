@@ -78,6 +78,8 @@ TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES systemd-container"
 # and what tests the package, its booted hosts, its metrics and its page.
 HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-server-core mariadb-client-core"
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES pgbouncer lintian debootstrap prometheus chromium"
+# Public certificates, and managers that unlock without a person.
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lego swtpm clevis clevis-tpm2 libtss2-tcti-swtpm0 tang"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.

@@ -33,6 +33,12 @@ extension AgentDriver {
         describeNode()
     }
 
+    package func describeLock(_ lock: NodeLock?) {
+        guard hasBegun, lock != description.lock else { return }
+        description.lock = lock
+        describeNode()
+    }
+
     /// Tries whether the state directory takes a file, after a write has failed; and again until it does.
     func probeDisk() {
         guard !isProbingDisk, !isShut else { return }

@@ -65,11 +65,22 @@ package struct TaskUsers: Hashable, Sendable {
     ///
     /// - Throws: if the host has given the ID to an account, which could then reach the engine through a gateway.
     package func gatewayUser(in files: any Files) throws(SystemError) -> UInt32 {
-        let id = Int(range.upperBound) + 2
+        try reservedUser(2, for: "a gateway", in: files)
+    }
+
+    /// The user and group of the certificate authority's drivers: the third ID after the range.
+    package func authorityUser(in files: any Files) throws(SystemError) -> UInt32 {
+        try reservedUser(3, for: "the certificate authority", in: files)
+    }
+
+    private func reservedUser(_ place: Int, for program: String, in files: any Files) throws(SystemError) -> UInt32 {
+        let id = Int(range.upperBound) + place
         let owner = try Self.owner(of: id..<id + 1, in: files)
         if owner == nil, id < UInt32.max { return UInt32(id) }
         let why = owner.map { "\($0.path) gives it to \($0.account)" } ?? "it is too large"
-        throw SystemError("run a gateway as user", "\(id)", detail: "\(why); end --task-uids two IDs earlier")
+        throw SystemError(
+            "run \(program) as user", "\(id)",
+            detail: "\(why); end --task-uids \(place == 2 ? "two" : "three") IDs earlier")
     }
 
     /// The user of the service with this ordinal.

@@ -15,18 +15,27 @@ package final class HookRunner: Hooks {
         package init() {}
     }
 
-    private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
     /// How often, and how far apart, the routes to a service are looked for.
     private static let routePolls = (count: 200, pause: Duration.milliseconds(50))
     /// Empty on the host: each run has a file system there that only it sees.
-    private static let runFolder = "/run/conclave-hook"
+    static let runFolder = "/run/conclave-hook"
+    /// A DNS provider may take many minutes to publish a record, and lego has its own limits.
+    private static let acmeLimit = Duration.seconds(7200)
 
     private let host: any Host
     private let options: Options
     private let user: (uid: UInt32, gid: UInt32)
+    /// The user of the drivers that get the certificate authority's key.
+    private let authorityUser: Result<UInt32, SystemError>
     private let networks: LinuxNetworks?
 
-    package init(host: any Host, options: Options, user: (uid: UInt32, gid: UInt32), networks: LinuxNetworks? = nil) {
+    package init(
+        host: any Host, options: Options, user: (uid: UInt32, gid: UInt32),
+        authorityUser: Result<UInt32, SystemError> = .failure(
+            SystemError("run the authority", detail: "it has no user")), networks: LinuxNetworks? = nil
+    ) {
+        self.authorityUser = authorityUser
         self.networks = networks
         self.host = host
         self.options = options
@@ -43,7 +52,8 @@ package final class HookRunner: Hooks {
     }
 
     package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool {
-        isOfDriver && isShipped(name) || HostPath.facts(of: "\(options.folder)/\(name)/check") != nil
+        guard isOfDriver, isShipped(name) else { return HostPath.facts(of: "\(options.folder)/\(name)/check") != nil }
+        return !CertificateContract.holdsKey(name) && name != CertificateContract.acme
     }
 
     package func findSupport(done: @escaping (HookSupport) -> Void) {
@@ -90,7 +100,7 @@ package final class HookRunner: Hooks {
 
     private func startHook(_ launch: HookLaunch, _ process: HookProcess) {
         guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
-        var arguments = ["conclave-hook", "hook", "uid=\(user.uid)", "gid=\(user.gid)", "directory=/"]
+        var arguments = ["conclave-hook", "hook", "directory=/"]
         // A check leaves the processor to the daemon.
         if launch.program == "check" { arguments.append("background") }
         var environment = launch.environment + ["PATH=\(Self.searchPath)"]
@@ -105,11 +115,14 @@ package final class HookRunner: Hooks {
             ]
         }
         do {
+            let own = launch.isOfDriver && CertificateContract.holdsKey(launch.hook) ? try authorityUser.get() : nil
+            arguments += ["uid=\(own ?? user.uid)", "gid=\(own ?? user.gid)"]
             arguments += try command(of: launch.hook, launch.program, isOfDriver: launch.isOfDriver)
             var request = SpawnRequest(
                 program: try Helper.path(on: host), arguments: arguments, environment: environment)
             request.diesWithParent = true
-            try process.startHook(request, within: options.limit, on: host)
+            let isACME = launch.isOfDriver && launch.hook == CertificateContract.acme && isShipped(launch.hook)
+            try process.startHook(request, within: isACME ? Self.acmeLimit : options.limit, on: host)
         } catch {
             process.abandonHook(HookEnd(failure: "\(error)"), on: host)
         }
@@ -117,7 +130,8 @@ package final class HookRunner: Hooks {
 
     /// A folder with a program `obtain` takes the place of the shipped driver of its name.
     private func isShipped(_ name: String) -> Bool {
-        ClientPackage.ofDrivers[name] != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
+        CertificateContract.holdsKey(name)
+            || ClientPackage.ofDrivers[name] != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
     }
 
     /// The helper's last arguments.

@@ -21,6 +21,8 @@ package final class ControlConnection {
     }
 
     static let dialTimeout = Duration.seconds(5)
+    private static let watchPause = Duration.seconds(2)
+    private static let mostUnansweredPings = 3
     package static let lost = Failure(.unavailable, "the connection to the daemon was lost")
 
     private let time: any Time
@@ -63,6 +65,7 @@ package final class ControlConnection {
                     source.noteConnection(to: found.address)
                     welcomed = { source.learn($0.managers, root: found.greeting.root, beside: context) }
                     dialEnded(.success(found.connection), found.address)
+                    if context.addresses.count > 1 { watchManager() }
                 }
             }
         } catch {
@@ -94,6 +97,20 @@ package final class ControlConnection {
         for stream in all.keys.sorted() { all[stream]?(.failure(failure)) }
     }
 
+    /// Leaves a manager that hangs, or whose packets are lost, so that the next dial finds another. It counts pauses, not
+    /// time, since a client's loop does not always run.
+    private func watchManager(unanswered: Int = 0) {
+        guard case .open(let connection) = state else { return }
+        guard unanswered <= Self.mostUnansweredPings else { return closeConnection() }
+        if unanswered > 0 { sendFrame(.ping, stream: 0, Ping().encoded()) }
+        let before = (receivedBytes, connection.pendingBytes)
+        time.after(Self.watchPause) { [weak self] in
+            guard let self else { return }
+            let isSilent = !receivers.isEmpty && receivedBytes == before.0 && connection.pendingBytes >= before.1
+            watchManager(unanswered: isSilent ? unanswered + 1 : 0)
+        }
+    }
+
     private func dialEnded(_ result: Result<any Connection, SystemError>, _ host: String) {
         switch result {
         case .success(let connection) where isDialling:
@@ -116,7 +133,9 @@ package final class ControlConnection {
     static func dialFailure(_ host: String, why: String) -> Failure {
         Failure(
             .unavailable, "Cannot connect to the Conclave daemon at \(host)", why: why,
-            try: "start conclaved, or give the path of its socket with --host")
+            try:
+                "start conclaved, or give the path of its socket with --host; from a laptop or CI: conclave login, conclave context use, or CONCLAVE_CREDENTIAL"
+        )
     }
 }
 

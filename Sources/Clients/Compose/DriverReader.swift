@@ -77,7 +77,7 @@ enum DriverReader {
         return done + left
     }
 
-    private static func readRollout(_ section: inout Section) -> RolloutSpec {
+    static func readRollout(_ section: inout Section) -> RolloutSpec {
         var (spec, pace) = (RolloutSpec(), UpdateConfig())
         let actions: KeyValuePairs<String, FailureAction> = [
             "rollback": .rollback, "pause": .pause, "continue": .continue,
@@ -95,6 +95,13 @@ enum DriverReader {
 }
 
 extension StackDefinition.Item {
+    /// The item, after one for each member of its set.
+    var withMembers: [Self] {
+        (rotation?.members.pairs ?? []).map {
+            Self(name: $0.value, source: .member(of: name, field: $0.key), mark: mark)
+        } + [self]
+    }
+
     /// Whether a deployment has a piece for the item: the cluster makes a set's members itself.
     package var isSent: Bool {
         if case .member = source { false } else { source != .external }

@@ -287,10 +287,13 @@ struct Section {
         for pair in mapping.pairs where !taken.contains(pair.key) {
             if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") {
                 // A verification that is silently ignored would let a bad value through.
-                if pair.key.count > 5, let meant = NearestName.find(pair.key, in: ["x-verify", "x-on-change"]) {
+                if pair.key.count > 5,
+                    let meant = NearestName.find(pair.key, in: ["x-verify", "x-on-change", "x-certificate"])
+                {
                     report.warning(
                         pair.mark,
-                        "\(name(pair.key.printable)) is ignored; write \(meant) in a service, or beside a source:")
+                        "\(name(pair.key.printable)) is ignored; write \(meant) in a service"
+                            + (meant == "x-certificate" ? "" : ", or beside a source:"))
                 }
                 continue
             }

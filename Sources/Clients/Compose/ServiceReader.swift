@@ -12,6 +12,8 @@ enum VariableOrigin {
 /// Reads one service of a stack file.
 struct ServiceReader {
     var section: Section
+    /// The secret for the key x-certificate, once the service is read.
+    private(set) var certificate: StackDefinition.Item?
     let name: String
     let mark: Mark
     let names: StackNames
@@ -54,6 +56,7 @@ struct ServiceReader {
         readVolumePolicy(&spec.labels)
         warnOfGatewayLabels(spec.labels)
         spec.task = task
+        certificate = readCertificate(of: &spec)
         noteIgnoredKeys()
         reportUnsupportedKeys()
         section.reportUnknownKeys()

@@ -112,6 +112,7 @@ package struct StackReader {
             dependencies.readKey(of: "\(context.stack)_\(name)", &section, stack: context.stack)
             var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
             definition.services.append(reader.readService())
+            definition.secrets += reader.certificate?.withMembers ?? []
             origins[name] = reader.origins
             ports += definition.services.last?.task?.ports.count ?? 0
             guard ports <= Self.maxPorts else {

@@ -101,8 +101,9 @@ extension APICall {
         throw APIError(
             403,
             "\(request.method) \(request.path.printable) is refused: a task's socket only reads the swarm's services, "
-                + "tasks, nodes and networks, since Conclave has no roles for tasks yet; try: the socket of "
-                + "conclave-gateway on a manager")
+                + "tasks, nodes and networks, unless the task is on a manager and was started with a role; "
+                + "try: conclave user add NAME --service SERVICE --role ROLE, then conclave service update --force SERVICE"
+        )
     }
 
     private func refusal(_ kind: String, _ name: String) -> APIError {

@@ -24,6 +24,8 @@ extension ClusterStatus {
                         "Recovering": .bool(member.recovering), "Purged": JSON(member.purged.rawValue),
                         "HasKeys": .bool(member.hasKeys), "Need": .string(member.need),
                         "Level": JSON(member.level), "Version": .string(member.version),
+                        "OpenedBy": .array((member.lock?.openers ?? []).map(JSON.string)),
+                        "StolenDiskReveals": .string(member.lock?.exposure ?? ""),
                     ]
                 }),
             "SurvivableFailures": JSON(hasLeadingMember ? max(0, survivableFailures) : 0), "LogBytes": JSON(logBytes),

@@ -18,11 +18,14 @@ package struct ClusterSample {
     /// Newest first.
     package var rollouts: [ShownRollout] = []
 
+    /// The sample is a user's, perhaps on a machine without a daemon.
+    package var isRemote = false
+
     package init() {}
 
     /// The one list of what is wrong, as `conclave status` shows it on this node.
     package var problems: [Problem] {
-        guard let own else { return [.daemonDown(why: failure?.why ?? "")] }
+        guard let own else { return [.daemonDown(failure, isRemote: isRemote)] }
         if let cluster { return cluster.problems }
         // The manager may not know yet that its leader is gone.
         return state == .noQuorum && !own.has(.noLeader) && !own.has(.nodeRemoved)

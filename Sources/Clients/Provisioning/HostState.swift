@@ -59,6 +59,7 @@ package struct HostState: Equatable, Sendable {
     var cluster: String { text("Cluster") }
     var isManager: Bool { text("Role") == "manager" }
     var isLocked: Bool { status?["Locked"]?.bool == true }
+    var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
     var hasSession: Bool { text("State").hasPrefix("active") }
     var hasTasks: Bool { !text("State").split(separator: ";").prefix(1).joined().hasSuffix(" 0 tasks") }
     var members: [JSON] { leaderStatus?["Members"]?.array ?? [] }

@@ -7,7 +7,7 @@ import Text
 /// simply run again, and a run that finds nothing to do changes nothing. Only the file's managers are believed about
 /// the cluster, and get its unlock key: a worker may have been taken over, and say anything.
 ///
-///     install ──▶ start ──▶ unlock ──▶ found ──▶ join ──▶ change roles ──▶ wait until healthy ──▶ done
+///     install ──▶ start ──▶ unlock ──▶ found ──▶ join ──▶ change roles ──▶ wait until healthy ──▶ lock, done
 ///                   ▲                                                            │
 ///                   └───────────── upgrade one host, the leader last ◀───────────┘
 ///
@@ -34,6 +34,8 @@ package struct Plan {
         case upgrade(Host)
         case start(Host)
         case unlock(Host)
+        /// Turns autolock on, and saves the key.
+        case lock(Host)
         case found(Host)
         case join([Host], through: Host)
         /// Runs `conclave node` with these words on a manager; the text says what that does.
@@ -69,7 +71,7 @@ package struct Plan {
             return .refuse("host \(host.name) \(why)", advice: "correct the hosts file")
         }
         switch goal {
-        case .up: return buildCluster() ?? .done
+        case .up: return buildCluster() ?? lockManagers() ?? .done
         case .upgrade(let isForced): return upgradeHosts(isForced: isForced)
         case .remove(let name, let isForced): return removeNode(name, isForced: isForced)
         }
@@ -122,7 +124,7 @@ extension Plan {
         if let host = first(where: \.isLocked) {
             guard hasUnlockKey, host.isManager else {
                 return .wait(
-                    "\(host.name) to be unlocked, by its peers or by --unlock-file; if its node was removed, purge its package"
+                    "\(host.name) to be unlocked, by its peers or with the unlock key; if its node was removed, purge its package"
                 )
             }
             return .unlock(host)
@@ -138,6 +140,11 @@ extension Plan {
         }
         guard let (manager, view) = manager() else { return Self.awaitLeader }
         return addNodes(manager, view) ?? changeRoles(manager, view) ?? ailment(view).map(Step.wait)
+    }
+
+    private func lockManagers() -> Step? {
+        guard file.unlockKey != nil, let (manager, view) = manager(), !view.hasAutolock else { return nil }
+        return .lock(manager)
     }
 
     private func addNodes(_ manager: Host, _ view: HostState) -> Step? {

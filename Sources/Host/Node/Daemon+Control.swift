@@ -124,7 +124,8 @@ extension Daemon {
             status.clusterID = locked.identity.clusterID
             status.role = .manager
             status.address = locked.identity.address
-            status.state = locked.state
+            let fault = unlockCommand.fault.map { "its unlock command is tried again, since \($0.revealed)" }
+            status.state = [locked.state, fault ?? ""].filter { !$0.isEmpty }.joined(separator: "; ")
             status.locked = true
             status.name = locked.identity.name
         } else if case .entering = phase {

@@ -37,6 +37,7 @@ extension Daemon {
     }
 
     func unlockNode(_ wish: UnlockNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        if wish.addsCommand { return addUnlockCommand(done) }
         guard case .locked(let locked) = phase else {
             return done(
                 .failure(
@@ -75,7 +76,7 @@ extension Daemon {
         }
     }
 
-    private func openKeyring(of locked: LockedNode, with key: AgreementKey, by whom: String) throws(Failure) {
+    func openKeyring(of locked: LockedNode, with key: AgreementKey, by whom: String) throws(Failure) {
         // An operator and the other managers may both succeed.
         guard case .locked = phase, let (identity, keyring) = try state.loadNode(slotKey: key) else { return }
         locked.stopAsking()

@@ -9,7 +9,10 @@ import Transport
 
 extension Daemon: TaskSockets {
     /// Only on a manager, so that a worker gains no right.
-    package func actsAsUser(_ service: ServiceID) -> Bool { servingManager?.store.user(of: service) != nil }
+    package func actsAsUser(_ task: TaskID, of service: ServiceID) -> Bool? {
+        guard let store = servingManager?.store else { return false }
+        return store.task(task) == nil ? nil : store.user(of: service) != nil
+    }
 
     package func openSocket(at path: String, for task: TaskID, of service: ServiceID) throws(SystemError) {
         closeSocket(of: task)

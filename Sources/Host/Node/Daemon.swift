@@ -38,6 +38,7 @@ package final class Daemon {
     var joining: Joining?
     /// The restore that a client has begun.
     var restoring: Restoring?
+    lazy var unlockCommand = UnlockCommand("", nil, environment)
     let fatal: (Failure) -> Void
 
     /// - Parameters:
@@ -169,6 +170,7 @@ package final class Daemon {
         }
         try enterCluster(try readdressed(identity), keyring)
         followUnlockFile()
+        forgetUnusedCommand()
     }
 
     /// Stores a new node, and starts it.
@@ -186,6 +188,7 @@ package final class Daemon {
         )
         state.joinSeed.destroySeed()
         node.links.heldLevel = settings.heldLevel
+        node.describeLock = { [unowned self] in describeLock(of: $0) }
         phase = .inside(node)
         node.startNode()
         logger.info(

@@ -84,7 +84,7 @@ struct KeyringFile: Sendable {
 extension Keyring {
     /// Whether `old` has a key, or a way to be opened, that this keyring no longer has.
     fileprivate func supersedesKeys(of old: Keyring) -> Bool {
-        nodeKey != old.nodeKey || lock != old.lock || fileKey != old.fileKey
+        nodeKey != old.nodeKey || lock != old.lock || fileKey != old.fileKey || commandKey != old.commandKey
             || !old.logKeys.allSatisfy(logKeys.contains)
     }
 }

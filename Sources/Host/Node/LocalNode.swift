@@ -67,6 +67,8 @@ final class LocalNode {
     private var awaited: NodeID?
     private var leaderWatch = LeaderWatch()
     private var nextHookSearch = Moment.zero
+    /// Says what opens a keyring; the daemon knows its settings.
+    var describeLock: ((Keyring) -> NodeLock)?
     private var onFatal: (Failure) -> Void
     private(set) var isStopped = false
     private(set) var isLeaving = false
@@ -179,6 +181,7 @@ final class LocalNode {
         }
         discovery.checkDeadlines()
         describeHooks()
+        agent?.describeLock(manager == nil ? nil : describeLock?(holder.keyring))
         logOverdueCertificate()
         followRole()
         parts.environment.time.after(.seconds(1)) { [weak self] in self?.tickNode() }

@@ -190,8 +190,9 @@ extension RequestTracker {
     {
         let (store, caveats) = (view.store, Caveats(view.store))
         do throws(Failure) {
-            reply.warning = caveats.text(
-                of: try Rights.of(request.actor, in: store, at: store.time)?.shown(of: changes) ?? changes)
+            let whole = caveats.text(of: changes)
+            let rights = whole.isEmpty ? nil : try Rights.of(request.actor, in: store, at: store.time)
+            reply.warning = rights.map { caveats.text(of: $0.shown(of: changes)) } ?? whole
         } catch {
             // An administrator has removed their own user.
         }

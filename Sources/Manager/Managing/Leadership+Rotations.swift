@@ -94,6 +94,10 @@ extension Leadership {
     /// Proposes the result, and then retires a lease that no version has got.
     private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
         let (run, ended) = (rotation.run, HookPacer.Event.ended(rotation.run.call, rotation.end.ending))
+        var result = result
+        if manager.store.level >= FeatureLevel.certificates {
+            result.restSeconds = DriverOutput.restSeconds(in: rotation.end.files)
+        }
         proposeCommand(.rotationResult(result), sealed: sealed) { leadership, _ in
             let store = leadership.manager.store
             // While the run is due, its entry may still be committed.

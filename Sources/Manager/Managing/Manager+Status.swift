@@ -54,11 +54,13 @@ extension Manager {
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.acceptances = store.acceptances.filter { $0.object.map(store.wasRemoved) == false }
-        status.addProblems(findProblems(beside: status), acceptances: status.acceptances)
+        let finder = problemFinder(beside: status)
+        status.authority = finder.shownAuthority
+        status.addProblems(finder.problems, acceptances: status.acceptances)
         return status
     }
 
-    private func findProblems(beside status: ClusterStatus) -> [Problem] {
+    private func problemFinder(beside status: ClusterStatus) -> ProblemFinder {
         var observed = ProblemFinder.Observations()
         observed.ofLinks = status.managerProblems
         if let leadership {
@@ -70,7 +72,7 @@ extension Manager {
                 store.node(id).map { problem.listed(for: $0, named: store.shownName($0)) }
             }
         }
-        return ProblemFinder(store, observed, at: wallClock).problems
+        return ProblemFinder(store, observed, at: wallClock)
     }
 
     /// The managers as this one knows them while there is no leader, and what each one needs.
@@ -117,6 +119,7 @@ extension Manager {
         if status.members.isEmpty, consensus.leader == .none { status.members = leaderlessMembers }
         // Filled in here and not by the leader, which may run the version before.
         for (place, member) in status.members.enumerated() {
+            status.members[place].lock = store.node(member.nodeID)?.description?.lock
             status.members[place].level = offeredLevel(of: member.nodeID) ?? 0
             status.members[place].version = store.node(member.nodeID)?.description?.version ?? ""
         }

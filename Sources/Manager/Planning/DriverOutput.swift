@@ -13,10 +13,18 @@ package struct DriverOutput: Sendable {
     package private(set) var obtained = Obtained()
     package private(set) var warning = ""
 
+    /// Of the certificate authority's root.
+    private static let rootBytes = 16 << 10
+
     /// The files to collect from the run's folder; the first is standard output.
     package static func paths(fields: [String]) -> [String] {
         ["output/value"] + fields.map { "values/\($0)" }
-            + ["handle", "kind", "expires", "refresh", "warning"].map { "output/\($0)" }
+            + ["handle", "kind", "expires", "refresh", "warning", "rest", "roots"].map { "output/\($0)" }
+    }
+
+    /// For how many seconds the driver asks not to be run, whether it has succeeded or not.
+    package static func restSeconds(in files: Files) -> UInt64 {
+        (try? line("rest", files)).flatMap { UInt64($0) } ?? 0
     }
 
     /// The handle of a lease that exists, whatever else is wrong with the output.
@@ -53,6 +61,8 @@ package struct DriverOutput: Sendable {
         obtained.expires = try Self.time("expires", files, start)
         obtained.renews = try Self.time("refresh", files, start)
         warning = Self.remark(in: files, hiding: seeds + values)
+        guard let roots = files["output/roots"], roots.count <= Self.rootBytes else { return }
+        obtained.roots = unsafe roots.borrow { unsafe String(decoding: $0, as: UTF8.self) }
     }
 
     static func remark(in files: Files, hiding values: [SecretBox]) -> String {

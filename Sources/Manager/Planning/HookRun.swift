@@ -25,6 +25,9 @@ package struct HookRun: Sendable {
     private var isServersOwn = false
     /// The value from before the driver, which such a server must still take; 0: no client may have it.
     private var inheritedVersion: UInt64 = 0
+    /// For a certificate's run: the authority as it stands.
+    private var authority: Secret?
+    private let cluster: ClusterID
     /// `false`: the program has said for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
@@ -39,6 +42,8 @@ package struct HookRun: Sendable {
         self.call = call
         self.secret = secret
         self.seeds = seeds
+        cluster = store.cluster?.id ?? .none
+        if secret.isCertificate, call.program == .obtain { authority = store.authority }
         // A credential is retired where it was made.
         program =
             secret[version: call.version]?.obtained?.driver ?? secret.spec?.driver
@@ -109,7 +114,10 @@ package struct HookRun: Sendable {
             ("values/\($0)", SourceVersion($1.source, call.version))
         }
         let valid = validVersions.map { ("valid/\($0.number)", SourceVersion(secret.source, $0.number)) }
-        return (seeds + values + valid).compactMap { path, wanted in
+        let issuer = authority.map {
+            [("valid/\(CertificateContract.issuerFile)", SourceVersion($0.source, $0.authority?.issuer ?? 0))]
+        }
+        return (seeds + values + valid + (issuer ?? [])).compactMap { path, wanted in
             store.secret(wanted.secretID)?[version: wanted.version].map {
                 File(path: path, secret: wanted.secretID, version: $0)
             }
@@ -128,6 +136,7 @@ package struct HookRun: Sendable {
             "CONCLAVE_HANDLE=\(handle ?? version?.obtained?.handle ?? "")",
             "CONCLAVE_SCHEDULE=\(secret.rotationSpec.schedule)", "CONCLAVE_FIELDS=\(fields.joined(separator: " "))",
             "CONCLAVE_OPTIONS=\(options.map(\.key).joined(separator: " "))",
+            "CONCLAVE_FAILURES=\(secret.rotation?.failures ?? 0)",
         ]
         let services = servers.map { "\($0.bound.host)=\($0.tasks.map(\.address).joined(separator: ","))" }
         let handles = validVersions.map { "\($0.number) \($0.obtained?.handle ?? "")" }
@@ -135,7 +144,15 @@ package struct HookRun: Sendable {
             "CONCLAVE_SERVICES=\(services.joined(separator: " "))",
             "CONCLAVE_HANDLES=\(handles.joined(separator: "\n"))",
         ]
-        return fixed + lists + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
+        let path = [secret.stack, secret.certifiedService].filter { !$0.isEmpty }.joined(separator: "/")
+        let certified = authority.map {
+            [
+                "\(CertificateContract.bundle)=\($0.bundle)",
+                "\(CertificateContract.identity)=spiffe://\(cluster)/\(path)",
+            ]
+        }
+        return fixed + lists + (certified ?? [])
+            + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
 
     /// The command that ends a run of `obtain`, without its envelopes' sizes and the schedule's next time.
@@ -147,6 +164,8 @@ package struct HookRun: Sendable {
         (result.obtained, result.warning) = (output.obtained, output.warning)
         result.obtained?.driver = program
         result.obtained?.seedNames = seedNames
+        result.obtained?.generation = authority?.authority?.generation ?? 0
+        if secret.authority == nil { result.obtained?.roots = "" }
         if output.obtained.isLease { result.obtained?.seeds = seeds.filter { $0.secretID != secret.id } }
         return result
     }

@@ -84,6 +84,7 @@ extension ReplicatedStore {
         do throws(Failure) {
             outcome = try executeIfPermitted(command, at)
             if at.isOfFirstLevel { finishFirstLevelEntry() }
+            advanceAuthority(at)
         } catch {
             precondition(changes.isEmpty, "S1: a refused command changed \(changes.count) objects")
             outcome = Outcome()
@@ -165,6 +166,7 @@ extension ReplicatedStore {
         }
         if level < FeatureLevel.networks, command.level >= FeatureLevel.networks { fillStackFields() }
         if level < FeatureLevel.returns, command.level >= FeatureLevel.returns { skipEarlierOrdinals(at) }
+        if level < FeatureLevel.users, command.level >= FeatureLevel.users { dateFormerManagers(at) }
         cluster.level = command.level
         put(cluster, at)
         if command.level >= FeatureLevel.networks { numberAllNodes() }

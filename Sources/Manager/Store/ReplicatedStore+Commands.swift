@@ -43,6 +43,8 @@ extension ReplicatedStore {
         case .noteBackup(let command): return try recordBackup(command, at)
         case .renewNode(let command): return try renewNode(command, at)
         case .turnKeys(let command): return try turnKeys(command, at)
+        case .changeCluster(let command) where command.authority != nil && at.level >= FeatureLevel.certificates:
+            return try steerAuthority(command.authority ?? AuthorityStep(), at)
         case .changeCluster(let command) where command.concernsProblem && at.level >= FeatureLevel.problems:
             return try changeAcceptances(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
@@ -125,6 +127,11 @@ extension ReplicatedStore {
             return AuditRecord("backup.\(verb)", at)
         case .turnKeys(let turn):
             return turn.activated == 0 ? nil : AuditRecord("keys.rotate", at, detail: "epoch \(turn.activated)")
+        case .changeCluster(let change) where change.authority != nil && at.level >= FeatureLevel.certificates:
+            let skipped = change.authority?.skipped.joined(separator: ", ") ?? ""
+            return AuditRecord(
+                change.authority?.pauses == true ? "authority.pause" : "authority.resume", at,
+                detail: skipped.isEmpty ? "" : "without \(skipped)")
         case .changeCluster(let change) where change.concernsProblem && at.level >= FeatureLevel.problems:
             let problem = change.accept ?? change.reopen ?? Acceptance()
             return AuditRecord(

@@ -106,7 +106,7 @@ package struct ReplicatedStore: Sendable {
         get { contents.shared.value.allowances }
         _modify { yield &contents.owned.value.allowances }
     }
-    /// Stacks that were found confined, while entries change nothing but values. It only saves time, and is not saved.
+    /// Stacks that were found confined, until an entry changes more than a value. It only saves time, and is not saved.
     var confinedStacks: Set<String> {
         get { contents.shared.value.confinedStacks }
         _modify { yield &contents.owned.value.confinedStacks }

@@ -11,15 +11,18 @@ struct Main {
     }
 
     private static let declaration = Command<Work>(
-        "conclave-driver", "Fetches secrets from Vault, and rotates the passwords of databases",
+        "conclave-driver", "Fetches secrets from Vault, rotates passwords, and issues certificates",
         discussion: """
-            Fetches secrets from Vault, and rotates the passwords of databases. The leader runs it, without privileges, for \
+            Fetches secrets from Vault, rotates the passwords of databases, and issues certificates. The leader runs it, without privileges, for \
             a secret that was made with "conclave secret create --driver". The help of each command lists the settings of \
             that driver.
             """,
         flags: [.truth("version", nil, "Show the version")], action: .showVersion
     ).with(commands: [
         .completion(.showSupportFile),
+        command(CertificateContract.acme, "Order a certificate with lego", ACMEDriver.self),
+        command(CertificateContract.authority, "Make the root of the cluster's authority", AuthorityDriver.self),
+        command(CertificateContract.certificate, "Issue a service's certificate", CertificateDriver.self),
         command("mariadb", "Make a user of MariaDB for each version", MariaDBRotator.self),
         command("mysql", "Make a user of MySQL for each version", MariaDBRotator.self),
         command("openbao", "Fetch values, logins or certificates from OpenBao", VaultDriver.self),
@@ -72,7 +75,7 @@ struct Main {
             return try TokenVerification().verifyInput()
         case .drive(let kind):
             restrictProcess()
-            let run = try DriverRun(driver: parsed.command.name, settings: kind.settings)
+            let run = try DriverRun(driver: parsed.command.name, kind)
             switch parsed.arguments[0] {
             case "obtain": return try kind.init(run).obtain()
             case "prepare": try kind.init(run).prepare()

@@ -59,7 +59,7 @@ final class Observer: SiteSource {
 
     private func fetchStatuses() -> ClusterSample {
         var sample = ClusterSample()
-        sample.taken = client.loop.wallClock
+        (sample.taken, sample.isRemote) = (client.loop.wallClock, isOwn)
         attempt(&sample) { sample throws(Failure) in
             try client.reconnectIfLost()
             let own = try client.localStatus()

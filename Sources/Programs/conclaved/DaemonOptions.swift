@@ -52,6 +52,8 @@ struct DaemonOptions: Equatable, Sendable {
     var peers: [Peer] = []
     /// A file whose content unlocks this manager; empty: none.
     var unlockFile = ""
+    /// A shell command whose output unlocks this manager; empty: none.
+    var unlockCommand = ""
 
     /// Beside the control socket. Daemons whose sockets share a folder get different names.
     var discoverySocket: String {
@@ -115,6 +117,9 @@ extension DaemonOptions {
                 "unlock-file", nil, "path",
                 "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
             .text(
+                "unlock-command", nil, "command",
+                "Command whose output unlocks this manager; see conclave swarm unlock-command"),
+            .text(
                 "socket", nil, "path", "Control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
             .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
             .text("gateway-user", nil, "user", "Account that may name its callers (default conclave-gateway)"),
@@ -163,7 +168,9 @@ extension DaemonOptions {
         ])
 
     /// The options that a reload changes in a running daemon.
-    static func isReloadable(_ option: String) -> Bool { option.hasPrefix("log-") || option.hasPrefix("backup-") }
+    static func isReloadable(_ option: String) -> Bool {
+        option.hasPrefix("log-") || option.hasPrefix("backup-") || option == "unlock-command"
+    }
 
     static let declaration = Command<Work>(
         "conclaved", "Runs a node of a Conclave cluster",
@@ -174,7 +181,7 @@ extension DaemonOptions {
             do the rest. It needs root to mount memory for secrets and to run tasks as other users. Several daemons \
             can share a host if their ports, directories and sockets differ.
 
-            \(settings.discussion) SIGHUP reads the file again: the --log and --backup options take effect at once, and \
+            \(settings.discussion) SIGHUP reads the file again: --unlock-command and the --log and --backup options take effect at once, and \
             the log names the changed options that need a restart. SIGTERM stops the daemon and leaves its tasks running; \
             SIGUSR1 stops the tasks too.
             """,
@@ -235,6 +242,7 @@ extension DaemonOptions {
             }
             peers.append(Peer(manager: parts[0], address: "\(address)"))
         }
+        unlockCommand = parsed.text("unlock-command") ?? ""
         if parsed.isGiven("unlock-file") { unlockFile = try Self.path(parsed, "unlock-file") }
     }
 

@@ -25,6 +25,7 @@ final class Running {
     private lazy var networkSupport = findNetworkSupport()
     private lazy var sandboxSupport = SandboxSupport(host: environment, options: options.processOptions)
     private lazy var engineFinder = EngineFinder(host: environment, options: options.containerOptions)
+    private lazy var unlockRunner = UnlockRunner(host: environment, limit: options.hooks.limit)
     private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
 
     init(_ options: DaemonOptions, _ parsed: Parsed<Work>, _ logger: Logger) {
@@ -50,6 +51,8 @@ final class Running {
             stateDirectory: options.stateDirectory, name: options.name.isEmpty ? hostName() : options.name)
         settings.peers = options.peers.map { ($0.manager, $0.address) }
         settings.unlockFile = options.unlockFile.isEmpty ? unlockCredential : options.unlockFile
+        settings.unlockFileIsCredential = options.unlockFile.isEmpty
+        settings.unlockFileIsBesideState = isOnOneFileSystem(settings.unlockFile, options.stateDirectory)
         settings.monitorSocket = options.monitorSocket
         settings.heldLevel = options.heldLevel
         settings.monitorGroup = accounts.monitorGroup
@@ -91,6 +94,7 @@ final class Running {
             logger.warning("crashes can't be recorded: \(error)")
         }
         try registerDirectories()
+        daemon.useUnlockCommand(options.unlockCommand, by: unlockRunner)
         try daemon.startDaemon()
         do throws(SystemError) {
             for signal in heededSignals(SIGTERM, SIGINT) + [SIGUSR1] {
@@ -115,6 +119,7 @@ final class Running {
             options.logLevel = new.logLevel
             options.logFormat = new.logFormat
             logger.follow(options)
+            daemon?.useUnlockCommand(new.unlockCommand, by: unlockRunner)
             if new.backups != options.backups {
                 options.backups = new.backups
                 daemon?.scheduleBackups(new.backups)
@@ -216,7 +221,10 @@ final class Running {
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
         let networks = LinuxNetworks(
             networkSupport, containers: engine, driverUser: hookUser.uid, version: programVersion, host: environment)
-        parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser, networks: networks)
+        parts.hooks = HookRunner(
+            host: environment, options: options.hooks, user: hookUser,
+            authorityUser: Result { () throws(SystemError) in try options.taskUsers.authorityUser(in: environment.files)
+            }, networks: networks)
         parts.networks = networks
         return parts
     }
@@ -243,6 +251,11 @@ final class Running {
         guard let folder = environmentVariable("CREDENTIALS_DIRECTORY") else { return "" }
         let path = "\(folder)/\(DaemonOptions.unlockCredential)"
         return (try? environment.files.status(path)) == nil ? "" : path
+    }
+
+    private func isOnOneFileSystem(_ one: String, _ other: String) -> Bool {
+        var (first, second) = (stat(), stat())
+        return unsafe stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_dev == second.st_dev
     }
 
     private func hostName() -> String {

@@ -9,6 +9,9 @@ package struct ClientPackage: Sendable {
 
     /// By the driver's name.
     package static let ofDrivers: [String: ClientPackage] = [
+        CertificateContract.acme: ClientPackage(programs: ["lego"], name: "lego"),
+        CertificateContract.authority: openssl,
+        CertificateContract.certificate: openssl,
         "mariadb": ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client"),
         "mysql": ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client"),
         "openbao": curl,

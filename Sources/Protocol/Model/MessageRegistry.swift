@@ -20,7 +20,8 @@ public enum MessageRegistry {
         Heartbeat.self, HeartbeatAnswer.self,
         Unregistered.self, SnapshotOffer.self, SnapshotChunk.self, SnapshotAnswer.self, NodeIdentity.self,
         TaskNote.self, BackupHead.self, ClusterKeysWanted.self, UnlockAnswer.self, RenewalDue.self, Renew.self,
-        Renewed.self, UserContext.self, StackAllowances.self,
+        Renewed.self, UserContext.self, AuthorityState.self, AuthorityStep.self, ShownAuthority.self, NodeLock.self,
+        StackAllowances.self,
     ]
 }
 

@@ -17,12 +17,15 @@ package struct SlotKind: WireEnum {
     package static let file = SlotKind(rawValue: 3)
     /// The part that the other managers hand over.
     package static let peers = SlotKind(rawValue: 4)
+    /// The output of this daemon's unlock command.
+    package static let command = SlotKind(rawValue: 5)
     package static let names: [(Int32, String)] = [
         (0, "SLOT_KIND_UNSPECIFIED"),
         (1, "SLOT_KIND_KEY"),
         (2, "SLOT_KIND_PASSPHRASE"),
         (3, "SLOT_KIND_FILE"),
         (4, "SLOT_KIND_PEERS"),
+        (5, "SLOT_KIND_COMMAND"),
     ]
 }
 
@@ -150,7 +153,10 @@ extension Keyring {
                 $0.recipient = BackupRecipient { $0.key = key }
             }
         }
-        var slots = [slot(.key, unlock.slotKey.publicKey.bytes), slot(.key, lock.previousKey), slot(.file, fileKey)]
+        var slots = [
+            slot(.key, unlock.slotKey.publicKey.bytes), slot(.key, lock.previousKey), slot(.file, fileKey),
+            slot(.command, commandKey),
+        ]
         slots.append(
             KeySlot {
                 $0.kind = .passphrase

@@ -113,6 +113,8 @@ package struct Keyring: Message {
     package var purged = Index.zero
     /// The public key that the daemon's unlock file stands for; empty: it has none.
     package var fileKey = Bytes()
+    /// The same for the output of its unlock command.
+    package var commandKey = Bytes()
     package var unknown = UnknownFields()
 
     package init() {}
@@ -133,6 +135,7 @@ package struct Keyring: Message {
         try coder.message(34, "lock", &lock)
         try coder.uint64(35, "purged", &purged)
         try coder.bytes(36, "file_key", &fileKey)
+        try coder.bytes(37, "command_key", &commandKey)
         try coder.unknown(&unknown)
     }
 }

@@ -25,6 +25,7 @@ extension FuzzTarget {
                 command: run --fast 'two words' $$HOME
                 secrets: [s, {source: s, target: t, mode: 0400}]
                 configs: [c]
+                x-certificate: {names: [a.example, "*.b"], key_type: rsa, lifetime: 1h, uid: "7"}
                 volumes: ["./a:/a:ro", "v:/v", {type: tmpfs, target: /t, tmpfs: {size: 1m}}]
                 healthcheck: {test: curl localhost, interval: 1m30s, retries: 3}
                 ulimits: {nofile: {soft: 1, hard: 2}, nproc: 3}

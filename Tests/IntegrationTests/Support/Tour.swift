@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
-    case volumes, networks, gateway, data, logins, team
+    case volumes, networks, gateway, data, logins, team, certificates, acme, unlocking
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -27,6 +27,9 @@ enum Tour: CaseIterable {
         case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
         case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
         case .team: Self.users("Team/AddUser", "Team/Allowances", "Team/CI", "Team/OwnTools", "Team/WhoCan")
+        case .certificates: Self.users("Secrets/ServiceCertificates")
+        case .acme: Self.users("Secrets/PublicCertificates")
+        case .unlocking: Self.users("Cluster/UnlockCommand")
         case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
         case .containers:

@@ -11,7 +11,7 @@ import Wire
 /// The peer of a deployer is a user with the role admin: it comes the same way, and nothing is decided for it.
 struct Users {
     var bench: Bench
-    private static let writes = 3000
+    private static let writes = 2000
     private static let widths = [34, 12, 12, 8]
 
     func run() throws(Failure) {
@@ -56,19 +56,20 @@ struct Users {
                     ($0.spec, $0.value) = (SecretSpec { ($0.name, $0.labels) = (name, labels) }, Self.value(0))
                 })
         }
-        try cluster.ask(leader, secret("shared", [:]))
-        try cluster.fill(leader, stacks) { secret("s\($0)_key", [StackLabel.namespace: "s\($0)"]) }
-        try cluster.fill(leader, stacks * 10) { number in .putService(PutService { $0.spec = Self.service(number + 9) })
-        }
+        // Users and allowances come first, since each of them is answered with the readers that it adds.
         try cluster.fill(leader, stacks) { number in
-            .changeAllowances(
-                ChangeAllowances { ($0.stack, $0.added) = ("s\(number)", [Allowance(.secret, "shared")]) })
-        }
-        try cluster.fill(leader, stacks, clients: 4) { number in
             .changeUser(
                 ChangeUser {
                     ($0.name, $0.creates, $0.permitsAdded) = ("u\(number)", true, [Permit(.deploy, on: "s\(number)")])
                 })
+        }
+        try cluster.ask(leader, secret("shared", [:]))
+        try cluster.fill(leader, stacks, clients: 4) { number in
+            .changeAllowances(
+                ChangeAllowances { ($0.stack, $0.added) = ("s\(number)", [Allowance(.secret, "shared")]) })
+        }
+        try cluster.fill(leader, stacks) { secret("s\($0)_key", [StackLabel.namespace: "s\($0)"]) }
+        try cluster.fill(leader, stacks * 10) { number in .putService(PutService { $0.spec = Self.service(number + 9) })
         }
     }
 
@@ -110,17 +111,17 @@ struct Users {
         return context
     }
 
-    /// The two users take turns, write by write.
+    /// The two users take turns, 25 writes at a time.
     private func compareWrites(
         _ name: String, _ contexts: [UserContext], _ cluster: Cluster, _ write: (Int) -> Operation
     ) throws(Failure) {
         var clients: [ClusterClient] = []
         for context in contexts { clients.append(try ClusterClient(as: context, timeout: .seconds(10))) }
         var times = [Sample(), Sample()]
-        for number in 1...2 * max(10, Self.writes / bench.divisor) {
-            let begin = Clock.nanoseconds
-            try clients[number % 2].sendRequest(write(number))
-            times[number % 2].add(Clock.nanoseconds - begin)
+        for number in 1...2 * max(25, Self.writes / bench.divisor) {
+            let (turn, begin) = (number / 25 % 2, Clock.nanoseconds)
+            try clients[turn].sendRequest(write(number))
+            times[turn].add(Clock.nanoseconds - begin)
         }
         let medians = times.indices.map { times[$0].quantile(0.5) }
         Show.row(

@@ -1,6 +1,10 @@
 x-database: &database
   RELEASE: ${RELEASE:-1}
-  PGHOST: db
+  PGHOST: site_db
+  PGSSLMODE: verify-full
+  PGSSLROOTCERT: /run/secrets/ca.crt
+  PGSSLCERT: /run/secrets/tls.crt
+  PGSSLKEY: /run/secrets/tls.key
   PGDATABASE: site
   PGUSER: '{{secret "login_name"}}'
   PGPASSWORD: '{{secret "login"}}'
@@ -34,6 +38,7 @@ services:
       replicas: 2
       update_config: {order: start-first, monitor: 1s}
     secrets: [login_name, login]
+    x-certificate: {mode: 0400}
   migrate:
     image: app
     command: migrate
@@ -42,8 +47,15 @@ services:
     depends_on:
       db: {condition: service_healthy}
     secrets: [login_name, login]
+    x-certificate: {mode: 0400}
   db:
     image: postgres
+    command: >-
+      postgres -c hba_file=/etc/pg_hba.conf -c ssl=on -c ssl_ca_file=/run/secrets/ca.crt
+      -c ssl_cert_file=/run/secrets/tls.crt -c ssl_key_file=/run/secrets/tls.key
+    configs: [{source: pg_hba.conf, target: /etc/pg_hba.conf}]
+    x-certificate: {uid: "999"}
+    x-on-change: signal:HUP
     environment:
       POSTGRES_USER: site
       POSTGRES_PASSWORD: '{{secret "db_password"}}'  # used only when the volume is empty
@@ -64,6 +76,7 @@ volumes:
 configs:
   nginx.conf: {file: nginx.conf}
   index.html: {file: index.html}
+  pg_hba.conf: {file: pg_hba.conf}
 secrets:
   site.crt: {file: site.crt}
   site.key: {file: site.key}

@@ -11,11 +11,15 @@ final class GatewayKeeper {
     private let host: any Host
     private var process: (any ProcessHandle)?
     private var report: (stream: any Connection, content: EndOfStream)?
+    private var timer: (any Timer)?
 
     /// The gateway's own memory; many times what the view of the largest cluster needs.
     private static let dataBytes = 2 << 30
     /// Bounds the file with its standard error, which is in memory.
     private static let errorBytes = 64 << 10
+    /// How long a start waits for a manager that is catching up, as after its promotion, to know the task's role.
+    private static let roleWait = Duration.seconds(30)
+    private static let rolePause = Duration.milliseconds(20)
 
     /// The paths that a dynamically linked program needs. The daemon's libraries show where a toolchain's are.
     private static let systemPaths: [String] = {
@@ -52,7 +56,14 @@ final class GatewayKeeper {
     }
 
     /// - Parameter done: gets the reason of a failure; `nil`: the socket listens, and the gateway is known to run.
-    func startKeeper(engine: String?, done: @escaping (String?) -> Void) {
+    func startKeeper(engine: String?, waited: Duration = .zero, done: @escaping (String?) -> Void) {
+        let role = options.taskSockets().map { $0.actsAsUser(task, of: service) } ?? false
+        guard role != nil || waited >= Self.roleWait else {
+            timer = host.time.after(Self.rolePause) { [weak self] in
+                self?.startKeeper(engine: engine, waited: waited + Self.rolePause, done: done)
+            }
+            return
+        }
         guard let program = HostPath.besideDaemon("conclave-gateway") else {
             return done(
                 "conclave-gateway is not installed beside conclaved; the package has it, the static tarball not")
@@ -62,7 +73,7 @@ final class GatewayKeeper {
             for path in [options.folder, folder] where !NameResolution.isFolder(path) {
                 try host.files.makeDirectory(path, mode: 0o700)
             }
-            let hasRole = options.taskSockets()?.actsAsUser(service) == true
+            let hasRole = role == true
             if hasRole {
                 try host.files.makeDirectory(roleMark, mode: 0o700)
                 try options.taskSockets()?.openSocket(at: rolePath, for: task, of: service)
@@ -107,6 +118,7 @@ final class GatewayKeeper {
     }
 
     func removeKeeper() {
+        timer.take()?.cancel()
         process.take()?.killWithGroup()
         options.taskSockets()?.closeSocket(of: task)
         try? host.files.removeTree(folder)

@@ -78,7 +78,9 @@ final class ManagerSearch {
         if let found = fallback.take() { return finish(.success(found)) }
         let why = (failures + attempts.keys.map { "\($0): no answer" }).sorted().joined(separator: "; ")
         let advice =
-            "check the way to that port; if the managers have other addresses: conclave context update --address HOST"
+            failures.contains { $0.hasSuffix(UserConnection.turnedAway.message) }
+            ? "ask an administrator whether the managers are locked (conclave status), and whether you are still a user (conclave user ls)"
+            : "check the way to that port; if the managers have other addresses: conclave context update --address HOST"
         finish(.failure(Failure(.unavailable, "no manager of the cluster can be reached", why: why, try: advice)))
     }
 

@@ -26,6 +26,9 @@ final class UserConnection {
     private var early: [Bytes] = []
     private var end: CloseReason?
 
+    static let turnedAway = Failure(
+        .unavailable, "it closed the connection: it is locked, is no manager of this cluster, or has no users")
+
     /// - Parameter opened: called once, never inside this call.
     init(
         over wire: any Connection, _ context: UserContext, key: AgreementKey, _ time: any Time,
@@ -76,8 +79,7 @@ extension UserConnection: ConnectionEvents {
     func writesDrained() { events?.writesDrained() }
 
     func connectionClosed(_ reason: CloseReason) {
-        let why = "it closed the connection: it is locked, is no manager of this cluster, or has no users"
-        opened.take()?(.failure(Failure(.unavailable, why)))
+        opened.take()?(.failure(Self.turnedAway))
         end = reason
         events?.connectionClosed(reason)
     }

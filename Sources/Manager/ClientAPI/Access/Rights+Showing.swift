@@ -180,6 +180,7 @@ extension Rights {
         )
         guard !permits.isEmpty else { return cut }
         (cut.nodes, cut.nodesReady, cut.meta) = (status.nodes, status.nodesReady, status.meta)
+        cut.authority = status.authority.map { shown in ShownAuthority { $0.bundle = shown.bundle } }
         cut.settings = ClusterSpec { $0.name = status.settings?.name ?? "" }
         cut.members = status.members.map { member in
             MemberStatus {

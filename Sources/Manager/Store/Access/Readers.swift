@@ -11,6 +11,8 @@ package struct Readers {
     private struct Way {
         /// Follows the words for the permit.
         var words: String
+        /// The stack whose deployers have this way.
+        var stack = ""
         var since = Timestamp.zero
         /// Zero: it is open.
         var until = Timestamp.zero
@@ -23,6 +25,10 @@ package struct Readers {
         var services: [String: String] = [:]
     }
 
+    /// Whether a stack is confined, for those that were looked at.
+    private final class Confinement { var byStack: [String: Bool] = [:] }
+
+    private let confinement = Confinement()
     private let store: ReplicatedStore
     private let time: Timestamp
     /// Permits and allowances from this time don't count.
@@ -143,19 +149,34 @@ package struct Readers {
                 let ends = [permit.expires, way.until].filter { $0.hasPassed(at: time) }
                 let until = ends.min() ?? .zero
                 guard until == .zero || until > max(permit.since, way.since, best?.until ?? .zero) else { continue }
-                best = Way(words: way.words, until: until)
+                best = Way(words: way.words, stack: way.stack, until: until)
             }
         }
         guard let best else { return nil }
         var row = ValueReader { ($0.kind, $0.name, $0.secret, $0.path) = ("user", user.name, secret.name, best.words) }
-        guard best.until != .zero else { return row }
-        // Whoever deploys can pin any version that is kept.
-        let known = secret.versions.filter { $0.created <= best.until }.map(\.number)
-        guard let first = known.first, let last = known.last else { return nil }
+        guard best.until != .zero else {
+            row.path += user.isSuspended ? ValueReader.onceResumed : isConfined(best.stack) ? "" : ValueReader.onceConfined
+            return row
+        }
         if user.removed != .zero { row.path = "removed; had " + row.path }
+        return past(row, of: secret, until: best.until)
+    }
+
+    /// Whoever deploys can pin any version that is kept, and a manager can open it.
+    private func past(_ reader: ValueReader, of secret: Secret, until: Timestamp) -> ValueReader? {
+        let known = secret.versions.filter { $0.created <= until }.map(\.number)
+        guard let first = known.first, let last = known.last else { return nil }
+        var row = reader
         (row.isPast, row.versions) = (true, Self.text(first, last))
         row.isInUse = isInUse(secret) { $0 <= last }
         return row
+    }
+
+    private func isConfined(_ stack: String) -> Bool {
+        if let known = confinement.byStack[stack] { return known }
+        let found = stack.isEmpty || StackBounds(of: stack, in: store).trespass == nil
+        confinement.byStack[stack] = found
+        return found
     }
 
     private func ways(of permit: Permit, _ ways: Ways) -> [Way] {
@@ -167,7 +188,7 @@ package struct Readers {
                 return ways.services[stack].map { [Way(words: "logs of \($0)")] } ?? []
             }
             return (ways.byStack[stack] ?? []).map {
-                Way(words: "deploy on \(stack)\($0.words)", since: $0.since, until: $0.until)
+                Way(words: "deploy on \(stack)\($0.words)", stack: stack, since: $0.since, until: $0.until)
             }
         }
     }
@@ -190,7 +211,8 @@ package struct Readers {
         let managers = store.memberRows.filter { $0.role == .manager }
         let present = Set(store.placements(using: secret.source).map(\.node))
         var rows = managers.map { row(store.shownName($0), "root there; a manager can open every value") }
-        for exposure in store.exposures(of: secret.id) where !managers.contains(where: { $0.id == exposure.nodeID }) {
+        let isManager = { (exposure: Exposure) in managers.contains { $0.id == exposure.nodeID } }
+        for exposure in store.exposures(of: secret.id) where !isManager(exposure) {
             var held = row(exposure.nodeName, "root there")
             held.isPast = !present.contains(exposure.nodeID)
             held.versions = exposure.versions.map { Self.text($0.first, $0.last) }.joined(separator: ", ")
@@ -199,11 +221,12 @@ package struct Readers {
             }
             rows.append(held)
         }
-        return rows
-            + store.exposures(of: .none).map { exposure in
-                var former = row(exposure.nodeName, "root there; was a manager")
-                former.isPast = true
-                return former
+        for exposure in store.exposures(of: .none) where !isManager(exposure) {
+            let until = exposure.managerUntil == .zero ? time : exposure.managerUntil
+            if let former = past(row(exposure.nodeName, "root there; was a manager"), of: secret, until: until) {
+                rows.append(former)
             }
+        }
+        return rows
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import DriverContract
 import Model
 import Text
 import Wire
@@ -16,7 +17,14 @@ extension ReplicatedStore {
             }
         }
         for given in change.added + (change.addsCurrent ? currentNeeds(of: change.stack) : []) {
-            var allowance = try resolved(given)
+            var allowance: Allowance
+            do throws(Failure) { allowance = try resolved(given) } catch {
+                var failure = error
+                if failure.code == .notFound {
+                    failure.advice = "create it first: conclave \(given.kind.word) create \(given.value.shellWord)"
+                }
+                throw failure
+            }
             guard !row.allowances.contains(where: { $0.isSame(as: allowance) && $0.id == allowance.id }) else {
                 continue
             }
@@ -59,6 +67,7 @@ extension ReplicatedStore {
         switch given.kind {
         case .secret:
             let secret = try findSecret(given.value)
+            try CertificateRules.checkUse(of: secret)
             (allowance.value, allowance.id) = (secret.name, secret.id.bytes)
         case .config:
             let config = try findConfig(given.value)
@@ -80,11 +89,19 @@ extension ReplicatedStore {
             allowance.value = path?.text ?? ""
         case .port:
             try require(StackBounds.ports(given.value) != nil, "a port such as 443, or a range such as 8000-8099")
-        case .driver: try require(Names.isHost(given.value), "the name of a driver or a hook, such as postgres")
+        case .driver:
+            try require(Names.isHost(given.value), "the name of a driver or a hook, such as postgres")
+            try require(!CertificateContract.holdsKey(given.value), "--certificates")
+            try require(
+                given.value != CertificateContract.acme,
+                "create the secret as an administrator, and allow that to the stack")
+        case .certificateName:
+            allowance.value = given.value.lowercased()
+            try CertificateRules.checkName(allowance.value)
         case .subnet:
             try require(Subnet(given.value) != nil, "a range such as 10.20.0.0/16")
             allowance.value = Subnet(given.value)?.description ?? ""
-        case .hostPrograms, .discover, .root: allowance.value = ""
+        case .hostPrograms, .discover, .root, .certificates: allowance.value = ""
         default: throw Failure(.invalid, "unknown kind of allowance")
         }
         return allowance

@@ -10,7 +10,7 @@ extension ReplicatedStore {
         do throws(Failure) { confined = try checkRights(for: command, at) } catch {
             throw dropPieces(of: command, at, after: error)
         }
-        if command.changesOnlyValue {
+        if command.keepsConfinement {
             if let confined, !confined.isEmpty { confinedStacks.formUnion(confined) }
         } else if !confinedStacks.isEmpty {
             confinedStacks = []
@@ -19,7 +19,8 @@ extension ReplicatedStore {
         var trial = self
         do throws(Failure) {
             let outcome = try trial.executeCommand(command, at)
-            try Rights.of(at.actor, in: self, at: at.time)?.checkResult(trial)
+            let rights = try Rights.of(at.actor, in: self, at: at.time)
+            trial.confinedStacks = try rights?.checkResult(trial, knowing: confined ?? []) ?? []
             self = trial
             return outcome
         } catch {
@@ -62,10 +63,16 @@ extension ReplicatedStore {
 extension Rights {
     /// Checks the store that a command would leave. That covers what no request names: a network that turns out local, an
     /// earlier spec that comes back, or a neighbour whose volume is now shared.
-    fileprivate func checkResult(_ after: ReplicatedStore) throws(Failure) {
-        var stacks: Set<String> = []
+    ///
+    /// - Parameter confined: stacks that were confined before the command.
+    /// - Returns: stacks that are confined after it.
+    fileprivate func checkResult(_ after: ReplicatedStore, knowing confined: [String]) throws(Failure) -> Set<String> {
+        var services: [String: [Service]] = [:]
+        let hasNetworks = after.changes.contains { $0.object.kind == .network }
         for change in after.changes where change.action != .removed {
-            if case .service = change.object { stacks.insert(change.stack) }
+            if case .service(let id) = change.object, let service = after.services[id] {
+                services[change.stack, default: []].append(service)
+            }
             guard case .network(let id) = change.object, change.name != Network.ingressName else { continue }
             // A network that is allowed by its name may be made when a service first names it.
             if after.networks[id]?.isImplicit == true, isAllowed({ $0.allows(network: change.name) }) { continue }
@@ -76,10 +83,14 @@ extension Rights {
                 bounds.trespass("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
         }
         // An operator's change of a stack that is not confined passes.
-        for stack in stacks.sorted() where trespass(of: stack) == nil {
-            let bounds = StackBounds(of: stack, in: after)
-            try refuse(bounds.trespass, in: stack)
-            for other in bounds.neighbours where trespass(of: other) == nil {
+        let stacks = services.keys.sorted().filter { confined.contains($0) || trespass(of: $0) == nil }
+        for stack in stacks {
+            // Only a network changes what the stack's other services need.
+            let (bounds, changed) = (
+                StackBounds(of: stack, in: after), hasNetworks ? after.services(in: stack) : services[stack] ?? []
+            )
+            try refuse(bounds.trespass(among: changed), in: stack)
+            for other in bounds.neighbours(through: changed) where trespass(of: other) == nil {
                 guard let ended = StackBounds(of: other, in: after).trespass else { continue }
                 throw refusal(
                     "make this change",
@@ -87,14 +98,16 @@ extension Rights {
                     try: ended.advice(for: other))
             }
         }
+        return Set(stacks)
     }
 }
 
 extension Command {
-    fileprivate var changesOnlyValue: Bool {
+    /// Whether every stack that is confined stays so.
+    fileprivate var keepsConfinement: Bool {
         switch self {
         case .updateSecret(let update): if case .none = update.spec { true } else { false }
-        case .updateConfig: true
+        case .updateConfig, .recordAccess, .recordExec: true
         default: false
         }
     }

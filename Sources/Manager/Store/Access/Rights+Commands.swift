@@ -68,11 +68,12 @@ extension Rights {
             if let fitting = stacks(fitting: name, with: .view).first {
                 try require(.deploy, on: fitting, to: "create \(kind) \(name)")
             }
-            let example = permits.first { $0.role == .deploy && !$0.stack.isEmpty }?.stack ?? "STACK"
+            let example = permits.first { $0.role == .deploy && !$0.stack.isEmpty }?.stack
             throw Failure(
                 .denied, "user \(self.name) may not create \(kind) \(name)",
                 why: "it would be in no stack, and only an administrator has objects outside stacks",
-                try: "a name such as \(example)_\(name), or the label \(StackLabel.namespace)=\(example)")
+                try: example.map { "a name such as \($0)_\(name)" }
+                    ?? "a name such as STACK_\(name), with the label \(StackLabel.namespace)=STACK")
         }
         try require(.deploy, on: stack, to: "create \(kind) \(name)")
         try checkName(name, of: kind, in: stack)
@@ -84,7 +85,9 @@ extension Rights {
         throw Failure(
             .denied, "user \(self.name) may not create \(kind) \(name)",
             why: "the name of a new object of stack \(stack) must begin with \(stack)_",
-            try: "another name; or let an administrator create it, and allow it to the stack")
+            try:
+                "another name; or let an administrator create it and allow it to the stack, and call it external in the file"
+        )
     }
 
     /// The stacks in which the user has a role, and whose prefix the name has.

@@ -41,8 +41,7 @@ extension Rights {
             }
             if held.head != spec.name { try checkContentChange(of: held) }
         }
-        let bounds = StackBounds(of: stack, in: store)
-        return bounds.trespass("secret \(spec.name)", bounds.missing(for: spec))
+        return StackBounds(of: stack, in: store).trespass(of: spec)
     }
 
     func checkContentChange(of source: Source) throws(Failure) {
@@ -118,8 +117,7 @@ extension ReplicatedStore {
     /// What a secret's settings have beyond what its stack is allowed; `nil`: nothing.
     package func guardReason(of head: Secret) -> Trespass? {
         guard let spec = head.spec, head.hasPrograms else { return nil }
-        let bounds = StackBounds(of: head.stack, in: self)
-        return bounds.trespass("secret \(head.name)", bounds.missing(for: spec))
+        return StackBounds(of: head.stack, in: self).trespass(of: spec)
     }
 
     /// The stacks that use a secret or config, also as a seed, sorted; the empty name for grants and all else outside stacks.

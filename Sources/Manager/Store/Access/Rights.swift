@@ -42,9 +42,8 @@ package final class Rights {
     }
 
     func trespass(of stack: String) -> Trespass? {
-        if store.confinedStacks.contains(stack) { return nil }
         if let known = trespasses[stack] { return known }
-        let found = StackBounds(of: stack, in: store).trespass
+        let found = store.confinedStacks.contains(stack) ? nil : StackBounds(of: stack, in: store).trespass
         trespasses[stack] = .some(found)
         return found
     }

@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Text
 import Wire
@@ -7,11 +8,15 @@ package struct Trespass {
     /// The cause in words, such as `service shop_web needs --port 443`.
     package var text: String
     package var missing: [Allowance] = []
+    /// No allowance short of `--root` would admit it.
+    var isForAdministrators = false
 
     /// What an administrator would do.
     package func advice(for stack: String) -> String {
-        missing.isEmpty
-            ? "give one of the two stacks another name" : "conclave stack allow \(stack.shellWord) \(missing.flags)"
+        isForAdministrators
+            ? "let an administrator make this change"
+            : missing.isEmpty
+                ? "give one of the two stacks another name" : "conclave stack allow \(stack.shellWord) \(missing.flags)"
     }
 
     /// Joins those of several objects; `nil`: there are none.
@@ -20,18 +25,22 @@ package struct Trespass {
         let texts = all.map(\.text).filter { seen.insert($0).inserted }
         guard !texts.isEmpty else { return nil }
         let more = texts.count > 3 ? ["and \(texts.count - 3) more"] : []
-        return Trespass(text: (texts.prefix(3) + more).joined(separator: "; "), missing: all.flatMap(\.missing))
+        return Trespass(
+            text: (texts.prefix(3) + more).joined(separator: "; "), missing: all.flatMap(\.missing),
+            isForAdministrators: all.contains(where: \.isForAdministrators))
     }
 }
 
 extension StackBounds {
     /// Why the stack is not confined; `nil`: it is. Whoever deploys a stack can enter all its tasks, so that role counts
     /// only while none of them has more than the stack is allowed.
-    package var trespass: Trespass? {
+    package var trespass: Trespass? { trespass(among: store.services(in: stack)) }
+
+    func trespass(among services: [Service]) -> Trespass? {
         let overlap = store.stacks(overlapping: stack).first.map {
             Trespass(text: "its name overlaps that of stack \($0)")
         }
-        return Trespass.joined((overlap.map { [$0] } ?? []) + store.services(in: stack).flatMap(trespasses))
+        return Trespass.joined((overlap.map { [$0] } ?? []) + services.flatMap(trespasses))
     }
 
     private func trespasses(of service: Service) -> [Trespass] {
@@ -51,9 +60,20 @@ extension StackBounds {
     }
 
     func trespass(of spec: ServiceSpec, declaring declared: Set<String> = []) -> Trespass? {
-        trespass(
-            "service \(spec.name)", missing(for: spec, declaring: declared),
+        let hasNoNetwork = spec.task?.container != nil && spec.task?.networks.isEmpty == true && !missingBridge.isEmpty
+        return trespass(
+            "service \(spec.name)" + (hasNoNetwork ? ", unless it joins a network of the stack," : ""),
+            missing(for: spec, declaring: declared),
             root: rootReason(of: spec.task ?? TaskSpec()) ?? "a dependency in another stack")
+    }
+
+    func trespass(of spec: SecretSpec) -> Trespass? {
+        guard !has(.root), [CertificateContract.acme, CertificateContract.authority].contains(spec.driver?.name) else {
+            return trespass("secret \(spec.name)", missing(for: spec))
+        }
+        let text =
+            "secret \(spec.name) has the driver \(spec.driver?.name ?? ""), whose settings only an administrator chooses"
+        return Trespass(text: text, missing: [.root], isForAdministrators: true)
     }
 
     func trespass(_ object: String, _ missing: [Allowance], root reason: @autoclosure () -> String? = nil) -> Trespass?
@@ -63,9 +83,9 @@ extension StackBounds {
         return Trespass(text: "\(object) needs \(missing.flags.prefix(bytes: 300).printable)\(cause)", missing: missing)
     }
 
-    /// The other stacks whose confinement depends on this one's name and volumes.
-    var neighbours: [String] {
-        let sharing = store.services(in: stack).flatMap(\.volumePatterns).flatMap(store.stacks(using:))
+    /// The other stacks whose confinement depends on this one's name, and on the volumes of these services.
+    func neighbours(through services: [Service]) -> [String] {
+        let sharing = services.flatMap(\.volumePatterns).flatMap(store.stacks(using:))
         return Set(store.stacks(overlapping: stack) + sharing).subtracting([stack, ""]).sorted()
     }
 }
@@ -119,6 +139,10 @@ extension Caveats {
     package func text(after change: ChangeUser) -> String {
         let deploying = change.permitsAdded.filter { $0.role == .deploy }
         var lines = deploying.map(\.stack).filter { !$0.isEmpty }.compactMap(confinementCaveat)
+        let unknown = Set(change.permitsAdded.map(\.stack)).filter {
+            !$0.isEmpty && store.allowances[$0] == nil && store.services(in: $0).isEmpty
+        }
+        lines += unknown.sorted().map { "there is no stack \($0) yet" }
         let old = deploying.isEmpty ? [] : store.allNodes.filter { $0.hasRegistered && !$0.knowsPaths }
         if !old.isEmpty {
             lines.append(

@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Text
 import Wire
@@ -55,11 +56,25 @@ package struct StackBounds {
     /// The same for a secret. Whoever sets a driver's address gets its seeds.
     func missing(for spec: SecretSpec) -> [Allowance] {
         guard spec.driver != nil || !spec.hook.isEmpty || spec.rotation != nil, !has(.root) else { return [] }
+        if let driver = spec.driver, driver.name == CertificateContract.certificate {
+            return missing(toCertify: driver.options)
+        }
         let programs = [spec.driver?.name ?? "", spec.hook].filter { name in
             !name.isEmpty && !has(.driver) { $0.value == name }
         }
         return programs.map { Allowance(.driver, $0) }
             + (spec.rotation?.seedNames ?? []).compactMap { missing(.secret, store.secret(named: $0), named: $0) }
+    }
+
+    /// A stack gets the full names of its own services, and no others by itself.
+    private func missing(toCertify options: StringMap) -> [Allowance] {
+        let service = options["service"] ?? ""
+        let isOwn = store.service(named: service).map { $0.stack == stack } ?? owns(name: service)
+        let names = ((isOwn ? [] : [service.lowercased()]) + CertificateContract.names(in: options["names"] ?? ""))
+            .filter { name in
+                !has(.certificateName) { $0.value == name }
+            }
+        return (has(.certificates) ? [] : [Allowance(.certificates)]) + names.map { Allowance(.certificateName, $0) }
     }
 
     /// The same for a network. A subnet captures the nodes' traffic to its addresses.

@@ -99,6 +99,7 @@ extension ReplicatedStore {
             node.memberState = .unspecified
             node.keyringCommitment = Bytes()
             node.roleSince = at.index
+            if at.level >= FeatureLevel.users { recordFormerManager(node, until: at.time) }
             noteManagersChanged(hasOneLeft: true, at)
         default:
             break
@@ -140,7 +141,7 @@ extension ReplicatedStore {
         }
         if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
         removeObject(node, at)
-        recordRemoval(of: node)
+        recordRemoval(of: node, at)
         return Self.successOutcome(node.id, at)
     }
 

@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Wire
 
@@ -7,7 +8,9 @@ extension ProblemFinder {
     var valueProblems: [Problem] {
         let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
         let parts = [
-            store.expiringSources(at: time).compactMap(store.versioned).map { expiry(of: $0) }, rollouts.map(pause),
+            store.expiringSources(at: time).compactMap(store.versioned).filter {
+                $0.name != CertificateContract.imported
+            }.map { expiry(of: $0) }, rollouts.map(pause),
             failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], credentialProblems,
         ]
         return Array(parts.joined())
@@ -20,7 +23,15 @@ extension ProblemFinder {
             hasExpired ? .valueExpired : .valueExpiring, ProblemObject(object),
             since: max(version.created, hasExpired ? version.expires : version.warnsFrom ?? .zero),
             "\(kind) \(object.name) expire\(hasExpired ? "d" : "s") on \(version.expires.wholeSecondsText)",
-            try: "conclave \(kind) update \(object.name) FILE")
+            try: (object as? Secret).flatMap(renewalCommand) ?? "conclave \(kind) update \(object.name) FILE")
+    }
+
+    /// `nil`: the secret's values come from a person.
+    private func renewalCommand(for secret: Secret) -> String? {
+        let head = store.head(of: secret)
+        guard secret.authority == nil else { return "conclave authority rotate" }
+        return head.isCertificate || head.driverName == CertificateContract.acme
+            ? "conclave secret rotate \(head.name)" : nil
     }
 
     // MARK: Rollouts
@@ -110,7 +121,7 @@ extension ProblemFinder {
     }
 
     private func rotationProblem(of secret: Secret) -> Problem? {
-        guard let status = secret.rotation else { return nil }
+        guard let status = secret.rotation, secret.authority == nil else { return nil }
         let (object, subject) = (ProblemObject(secret), "the rotation of \(secret.name)")
         let advice = "conclave secret inspect --pretty \(secret.name)"
         if var fault = status.fault {

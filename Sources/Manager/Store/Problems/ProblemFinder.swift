@@ -36,7 +36,7 @@ package struct ProblemFinder {
     package var problems: [Problem] {
         let parts = [
             observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, valueProblems,
-            rotationProblems, loginProblems, accessProblems, clusterProblems,
+            rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, clusterProblems,
         ]
         return Array(parts.joined())
     }

@@ -47,6 +47,7 @@ extension RotationRules {
     func completingSets(_ asked: [SourceVersion], _ at: ApplyContext) throws(Failure) -> [SourceVersion] {
         var targets = asked
         for target in asked {
+            if let secret = store.secrets[target.secretID] { try CertificateRules.checkUse(of: secret) }
             guard let secret = store.secrets[target.secretID], secret.isObtained else { continue }
             try checkNotEnded(target, at)
             let (head, isObtained) = (store.head(of: secret), secret[version: target.version]?.obtained != nil)

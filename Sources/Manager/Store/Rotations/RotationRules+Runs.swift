@@ -13,6 +13,7 @@ import Wire
 
 extension RotationRules {
     private static let longestRenewalPauseMilliseconds: UInt64 = 3_600_000
+    private static let longestRestSeconds: UInt64 = 7 * 86_400
 
     /// The runs that are due, the most urgent first. The cost does not grow with the secrets that are not due.
     package func dueRotations(at time: Timestamp) -> [HookCall] {
@@ -48,6 +49,10 @@ extension RotationRules {
         status.turn = at.index
         status.owed = min(secret.nextRotation ?? at.time, at.time)
         if status.asked == result.asked { status.asked = .zero }
+        if at.level >= FeatureLevel.certificates {
+            let seconds = min(result.restSeconds, Self.longestRestSeconds)
+            status.restsUntil = seconds == 0 ? .zero : at.time.adding(milliseconds: seconds * 1000)
+        }
         secret.rotation = status
         let made: [StoredVersion]
         do throws(Failure) { made = try makeVersions(result, of: secret, at) } catch {

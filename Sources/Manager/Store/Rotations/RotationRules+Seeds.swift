@@ -42,6 +42,7 @@ extension RotationRules {
                     .notFound, "the secret for seed \(key) was not found",
                     why: "a seed is given by the name of a secret, never by its value", try: "conclave secret ls")
             }
+            if user.authority == nil { try CertificateRules.checkUse(of: seed) }
             guard seed.spec?.templating == nil else {
                 throw Failure(.invalid, "secret \(name) can't be a seed", why: "only a task's node renders a template")
             }
@@ -108,8 +109,11 @@ extension RotationRules {
         }
     }
 
-    /// Whether the lease in use was taken with a seed that has been replaced since.
+    /// Whether the lease in use was taken with a seed that has been replaced since, or in an earlier stage of the authority.
     func hasOutdatedLease(_ user: Secret) -> Bool {
+        if user.isCertificate, let issued = user[version: user.completed], !issued.isGivenUp {
+            return issued.obtained?.generation != store.authority?.authority?.generation
+        }
         guard user.rotationSpec.schedule != RotationSpec.never, let version = user[version: user.completed],
             !version.isGivenUp
         else { return false }

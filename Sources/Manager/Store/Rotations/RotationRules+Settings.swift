@@ -19,6 +19,13 @@ extension RotationRules {
 
         var status = secret.rotation ?? RotationStatus()
         let hasOtherInputs = secret.hasOtherInputs(than: old)
+        if hasOtherInputs { status.restsUntil = .zero }
+        guard !isAsked || change?.force == true || status.restsUntil <= at.time else {
+            throw Failure(
+                .conflict, "secret \(secret.name) is not rotated again before \(status.restsUntil.wholeSecondsText)",
+                why: "its source has limits, which repeated requests would use up",
+                try: "to ask it all the same: conclave secret rotate --force \(secret.name)")
+        }
         let hasOtherSchedule = spec.schedule != old?.rotationSpec.schedule
         if secret.spec?.driver == nil {
             status.recipe = secret.versions.last { !$0.recipe.isEmpty }?.recipe ?? status.recipe

@@ -109,7 +109,7 @@ extension RotationRules {
 extension StoredVersion {
     fileprivate mutating func record(_ given: Obtained, isHead: Bool) {
         var given = given
-        if !isHead { (given.driver, given.seeds, given.seedNames) = (nil, [], [:]) }
+        if !isHead { (given.driver, given.seeds, given.seedNames, given.roots) = (nil, [], [:], "") }
         overrideEnd(given.expires.unlessZero ?? expires)
         if given.isLease { hook = HookStatus { $0.state = .prepared } }
         obtained = given

@@ -88,14 +88,28 @@ extension ReplicatedStore {
         }
     }
 
-    /// Remembers a manager that is removed, as exposed to no secret in particular. Nodes come and go for years, so a
-    /// worker is forgotten if the record is large.
-    mutating func recordRemoval(of node: Node) {
-        if node.wasManager {
-            exposures[CompositeKey(.none, node.id)] = Exposure {
-                $0.nodeID = node.id
-                $0.nodeName = node.name
-            }
+    /// Remembers a former manager, as exposed to no secret in particular.
+    mutating func recordFormerManager(_ node: Node, until: Timestamp) {
+        exposures[CompositeKey(.none, node.id)] = Exposure {
+            ($0.nodeID, $0.nodeName, $0.managerUntil) = (node.id, node.name, until)
+        }
+    }
+
+    /// Earlier levels did not record when a manager stopped being one; it was before this entry.
+    mutating func dateFormerManagers(_ at: ApplyContext) {
+        for var exposure in exposures(of: .none) {
+            exposure.managerUntil = at.time
+            exposures[CompositeKey(.none, exposure.nodeID)] = exposure
+        }
+        for node in nodes.values where node.wasManager && node.role != .manager {
+            recordFormerManager(node, until: at.time)
+        }
+    }
+
+    /// Nodes come and go for years, so a worker is forgotten if the record is large.
+    mutating func recordRemoval(of node: Node, _ at: ApplyContext) {
+        if node.role == .manager || node.wasManager && exposures[CompositeKey(.none, node.id)] == nil {
+            recordFormerManager(node, until: at.level >= FeatureLevel.users ? at.time : .zero)
         }
         guard exposures.count > StoreLimits.exposures else { return }
         for (id, _) in secrets { exposures[CompositeKey(id, node.id)] = nil }

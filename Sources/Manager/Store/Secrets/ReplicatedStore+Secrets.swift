@@ -19,6 +19,7 @@ extension ReplicatedStore {
         var secret = Secret()
         secret.id = command.id
         secret.spec = spec
+        try CertificateRules.admit(&secret, isNew: true, command.change, self, at)
         if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
         let mayRotate = secret.mayRotate || command.change?.rotate == true
         if mayRotate { try rotationRules.settleRotation(of: &secret, after: nil, command.change, at) }
@@ -64,6 +65,9 @@ extension ReplicatedStore {
             try Self.checkSecretSpec(spec, at)
             try checkFootprint(of: spec, replacing: secret.spec, at)
             secret.replaceSpec(by: spec)
+        }
+        if secret.mayRotate || secret.authority?.issuer != nil {
+            try CertificateRules.admit(&secret, isNew: false, command.change, self, at)
         }
         if !at.sealed.isEmpty {
             try Self.checkEnvelope(envelope: at.sealed)
@@ -111,6 +115,7 @@ extension ReplicatedStore {
 
     mutating func remove(_ command: RemoveSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
+        try CertificateRules.checkRemoval(of: secret, self)
         for each in try unusedSet(of: secret, at) { removeSecret(each, at) }
         forgetDeployedChange(of: secret.source.idText, in: secret.meta)
         leaveSet(secret, at)

@@ -4,7 +4,7 @@ import Text
 /// What the leader gives to one run, and the files in which it takes the results. All of its folders are in memory.
 struct DriverRun {
     /// The files of `$CONCLAVE_OUTPUT`.
-    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew }
+    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew, rest, roots }
 
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
@@ -13,14 +13,24 @@ struct DriverRun {
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     private var values: [String: String] = [:]
     private var seeded: Set<String> = []
+    /// For a client, as `NAME=value`; see `Driver.takesVariables`.
+    private(set) var variables: [String] = []
 
-    init(driver: String, settings: [Setting]) throws(Failure) {
+    init(driver: String, _ kind: any Driver.Type) throws(Failure) {
         self.driver = driver
+        let settings = kind.settings
+        func isVariable(_ name: some StringProtocol) -> Bool {
+            kind.takesVariables && name == name.uppercased() && !name.contains("-") && !name.contains(".")
+        }
         let seeds = Self.variable("CONCLAVE_SECRETS")
         guard !seeds.isEmpty, !Self.variable("TMPDIR").isEmpty else {
             throw Failure("only the leader runs a driver", try: "conclave secret create --driver \(driver) … NAME")
         }
         for key in Self.variable("CONCLAVE_OPTIONS").split(separator: " ") {
+            guard !isVariable(key) else {
+                variables.append("\(key)=\(Self.variable("CONCLAVE_OPT_\(key)"))")
+                continue
+            }
             let setting = try find(String(key), in: settings)
             guard !setting.needsSeed else {
                 throw Failure(
@@ -30,8 +40,12 @@ struct DriverRun {
             try take(Self.variable("CONCLAVE_OPT_" + key.uppercased().replacing("-", with: "_")), for: setting)
         }
         for name in try Files.names(in: seeds) {
-            let setting = try find(name, in: settings)
             let path = "\(seeds)/\(name)"
+            guard !isVariable(name) else {
+                variables.append("\(name)=\(name.hasSuffix("_FILE") ? path : try Self.readSeed(name, at: path))")
+                continue
+            }
+            let setting = try find(name, in: settings)
             let value = if case .file = setting.form { path } else { try Self.readSeed(name, at: path) }
             try take(value, for: setting)
             seeded.insert(setting.name)

@@ -45,6 +45,10 @@ enum Files {
         guard writeBytes(bytes, to: descriptor) else { throw failure("\(path) can't be written") }
     }
 
+    static func makeFolder(_ path: String) throws(Failure) {
+        guard unsafe mkdir(path, 0o700) == 0 else { throw failure("\(path) can't be made") }
+    }
+
     /// The names in a folder that do not begin with a dot, sorted.
     static func names(in folder: String) throws(Failure) -> [String] {
         guard let stream = unsafe opendir(folder) else { throw failure("\(folder) can't be read") }

@@ -16,7 +16,7 @@ enum ClusterCommands {
             is missing.
 
             The file has the keys package (the path of conclave_VERSION_ARCHITECTURE.deb, or a list), managers and \
-            workers (each maps names to addresses), and optionally ssh-config. A host may be a mapping with address and \
+            workers (each maps names to addresses), and optionally ssh-config and unlock-key. With that, the managers are locked, and their key is saved in the file that it names. A host may be a mapping with address and \
             ssh, its destination for ssh. ssh must log in without asking, as root or as a user with sudo.
 
             --upgrade installs the file's package on one host after the other, the leader last, and stops at the first \

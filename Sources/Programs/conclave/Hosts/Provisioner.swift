@@ -1,3 +1,4 @@
+import Bytes
 import CommandLine
 import Compose
 import Glibc
@@ -113,7 +114,7 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try observeHosts(file.hosts.filter(goal.needsState))
-                let plan = Plan(file, states, hasUnlockKey: session.parsed.isGiven("unlock-file"))
+                let plan = Plan(file, states, hasUnlockKey: unlockKeyPath != nil)
                 let step = plan.nextStep(to: goal)
                 (last, repeats) = (step, step == last ? repeats + 1 : 0)
                 switch step {
@@ -167,8 +168,9 @@ final class Provisioner {
             try work("unlocking the manager", on: [host]) { host throws(Failure) in
                 // The other managers may be quicker.
                 try shell.startScript(
-                    "conclave swarm unlock || [ $? = 5 ]", on: host, reading: session.parsed.text("unlock-file") ?? "")
+                    "conclave swarm unlock || [ $? = 5 ]", on: host, reading: unlockKeyPath ?? "")
             }
+        case .lock(let host): try lockManagers(through: host)
         case .found(let host):
             try runScript(
                 "conclave swarm init \(Self.nodeFlags(host)) >/dev/null", on: host, "creating the cluster")
@@ -191,6 +193,39 @@ final class Provisioner {
 
     private func runScript(_ script: String, on host: Host, _ text: String) throws(Failure) {
         try work(text, on: [host]) { host throws(Failure) in try shell.startScript(script, on: host) }
+    }
+
+    /// `nil`: no key is at hand.
+    private var unlockKeyPath: String? {
+        session.parsed.text("unlock-file")
+            ?? file.unlockKey.flatMap { (try? LinuxFiles().status($0))?.size ?? 0 > 0 ? $0 : nil }
+    }
+
+    private func lockManagers(through manager: Host) throws(Failure) {
+        let (path, files) = (file.unlockKey ?? "", LinuxFiles())
+        guard (try? files.status(path))?.size ?? 0 == 0 else {
+            throw Failure(
+                .conflict, "the managers were not locked",
+                why: "\(path) exists, and may be the only copy of another key",
+                try: "move that file away, or remove unlock-key from \(self.path)")
+        }
+        func save(_ key: String) throws(Failure) {
+            do throws(SystemError) { try files.replace(path, with: Bytes(utf8: key), mode: 0o600) } catch {
+                throw Failure(
+                    .unspecified, "the unlock key can't be saved", why: "\(error)",
+                    try: "conclave swarm unlock-key on a manager")
+            }
+        }
+        try save("")
+        var program: ChildProgram?
+        try work("locking the managers", on: [manager]) { host throws(Failure) in
+            let started = try shell.startScript(
+                "conclave swarm update --autolock=true >/dev/null && conclave swarm unlock-key -q", on: host)
+            program = started
+            return started
+        }
+        try save(program?.output ?? "")
+        session.print("The managers are locked. Keep their unlock key, \(path), away from their disks.")
     }
 
     private static func nodeFlags(_ host: Host) -> String { "--name \(host.name) --advertise-addr \(host.address)" }
@@ -324,7 +359,7 @@ final class Provisioner {
 
                 conclave status
                 conclave secret create NAME FILE
-                conclave swarm update --autolock=true    # locks the managers' keys on disk
+                \(file.unlockKey == nil ? "conclave swarm update --autolock=true    # locks the managers' keys on disk" : "conclave swarm unlock-command --help     # for unlocking without a person")
                 conclave backup keygen backup.key        # for backups
             """)
     }

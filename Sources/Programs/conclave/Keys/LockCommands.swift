@@ -26,6 +26,23 @@ enum LockCommands {
         return 0
     }
 
+    static let unlockCommand: Verb = Verb(
+        "unlock-command", "Let this manager's unlock command open it, and prove that",
+        discussion: """
+            Let the daemon's setting unlock-command open this manager, and prove that it does.
+
+            The daemon runs the command three times, as it would after a restart, and opens the keyring on its disk with the \
+            output. The command must print the same 32 or more random bytes each time, as "clevis decrypt" does for a TPM or \
+            a Tang server. The unlock key keeps working.
+            """
+    ) { session throws(Failure) in
+        // Longer than three runs that hang.
+        if !session.parsed.isGiven("timeout") { try session.client().timeout = .seconds(100) }
+        _ = try session.askShowingProgress(.unlockNode(UnlockNode { $0.addsCommand = true }))
+        session.print("The unlock command opens this manager.")
+        return 0
+    }
+
     static let unlockKey: Verb = Verb(
         "unlock-key", "Show or change the unlock key",
         discussion: """

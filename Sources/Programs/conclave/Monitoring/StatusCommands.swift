@@ -157,7 +157,19 @@ enum StatusCommands {
                 member.reachable || member.leader ? "\(status.lag(of: member))" : "", member.version,
             ])
         }
-        return Showing.block(head) + "\n" + table.text
+        return Showing.block(head) + "\n" + lockTable(status) + table.text
+    }
+
+    /// A manager of an earlier release does not say what opens it.
+    private static func lockTable(_ status: ClusterStatus) -> String {
+        var table = Table(["MANAGER", "OPENED BY", "ITS STOLEN DISK REVEALS"])
+        for member in status.members {
+            table.append([
+                member.name, member.lock?.openers.joined(separator: ", ") ?? "unknown",
+                member.lock?.exposure ?? "unknown",
+            ])
+        }
+        return table.text + "\n"
     }
 
     /// What a user who is no administrator is told of the cluster.

@@ -11,7 +11,7 @@ enum SwarmCommands {
         "swarm", "Create, join, change or leave a cluster",
         commands: [
             KeyCommands.root, initialise, join, token, leave, KeyCommands.rotate, LockCommands.unlock,
-            LockCommands.unlockKey, update,
+            LockCommands.unlockKey, LockCommands.unlockCommand, update,
         ], refusedCommands: DockerHabits.swarm)
 
     private static let advertise = Flag.text(

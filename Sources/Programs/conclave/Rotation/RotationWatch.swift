@@ -1,4 +1,5 @@
 import CommandLine
+import DriverContract
 import Model
 import Wire
 
@@ -13,8 +14,10 @@ struct RotationWatch {
     ///
     /// - Throws: `failed` with the program's message, or `timedOut`.
     func awaitRun(of reference: String, failed: String) throws(Failure) -> Secret {
-        var secret = Secret()
-        let limit = session.parsed.isGiven("timeout") ? nil : Self.patience
+        var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
+        let isSlow = secret.driverName == CertificateContract.acme
+        if isSlow { session.printNote("Ordering the certificate of \(secret.name); DNS may take some minutes") }
+        let limit = session.parsed.isGiven("timeout") ? nil : isSlow ? .seconds(7300) : Self.patience
         let missing = try session.poll(for: limit, firstPause: .milliseconds(5)) { (ask) throws(Failure) in
             guard case .secrets(let list)? = try ask(.listSecrets(session.objectRequest(reference))).result else {
                 throw .unexpected

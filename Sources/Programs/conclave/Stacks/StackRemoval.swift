@@ -64,6 +64,13 @@ struct StackRemoval {
         if objects.isEmpty, ownNetworks.isEmpty, secrets.isEmpty {
             session.printNote("Nothing found in stack: \(stack.printable)")
         }
+        if let permits = try session.leaderStatus().limitingPermits,
+            !permits.contains(where: { $0.role >= .deploy && $0.covers(stack) }),
+            let first = objects.first
+        {
+            // One refusal says it all.
+            _ = try session.askDaemon(first.operation)
+        }
         var limit = try nextLimit()
         var (removed, spared) = ([Removable](), Set<String>())
         let code = session.tryEach(objects) { (object) throws(Failure) in

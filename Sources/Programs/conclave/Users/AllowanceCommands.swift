@@ -18,6 +18,8 @@ enum AllowanceCommands {
         .list("port", nil, "port", "Published port, or a range such as 8000-8099"),
         .list("driver", nil, "name", "Driver or hook, which runs on the leader and reaches any address"),
         .list("subnet", nil, "range", "Range from which the stack's networks may choose their subnets"),
+        .truth("certificates", nil, "Certificates of the cluster's authority, for the full names of its own services"),
+        .list("certificate-name", nil, "name", "Further name in those certificates"),
         .truth("host-programs", nil, "Programs of the host, in a sandbox"),
         .truth("discover", nil, "A Docker socket that shows the names and labels of all stacks"),
         .truth("root", nil, "Everything, so that the stack's deployers are root on every node"),

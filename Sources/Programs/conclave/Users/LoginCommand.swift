@@ -32,7 +32,7 @@ enum LoginCommand {
             ),
             .text("oidc", nil, "user", "Log in as this user with the job's OIDC token"), LoginFlags.address,
         ],
-        refused: DockerHabits.loginFlags, arguments: [Argument("INVITATION", .optional)]
+        refused: DockerHabits.loginFlags, arguments: [Argument("INVITATION", .any)]
     ) { session throws(Failure) in
         var (context, login) = try readProof(session)
         try context.setAddresses(session.parsed.list("address"), session)
@@ -85,7 +85,8 @@ enum LoginCommand {
 
     private static func readInvitation(_ session: Session) throws(Failure) -> UserContext {
         let text: [UInt8]
-        if let given = session.parsed.arguments.first, given != "-" {
+        // A mail program may have broken the line.
+        if case let given = session.parsed.arguments.joined(), !given.isEmpty, given != "-" {
             text = Array(given.utf8)
         } else if Output.isTerminal(STDIN_FILENO) {
             text = try ValueInput.line(asking: "Invitation: ").lend { line in unsafe line.borrow { unsafe Array($0) } }
@@ -94,7 +95,10 @@ enum LoginCommand {
         }
         do throws(Failure) { return try UserContext(parsing: text, as: .invitation) } catch {
             var failure = error
-            failure.advice = "the whole line that conclave user add has printed; for a registry, use docker login"
+            failure.advice =
+                error.why.hasSuffix(UserContext.Form.credential.noun)
+                ? "put it into the variable \(ContextSource.variable); it needs no login"
+                : "the whole line that conclave user add has printed; for a registry, use docker login"
             throw failure
         }
     }

@@ -51,12 +51,13 @@ enum ReaderCommands {
         for reader in list.readers where !reader.isPast || !session.parsed.has("quiet") {
             let past =
                 "\(reader.versions.isEmpty ? "earlier" : reader.versions) only\(reader.isInUse ? ", still in use" : "")"
+            let isDormant = [ValueReader.onceConfined, ValueReader.onceResumed].contains(where: reader.path.hasSuffix)
             listing.append(
                 id: id(reader).printable,
                 [
                     "Name": .string(reader.name.printable), "Kind": .string(reader.kind),
                     "Secret": .string(reader.secret),
-                    "Path": .string(reader.path.printable), "Can": .string(reader.isPast ? past : "now"),
+                    "Path": .string(reader.path.printable), "Can": .string(reader.isPast ? past : isDormant ? "later" : "now"),
                     "Past": .bool(reader.isPast),
                     "Versions": .string(reader.versions), "InUse": .bool(reader.isInUse || !reader.isPast),
                 ])
@@ -83,8 +84,9 @@ enum ReaderCommands {
         for name in byUser.keys.sorted().prefix(20) {
             let rows = byUser[name] ?? []
             let how = rows.allSatisfy { $0.path.hasPrefix("logs") } ? ", if a program logs them" : ""
+            let can = rows.allSatisfy { $0.path.hasSuffix(ValueReader.onceConfined) } ? "will be able to" : "can now"
             session.printNote(
-                "\(name) can now read \(shortList(rows.map(\.secret), more: "conclave user can \(name)"))\(how)")
+                "\(name) \(can) read \(shortList(rows.map(\.secret), more: "conclave user can \(name)"))\(how)")
         }
         if byUser.count > 20 {
             session.printNote("and so can \(byUser.count - 20) more users: conclave secret who-can")
@@ -116,7 +118,7 @@ enum ReaderCommands {
         }
         if !written.isEmpty {
             session.printNote(
-                "\(user) has changed these services, so check their specs before that: \(shortList(written, more: "conclave audit"))"
+                "\(user) has changed these services, so check their specs\(secrets.isEmpty ? "" : " before you rotate"): \(shortList(written, more: "conclave audit"))"
             )
         }
     }

@@ -70,7 +70,7 @@ extension AllowanceKind {
         return name.split(separator: "_").dropFirst(2).joined(separator: "-").lowercased()
     }
 
-    package var hasValue: Bool { ![.hostPrograms, .discover, .root].contains(self) }
+    package var hasValue: Bool { ![.hostPrograms, .discover, .root, .certificates].contains(self) }
 }
 
 extension Allowance {

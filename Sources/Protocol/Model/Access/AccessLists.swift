@@ -144,3 +144,9 @@ public struct ReaderList: Message {
         try coder.unknown(&unknown)
     }
 }
+
+extension ValueReader {
+    /// The endings of a `path` that gives nothing yet, and needs no new permit to do so.
+    package static let onceConfined = ", once the stack is confined"
+    package static let onceResumed = ", once the user is resumed"
+}

@@ -18,6 +18,8 @@ public struct AllowanceKind: WireEnum {
     public static let hostPrograms = AllowanceKind(rawValue: 9)
     public static let discover = AllowanceKind(rawValue: 10)
     public static let root = AllowanceKind(rawValue: 11)
+    public static let certificates = AllowanceKind(rawValue: 12)
+    public static let certificateName = AllowanceKind(rawValue: 13)
     public static let names: [(Int32, String)] = [
         (0, "ALLOWANCE_KIND_UNSPECIFIED"),
         (1, "ALLOWANCE_KIND_SECRET"),
@@ -31,6 +33,8 @@ public struct AllowanceKind: WireEnum {
         (9, "ALLOWANCE_KIND_HOST_PROGRAMS"),
         (10, "ALLOWANCE_KIND_DISCOVER"),
         (11, "ALLOWANCE_KIND_ROOT"),
+        (12, "ALLOWANCE_KIND_CERTIFICATES"),
+        (13, "ALLOWANCE_KIND_CERTIFICATE_NAME"),
     ]
 }
 
@@ -38,7 +42,7 @@ public struct AllowanceKind: WireEnum {
 @frozen
 public struct Allowance: Message {
     public var kind = AllowanceKind.unspecified
-    /// As in the flag of `conclave stack allow`; empty for the last three kinds.
+    /// As in the flag of `conclave stack allow`; empty if that takes none.
     public var value = ""
     /// Of the secret, config or network; set by apply. Empty: a network that has only a name.
     public var id = Bytes()

@@ -22,6 +22,8 @@ public struct RotationResult: Message {
     public var refused = false
     /// `error` in its parts; absent below level 11.
     public var recordedFault: Fault?
+    /// How long the source asks not to be run, whether it has succeeded or not.
+    public var restSeconds: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -39,6 +41,7 @@ public struct RotationResult: Message {
         try coder.string(8, "error", &error)
         try coder.bool(9, "refused", &refused)
         try coder.message(10, "fault", &recordedFault)
+        try coder.uint64(11, "rest_seconds", &restSeconds)
         try coder.unknown(&unknown)
     }
 }

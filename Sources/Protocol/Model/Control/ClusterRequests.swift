@@ -158,6 +158,8 @@ public struct ChangeCluster: Message {
     public var addressPools: [String] = []
     public var subnetPrefix: UInt32 = 0
     public var nodePool = ""
+    /// Steers the replacement of the certificate authority's root; the other fields are then ignored.
+    public var authority: AuthorityStep?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -181,6 +183,7 @@ public struct ChangeCluster: Message {
         try coder.strings(14, "address_pools", &addressPools)
         try coder.uint32(15, "subnet_prefix", &subnetPrefix)
         try coder.string(16, "node_pool", &nodePool)
+        try coder.message(17, "authority", &authority)
         try coder.unknown(&unknown)
     }
 }

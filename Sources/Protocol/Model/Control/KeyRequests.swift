@@ -21,6 +21,8 @@ public struct GetUnlockKey: Message {
 public struct UnlockNode: Message {
     /// The text of the unlock key, the passphrase, or the content of the unlock file.
     public var key: SecretBox?
+    /// In place of unlocking: lets the output of the daemon's unlock command open its keyring, and proves that.
+    public var addsCommand = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -29,6 +31,7 @@ public struct UnlockNode: Message {
     @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "key", &key)
+        try coder.bool(2, "adds_command", &addsCommand)
         try coder.unknown(&unknown)
     }
 }

@@ -196,6 +196,8 @@ public struct MemberStatus: Message {
     public var level: UInt32 = 0
     /// The version that the member's node last reported.
     public var version = ""
+    /// As its node last reported.
+    public var lock: NodeLock?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -218,6 +220,7 @@ public struct MemberStatus: Message {
         try coder.string(13, "need", &need)
         try coder.uint32(14, "level", &level)
         try coder.string(15, "version", &version)
+        try coder.message(16, "lock", &lock)
         try coder.unknown(&unknown)
     }
 }
@@ -286,6 +289,8 @@ public struct ClusterStatus: Message {
     public var acceptances: [Acceptance] = []
     /// The user who has asked, with only a name and permits; absent: an administrator at a socket. Level 11.
     public var asker: User?
+    /// Absent: the cluster has no certificate authority.
+    public var authority: ShownAuthority?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -333,6 +338,7 @@ public struct ClusterStatus: Message {
         try coder.uint64(38, "omitted_problems", &omittedProblems)
         try coder.messages(39, "acceptances", &acceptances)
         try coder.message(40, "asker", &asker)
+        try coder.message(41, "authority", &authority)
         try coder.unknown(&unknown)
     }
 }

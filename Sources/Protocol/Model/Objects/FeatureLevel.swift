@@ -42,4 +42,6 @@ package enum FeatureLevel {
     package static let paths: UInt32 = 11
     /// Users with permits, and stacks with allowances.
     package static let users: UInt32 = 11
+    /// A certificate authority, and sources that ask for a rest.
+    package static let certificates: UInt32 = 11
 }

@@ -58,6 +58,8 @@ public struct NodeDescription: Message {
     public var volumes: NodeVolumes?
     /// Absent: its version does not say.
     public var hooks: HookSupport?
+    /// Absent: it is no manager, or its version does not say.
+    public var lock: NodeLock?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -83,6 +85,7 @@ public struct NodeDescription: Message {
         try coder.messages(16, "faults", &recordedFaults)
         try coder.message(17, "volumes", &volumes)
         try coder.message(18, "hooks", &hooks)
+        try coder.message(19, "lock", &lock)
         try coder.unknown(&unknown)
     }
 }

@@ -65,7 +65,8 @@ extension Secret {
     package var nextRotationRun: Timestamp? {
         guard let rotation else { return nil }
         guard rotation.asked == .zero else { return .zero }
-        return nextRotation(renewingFrom: rotation.retry).map { rotation.failures > 0 ? max($0, rotation.retry) : $0 }
+        let earliest = max(rotation.failures > 0 ? rotation.retry : .zero, rotation.restsUntil)
+        return nextRotation(renewingFrom: rotation.retry).map { max($0, earliest) }
     }
 
     package func isRotationOverdue(at time: Timestamp) -> Bool {
@@ -85,7 +86,8 @@ extension Secret {
     }
 
     private func nextRotation(renewingFrom earliest: Timestamp) -> Timestamp? {
-        guard let rotation else { return nil }
+        // The authority is replaced only when somebody asks, and a failure is that person's answer.
+        guard let rotation, authority == nil else { return nil }
         let owed = rotation.rolloutID == .none ? rotation.owed.unlessZero : nil
         // A secret whose last credential is given up is about to be removed.
         guard self[version: completed]?.isGivenUp != true else { return owed }

@@ -61,6 +61,8 @@ public struct RotationStatus: Message {
     public var recordedFault: Fault?
     /// `warning` in its parts; absent below level 11.
     public var recordedWarning: Fault?
+    /// The source has asked not to be run before this time.
+    public var restsUntil = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -82,6 +84,7 @@ public struct RotationStatus: Message {
         try coder.string(12, "recipe", &recipe)
         try coder.message(13, "fault", &recordedFault)
         try coder.message(14, "warning_fault", &recordedWarning)
+        try coder.uint64(15, "rests_until", &restsUntil)
         try coder.unknown(&unknown)
     }
 }
@@ -107,6 +110,10 @@ public struct Obtained: Message {
     public var seeds: [SourceVersion] = []
     /// `RotationSpec.seeds` at that time; absent in a set's members.
     public var seedNames = StringMap()
+    /// For a version of the certificate authority: its root, in PEM.
+    public var roots = ""
+    /// For a certificate of the authority: `AuthorityState.generation` at that time.
+    public var generation: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -123,6 +130,8 @@ public struct Obtained: Message {
         try coder.uint64(7, "renews", &renews)
         try coder.messages(8, "seeds", &seeds)
         try coder.map(9, "seed_names", &seedNames)
+        try coder.string(10, "roots", &roots)
+        try coder.uint64(11, "generation", &generation)
         try coder.unknown(&unknown)
     }
 }

@@ -132,6 +132,8 @@ public struct Secret: Message {
     public var boundServices: [BoundService] = []
     /// Absent: no check has found anything wrong, and none was asked for. Level 11.
     public var lastCheck: CredentialCheck?
+    /// Set for the certificate authority's keys, which no task and no other program gets.
+    public var authority: AuthorityState?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -149,6 +151,7 @@ public struct Secret: Message {
         try coder.uint64(8, "working_seed_version", &workingSeedVersion)
         try coder.messages(9, "bound_services", &boundServices)
         try coder.message(10, "last_check", &lastCheck)
+        try coder.message(11, "authority", &authority)
         try coder.unknown(&unknown)
     }
 }

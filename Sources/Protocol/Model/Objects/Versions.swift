@@ -189,6 +189,8 @@ public struct Exposure: Message {
     public var nodeName = ""
     /// Ascending; beyond 16 ranges the oldest two are joined.
     public var versions: [VersionRange] = []
+    /// Without a secret: when the node stopped being a manager. From level 11 on.
+    public var managerUntil = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -200,6 +202,7 @@ public struct Exposure: Message {
         try coder.bytes(2, "node_id", &nodeID)
         try coder.string(3, "node_name", &nodeName)
         try coder.messages(4, "versions", &versions)
+        try coder.uint64(5, "manager_until", &managerUntil)
         try coder.unknown(&unknown)
     }
 }

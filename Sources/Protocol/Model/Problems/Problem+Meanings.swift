@@ -74,7 +74,12 @@ extension Problem {
     }
 
     /// The one problem that no daemon can report.
-    package static func daemonDown(why: String) -> Problem {
-        Problem(.daemonDown, .cluster, "the daemon does not answer: \(why)", try: "systemctl status conclaved")
+    package static func daemonDown(_ failure: Failure?, isRemote: Bool) -> Problem {
+        let reasons = [failure?.message, failure?.why].compactMap(\.self).filter { !$0.isEmpty }
+        guard !isRemote else {
+            return Problem(.daemonDown, .cluster, Fault(text: reasons.joined(separator: ": ")), try: failure?.advice ?? "")
+        }
+        let text = (["the daemon does not answer"] + reasons.suffix(1)).joined(separator: ": ")
+        return Problem(.daemonDown, .cluster, Fault(text: text), try: "systemctl status conclaved")
     }
 }

@@ -56,6 +56,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case driverMissing = "driver-missing"
     case stackNotConfined = "stack-not-confined"
     case usersSuspended = "users-suspended"
+    case authorityHeld = "authority-held"
+    case unlockCommandFailed = "unlock-command-failed"
     case auditFull = "audit-full"
     case backupOutdated = "backup-outdated"
     case unlockKeyUnseen = "unlock-key-unseen"
@@ -75,7 +77,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
-            .unclassified:
+            .authorityHeld, .unlockCommandFailed, .unclassified:
             .warning
         }
     }

@@ -1,0 +1,62 @@
+import DriverContract
+import Model
+import Text
+import Wire
+
+// MARK: - x-certificate
+
+extension ServiceReader {
+    /// Gives the service the files `tls.key`, `tls.crt` and `ca.crt`.
+    ///
+    /// - Returns: the secret that has the driver; the other two are members of its set.
+    mutating func readCertificate(of service: inout ServiceSpec) -> StackDefinition.Item? {
+        let key = "x-certificate"
+        guard let node = section.node(key) else { return nil }
+        var driver = Driver { ($0.name, $0.options) = (CertificateContract.certificate, ["service": service.name]) }
+        var (rotation, target) = (RotationSpec(), FileTarget())
+        if case .mapping = node.content, var inner = section.section(key) {
+            let names = inner.oneOrMoreTexts("names")
+            if let name = names.first(where: { CertificateContract.names(in: $0).count != 1 }) {
+                report.error(
+                    inner.mark(of: "names"), "'\(name.printable)' is not a host name; write one name for each item")
+            }
+            driver.options["names"] = names.isEmpty ? nil : names.joined(separator: ",")
+            driver.options["key-type"] = inner.choice("key_type", ["ec": "ec", "rsa": "rsa"])
+            driver.options["lifetime"] = inner.milliseconds("lifetime").map { "\($0 / 1000)s" }
+            (target.uid, target.gid) = (inner.text("uid") ?? "", inner.text("gid") ?? "")
+            // Many programs refuse a key that others can read.
+            target.mode = inner.mode("mode") ?? (target.uid.isEmpty ? 0 : 0o400)
+            if var rollout = inner.section("rollout") {
+                rotation.rollout = DriverReader.readRollout(&rollout)
+                rollout.reportUnknownKeys()
+            }
+            inner.reportUnknownKeys()
+        } else if section.boolean(key) != true {
+            return nil
+        }
+        let name = { [owner = service.name] (file: String) in "\(owner).\(file)" }
+        guard name("tls.key").utf8.count <= StoreLimits.nameBytes else {
+            report.error(
+                node.mark, "the name \(service.name) is too long for a certificate's secrets, which add 8 bytes to it")
+            return nil
+        }
+        rotation.members = ["certificate": name("tls.crt"), "bundle": name("ca.crt")]
+        // A program that is never told would go on with a certificate that has ended.
+        let isTold =
+            service.task?.program?.reaction.map { $0.notifies || $0.restart } == true
+            || section.node("x-on-change") != nil
+        let files = ["tls.key", "tls.crt", "ca.crt"].map { file in
+            var reference = SecretReference {
+                ($0.secretName, $0.target) = (name(file), file == "tls.key" ? target : FileTarget())
+            }
+            reference.target?.name = file
+            reference.reaction = isTold ? nil : Reaction { $0.restart = true }
+            return reference
+        }
+        service.task?.program?.secrets += files
+        return StackDefinition.Item(
+            name: name("tls.key"), labels: [StackLabel.namespace: context.stack], source: .driver, driver: driver,
+            rotation: rotation,
+            mark: node.mark)
+    }
+}

@@ -1,0 +1,97 @@
+import DriverContract
+import Model
+import Text
+import Wire
+
+/// What the secrets of the certificate authority, and of its certificates, may be. The authority's keys go to its own two
+/// drivers, and nowhere else.
+enum CertificateRules {
+    private static let lifetimeSeconds: ClosedRange<Int64> = 10...90 * 86_400
+
+    /// Checks a secret that a command creates or changes, and marks a new one that holds the authority's keys.
+    static func admit(
+        _ secret: inout Secret, isNew: Bool, _ change: VersionChange?, _ store: ReplicatedStore, _ at: ApplyContext
+    )
+        throws(Failure)
+    {
+        let driver = secret.driverName
+        guard at.level >= FeatureLevel.certificates else {
+            guard CertificateContract.holdsKey(driver) else { return }
+            throw Failure(.unimplemented, "certificates need all managers to be upgraded", try: "conclave status")
+        }
+        if isNew, driver == CertificateContract.authority || secret.name == CertificateContract.imported {
+            secret.authority = AuthorityState()
+        }
+        if let state = secret.authority { return try checkKeys(secret, state, change) }
+        guard driver != CertificateContract.authority else { throw ownCommands(for: secret) }
+        if secret.isCertificate { try checkCertificate(secret, store) }
+    }
+
+    private static func checkKeys(_ secret: Secret, _ state: AuthorityState, _ change: VersionChange?) throws(Failure) {
+        guard secret.name != CertificateContract.imported else {
+            guard secret.isPlain else { throw ownCommands(for: secret) }
+            return
+        }
+        let rotation = secret.rotationSpec
+        guard secret.name == CertificateContract.authority, secret.driverName == secret.name, secret.keep == 0,
+            secret.spec?.templating == nil, rotation.members.isEmpty, rotation.schedule == RotationSpec.never,
+            rotation.seedNames.allSatisfy({ $0 == CertificateContract.imported }), change?.rollback != true
+        else { throw ownCommands(for: secret) }
+        guard state.stage == .unspecified else {
+            throw Failure(.conflict, "the authority's root is being replaced", try: "conclave authority status")
+        }
+    }
+
+    private static func checkCertificate(_ secret: Secret, _ store: ReplicatedStore) throws(Failure) {
+        guard store.authority != nil else { throw .noAuthority }
+        let (options, service) = (secret.programOptions, secret.certifiedService)
+        guard Names.isHost(service), !service.contains("."), CertificateContract.isHostName(service) else {
+            throw Failure(.invalid, "secret \(secret.name) names no service", try: "--driver-opt service=NAME")
+        }
+        for name in CertificateContract.names(in: options["names"] ?? "") { try checkName(name) }
+        if let text = options["lifetime"],
+            (try? Moments.read(duration: text)).map({ lifetimeSeconds.contains($0 / 1_000_000_000) }) != true
+        {
+            throw Failure(.invalid, "invalid lifetime \(text.quoted)", try: "a duration from 10s to 2160h")
+        }
+        guard secret.rotationSpec.seeds.isEmpty else {
+            throw Failure(.invalid, "a certificate takes no seed", why: "the leader supplies the authority's key")
+        }
+    }
+
+    static func checkName(_ name: String) throws(Failure) {
+        let isAddress =
+            name.allSatisfy { $0.isASCII && $0.isHexDigit || $0 == ":" } && name.contains(":")
+            || IPv4Address(name) != nil
+        guard !isAddress, !CertificateContract.isHostName(name) else { return }
+        throw Failure(
+            .invalid, "\(name.prefix(bytes: 100).quoted) is not a host name",
+            try:
+                "a name such as db or *.example.com, or an IP address; for other letters than ASCII, the form with xn--"
+        )
+    }
+
+    /// Refuses any use of the authority's keys as a file, a seed or a member of a set.
+    static func checkUse(of secret: Secret) throws(Failure) {
+        guard secret.authority != nil else { return }
+        throw Failure(
+            .denied, "secret \(secret.name) can't be given to anything",
+            why: "it holds the certificate authority's key",
+            try: "x-certificate in the service; conclave authority bundle prints the roots")
+    }
+
+    static func checkRemoval(of secret: Secret, _ store: ReplicatedStore) throws(Failure) {
+        guard secret.authority != nil, secret.spec?.driver != nil, case let names = store.certificates.map(\.name),
+            !names.isEmpty
+        else { return }
+        throw Failure(
+            .conflict, "the certificate authority is in use by: \(Caveats.list(names.sorted()))",
+            try: "to replace its root: conclave authority rotate")
+    }
+
+    private static func ownCommands(for secret: Secret) -> Failure {
+        Failure(
+            .invalid, "secret \(secret.name) can't be changed in this way", why: "it is the certificate authority's",
+            try: "conclave authority --help")
+    }
+}

@@ -1,0 +1,115 @@
+import DriverContract
+import Model
+import Wire
+
+// The certificate authority is a secret whose versions are signing keys with their chains. A new version is taken into use
+// in three stages, and each stage issues every certificate again:
+//
+//     steady ──a new version──▶ trusting both ──▶ issuing anew ──▶ dropping the old ──▶ steady
+//
+// A certificate is a lease, which the ledger keeps while a task has it, or has opened it last. So a stage ends when every
+// certificate from before it is given up.
+
+extension ReplicatedStore {
+    /// `nil`: the cluster has no authority that can sign.
+    package var authority: Secret? {
+        secret(named: CertificateContract.authority).flatMap { $0.authority?.issuer ?? 0 > 0 ? $0 : nil }
+    }
+
+    /// The secrets whose certificates the authority signs.
+    var certificates: [Secret] {
+        indexes.secrets.byProgram[CertificateContract.certificate]?.compactMap { secrets[$0.key] } ?? []
+    }
+
+    /// The certificates for which the present stage waits.
+    func certificatesBehind(_ state: AuthorityState) -> some Collection<Secret> {
+        certificates.lazy.filter { secret in
+            state.wishes?.skipped.contains(secret.certifiedService) != true
+                && secret.versions.contains {
+                    $0.isUnretired && !$0.isGivenUp && $0.obtained?.generation != state.generation
+                }
+        }
+    }
+
+    /// Begins the next stage if it is due. Called after every command, since many kinds of them can release a version.
+    mutating func advanceAuthority(_ at: ApplyContext) {
+        guard at.level >= FeatureLevel.certificates, indexes.secrets.byProgram[CertificateContract.authority] != nil
+        else {
+            return
+        }
+        while var secret = secret(named: CertificateContract.authority), let old = secret.authority,
+            var state = nextState(after: old, of: secret, at)
+        {
+            state.since = at.time
+            if state.stage == .unspecified {
+                state.wishes = old.issuer == 0 ? old.wishes : nil
+                secret.versions.removeAll { $0.number < state.issuer }
+                secret.standing?.previous = 0
+            } else {
+                state.generation += 1
+            }
+            secret.authority = state
+            put(secret, at)
+            guard state.stage != .unspecified else { continue }
+            for var certificate in certificates {
+                // A run that is under way has the earlier bundle.
+                certificate.rotation?.turn = at.index
+                certificate.rotation?.retry = .zero
+                certificate.rotation?.owed = at.time
+                putSilently(certificate)
+            }
+        }
+    }
+
+    private func nextState(after old: AuthorityState, of secret: Secret, _ at: ApplyContext) -> AuthorityState? {
+        var state = old
+        // Nothing can be issued under a chain that has ended, and nobody accepts it any more.
+        let hasEnded = secret[version: old.issuer]?.expires.hasPassed(at: at.time) == true
+        switch old.stage {
+        case .unspecified:
+            guard secret[version: secret.completed] != nil, secret.completed != old.issuer else { return nil }
+            if old.issuer == 0 {
+                state.issuer = secret.completed
+            } else {
+                (state.stage, state.other) = (.trusting, secret.completed)
+            }
+        case .trusting where hasEnded: (state.stage, state.issuer, state.other) = (.dropping, old.other, 0)
+        case .trusting where old.wishes?.pauses == true: return nil
+        case _ where !certificatesBehind(old).isEmpty: return nil
+        case .trusting: (state.stage, state.issuer, state.other) = (.issuing, old.other, old.issuer)
+        case .issuing: (state.stage, state.other) = (.dropping, 0)
+        default: state.stage = .unspecified
+        }
+        return state
+    }
+
+    mutating func steerAuthority(_ step: AuthorityStep, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard var secret = authority else { throw .noAuthority }
+        let services = Set(certificates.map(\.certifiedService))
+        if let unknown = step.skipped.first(where: { !services.contains($0) }) {
+            throw Failure(.notFound, "service \(unknown) has no certificate", try: "conclave authority status")
+        }
+        var wishes = step
+        wishes.skipped = services.intersection(step.skipped + (secret.authority?.wishes?.skipped ?? [])).sorted()
+        if secret.authority?.stage == .unspecified { wishes.skipped = [] }
+        secret.authority?.wishes = wishes
+        put(secret, at)
+        return Self.successOutcome(secret.id, at)
+    }
+}
+
+extension Secret {
+    package var isCertificate: Bool { spec?.driver?.name == CertificateContract.certificate }
+    package var certifiedService: String { spec?.driver?.options["service"] ?? "" }
+
+    /// For the authority: the roots that tasks trust now.
+    package var bundle: String {
+        let roots = [authority?.issuer, authority?.other].compactMap { self[version: $0 ?? 0]?.obtained?.roots }
+        return Set(roots).sorted().joined()
+    }
+}
+
+extension Failure {
+    package static let noAuthority = Failure(
+        .notFound, "the cluster has no certificate authority", try: "as an administrator: conclave authority create")
+}

@@ -1,0 +1,77 @@
+import Model
+import Text
+import Wire
+
+// MARK: - The certificate authority, and the managers' locks
+
+extension ProblemFinder {
+    /// Rollouts of many tasks take their time.
+    private static let stageMilliseconds: UInt64 = 900_000
+
+    /// `nil`: the cluster has no authority.
+    package var shownAuthority: ShownAuthority? {
+        guard let secret = store.authority, let state = secret.authority else { return nil }
+        var shown = ShownAuthority { ($0.state, $0.bundle) = (state, secret.bundle) }
+        (shown.expires, shown.certificates) = (
+            secret[version: state.issuer]?.expires ?? .zero, UInt64(store.certificates.count)
+        )
+        guard state.stage != .unspecified else { return shown }
+        let behind = Array(store.certificatesBehind(state))
+        shown.behind = UInt64(behind.count)
+        shown.reasons = behind.prefix(20).map {
+            "\($0.certifiedService): \(reasonToWait(for: $0, state).prefix(bytes: 400))"
+        }.sorted()
+        return shown
+    }
+
+    private func reasonToWait(for secret: Secret, _ state: AuthorityState) -> String {
+        let set = [secret] + store.members(of: secret)
+        if let rollout = store.activeRollout(of: secret) {
+            let task = store.taskBehind(on: secret.source, observed: observed.tasks, ledger: observed.ledger)
+            return rollout.state == .paused || rollout.state == .staged
+                ? "the rollout of \(secret.name) waits to be resumed"
+                : task.map { "task \($0.name) has not taken the new files yet" } ?? "its tasks are being watched"
+        }
+        guard secret[version: secret.completed]?.obtained?.generation == state.generation else {
+            return (secret.rotation?.fault ?? secret.rotation?.remark).map {
+                "\($0.text); to try again: conclave secret rotate \(secret.name)"
+            }
+                ?? "its certificate is being issued"
+        }
+        if let reader = set.lazy.flatMap({ store.oldReaders(of: $0, ledger: observed.ledger) }).first {
+            return "task \(reader.task.name) has not read the new files"
+        }
+        if let kept = set.lazy.flatMap({ store.keptCredentials(of: $0) }).first {
+            return "task \(kept.1.name) is not notified of changes, and may still use the old files"
+        }
+        return "an old version is pinned or still in use; see conclave secret usage \(secret.name)"
+    }
+
+    var authorityProblems: [Problem] {
+        guard let secret = store.authority, let state = secret.authority, state.stage != .unspecified,
+            state.since.adding(milliseconds: Self.stageMilliseconds) <= time, let shown = shownAuthority
+        else { return [] }
+        let why = shown.reasons.isEmpty ? "it is paused" : shown.reasons.prefix(3).joined(separator: "; ")
+        return [
+            Problem(
+                .authorityHeld, ProblemObject(secret), since: state.since,
+                "the replacement of the authority's root waits: \(why)",
+                try: shown.reasons.isEmpty
+                    ? "conclave authority continue" : "mend that, or conclave authority continue --without SERVICE")
+        ]
+    }
+
+    var lockProblems: [Problem] {
+        store.memberRows.compactMap { node in
+            guard var fault = node.description?.lock?.commandFault?.bounded, node.status?.state == .ready else {
+                return nil
+            }
+            let name = store.shownName(node)
+            fault.output = fault.output.asOneSentence
+            return Problem(
+                .unlockCommandFailed, .node(name, node.id),
+                fault.prefixed("the unlock command of \(name) would not open it: "),
+                try: "on that host, mend the command if it fails, and run: conclave swarm unlock-command")
+        }
+    }
+}

@@ -1,0 +1,36 @@
+/// Makes a version of the certificate authority: a root of the cluster's own, or an intermediate that has passed a trial.
+struct AuthorityDriver: Driver {
+    static let settings = [
+        OpenSSL.keyType, Setting("intermediate", "a key with its chain, in PEM", .file, standard: ""),
+    ]
+    private static let rootSeconds: Int64 = 3653 * 86_400
+
+    private let run: DriverRun
+
+    init(_ run: DriverRun) { self.run = run }
+
+    func obtain() throws(Failure) -> String {
+        let openssl = try OpenSSL()
+        let issuer =
+            run["intermediate"].isEmpty
+            ? try makeRoot(openssl) : try Issuer(importing: try Files.readBytes(at: run["intermediate"]), openssl)
+        try issuer.checkNotEnded()
+        _ = try issuer.issue(
+            for: try openssl.makeKey("ec", rsaBits: 0), isRSA: false, as: "stack_service",
+            names: ["DNS:stack_service", "URI:spiffe://cluster/stack/stack_service"], until: OpenSSL.now + 3600, openssl
+        )
+        try run.report(.roots, issuer.root)
+        try run.report(.expires, "\(issuer.end)")
+        return issuer.text
+    }
+
+    private func makeRoot(_ openssl: OpenSSL) throws(Failure) -> Issuer {
+        let key = try openssl.makeKey(run["key-type"], rsaBits: 3072)
+        // Clients find a root by its name, so no two have the same.
+        let name = "Conclave root \(DriverRun.variable("CONCLAVE_VERSION")) \(DriverRun.variable("CONCLAVE_SECRET_ID"))"
+        let extensions = ["basicConstraints=critical,CA:TRUE,pathlen:0", "keyUsage=critical,keyCertSign,cRLSign"]
+        let root = try openssl.certify(
+            key, as: name, until: OpenSSL.now + Self.rootSeconds, extensions: extensions, by: nil)
+        return Issuer(key: key, chain: [root.certificate])
+    }
+}

@@ -1,0 +1,98 @@
+import Bytes
+import Certificates
+import Cryptography
+import DriverContract
+import Glibc
+import Text
+
+/// Keys and certificates, by the `openssl` command. All its files are in the run's memory.
+struct OpenSSL {
+    private let program: ClientProgram
+
+    static let keyType = Setting("key-type", "P-256 or RSA", .choice(["ec", "rsa"]), standard: "ec")
+    static var now: Int64 { Int64(time(nil)) }
+
+    init() throws(Failure) { program = try ClientProgram(.openssl) }
+
+    /// - Parameter failure: what has gone wrong if the command fails.
+    func run(_ words: String..., input: String = "", else failure: String, try advice: String = "") throws(Failure)
+        -> String
+    {
+        let result = try program.runClient(words, input: input)
+        guard result.exitCode == 0 else {
+            let lines = (result.errors + result.output).lines
+            throw Failure(failure, why: lines.first { $0.contains("depth lookup") } ?? lines.first ?? "", try: advice)
+        }
+        return result.output
+    }
+
+    /// The path of a new file with this text.
+    func file(_ name: String, _ text: String) throws(Failure) -> String {
+        try Files.writeText(text, at: DriverRun.temporaryPath(name))
+        return DriverRun.temporaryPath(name)
+    }
+
+    func makeKey(_ type: String, rsaBits: Int) throws(Failure) -> String {
+        try run(
+            "genpkey", "-algorithm", type.uppercased(), "-pkeyopt",
+            type == "rsa" ? "rsa_keygen_bits:\(rsaBits)" : "ec_paramgen_curve:P-256", else: "no key can be made")
+    }
+
+    /// Signs a certificate. It begins five minutes early, for clocks that are behind.
+    ///
+    /// - Parameters:
+    ///   - extensions: lines of OpenSSL's configuration, beside the keys' identifiers.
+    ///   - issuer: `nil`: the certificate signs itself.
+    func certify(_ key: String, as name: String, until end: Int64, extensions: [String], by issuer: Issuer?)
+        throws(Failure)
+        -> (certificate: String, serial: String)
+    {
+        var generator = SecureGenerator()
+        let serial = "40" + Hex.text(Random.bytes(15, from: &generator))
+        let lines = [
+            "[req]", "distinguished_name=policy", "string_mask=utf8only", "[policy]", "commonName=supplied", "[ca]",
+            "default_ca=own", "[own]", "database=\(try file("index", ""))",
+            "serial=\(try file("serial", serial + "\n"))",
+            "new_certs_dir=\(DriverRun.temporaryPath(""))", "default_md=default", "policy=policy",
+            "x509_extensions=extensions",
+            "[extensions]", "subjectKeyIdentifier=hash", "authorityKeyIdentifier=keyid",
+        ]
+        let (settings, keyFile) = (
+            try file("openssl.cnf", (lines + extensions).joined(separator: "\n") + "\n"), try file("key", key)
+        )
+        let request = try run(
+            "req", "-new", "-config", settings, "-key", keyFile, "-subj", "/CN=\(name)",
+            else: "\(name) can't be requested")
+        var signer = ["-selfsign", "-keyfile", keyFile]
+        if let issuer {
+            signer = ["-keyfile", try file("issuer.key", issuer.key), "-cert", try file("issuer.crt", issuer.chain[0])]
+        }
+        // Only this command of OpenSSL 3.0 takes a time of day.
+        let result = try program.runClient(
+            ["ca", "-batch", "-notext", "-config", settings, "-in", try file("request", request)] + signer
+                + ["-startdate", Self.date(Self.now - min(300, (end - Self.now) / 10)), "-enddate", Self.date(end)])
+        guard result.exitCode == 0 else {
+            throw Failure("\(name) can't be signed", why: result.errors.lines.last ?? "")
+        }
+        return (result.output, serial)
+    }
+
+    private static func date(_ seconds: Int64) -> String {
+        Moments.timestamp(seconds * 1_000_000_000).filter(\.isNumber) + "Z"
+    }
+
+    /// The blocks of PEM in a text that OpenSSL or lego has written.
+    static func blocks(in text: String) -> [String] {
+        var blocks: [String] = []
+        for line in text.lines {
+            if line.hasPrefix("-----BEGIN") { blocks.append("") }
+            if let last = blocks.last, !last.contains("-----END") { blocks[blocks.count - 1] += line + "\n" }
+        }
+        return blocks
+    }
+
+    /// In seconds since 1970; a certificate without an end lasts until 2200.
+    static func end(of certificate: String) -> Int64 {
+        min((CertificateEnd.find(in: Bytes(utf8: certificate)) ?? .max) / 1_000_000_000, 7_258_118_400)
+    }
+}
