@@ -49,7 +49,8 @@ new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -su
 signs=(-addext keyUsage=critical,keyCertSign,cRLSign) below=(-CA root.crt -CAkey root.key)
 new root "${signs[@]}"; new good "${below[@]}" "${signs[@]}"; new leaf "${below[@]}" -addext basicConstraints=CA:FALSE
 new narrow "${below[@]}" "${signs[@]}" -addext 'nameConstraints=critical,permitted;DNS:example.org'
-openssl x509 -in good.crt -CA root.crt -CAkey root.key -days -1 -out ended.crt
+openssl req -new -key good.key -subj /CN=ended -addext basicConstraints=critical,CA:TRUE "${signs[@]}" |
+    openssl x509 -req -copy_extensions copy -CA root.crt -CAkey root.key -days -1 -out ended.crt
 for name in good leaf narrow ended; do cat root.crt $name.crt | sed 's/$/\\r/' >$name.pem; done
 openssl pkey -in good.key -aes256 -passout pass:word -out locked.key
 """

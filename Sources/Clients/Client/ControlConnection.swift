@@ -102,8 +102,9 @@ package final class ControlConnection {
     private func watchManager(unanswered: Int = 0) {
         guard case .open(let connection) = state else { return }
         guard unanswered <= Self.mostUnansweredPings else { return closeConnection() }
-        if unanswered > 0 { sendFrame(.ping, stream: 0, Ping().encoded()) }
+        // A large request that is still going out is a sign of life too.
         let before = (receivedBytes, connection.pendingBytes)
+        if unanswered > 0 { sendFrame(.ping, stream: 0, Ping().encoded()) }
         time.after(Self.watchPause) { [weak self] in
             guard let self else { return }
             let isSilent = !receivers.isEmpty && receivedBytes == before.0 && connection.pendingBytes >= before.1
