@@ -100,6 +100,12 @@ def authority():
         ann.is_refused(f"{ask}mail_web --driver-opt names=web mail_key", "--certificate-name web")
         ann.is_refused("conclave secret create --driver acme mail_key", "only an administrator")
         ann.must(f"{ask}mail_web mail_key")
+        cluster.must("m1", "conclave stack allow mail --certificate-name smtp --host-programs")
+        ann.must(f"{ask}mail_web --driver-opt names=smtp mail_smtp".replace("mail_crt", "mail_smtp_crt"))
+        cluster.must("m1", "conclave stack disallow mail --certificate-name smtp")
+        ann.is_refused(
+            "conclave service create --name mail_web --secret mail_smtp --process sleep 1d", "--certificate-name smtp"
+        )
         before = ann.must("conclave authority bundle")
 
         for files, reason in [

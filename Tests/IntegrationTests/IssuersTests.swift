@@ -24,7 +24,8 @@ struct IssuersTests {
             on: "outside",
             "mkdir -p traefik/bin && cp \(try #require(FetchedProgram.traefik)) traefik/bin && cp -r traefik \(rig.cluster.base.path)"
         )
-        try rig.control("image", ["traefik", rig.cluster.base.path + "/traefik"])
+        // The last program brings the loader that Traefik needs.
+        try rig.control("image", ["traefik", rig.cluster.base.path + "/traefik", "/usr/bin/true"])
         try rig.must(
             on: "outside",
             "setsid python3 -B \(hosts)/pebble.py \(rig.cluster.base.path) 45 >pebble.log 2>&1 </dev/null &")

@@ -13,6 +13,11 @@ private func shown(_ pieces: [String], hiding value: String) -> String {
         #expect(shown(["bad password 'hunt", "er2x'\nbye\n"], hiding: "user:hunter2x\n") == "bad password '***' bye")
     }
 
+    @Test func `the labels of PEM are not hidden, but what stands between them is`() {
+        let value = "-----BEGIN CERTIFICATE-----\nMIIBszCCAVmg\n-----END CERTIFICATE-----\n"
+        #expect(shown(["the certificate MIIBszCCAVmg has ended"], hiding: value) == "the certificate *** has ended")
+    }
+
     @Test func `a short value is hidden whole, without its newline`() {
         #expect(shown(["pin 123, not 124"], hiding: "123\n") == "pin ***, not 124")
     }

@@ -59,11 +59,15 @@ package struct Plan {
     /// Without the hosts that can't be reached, or that the goal does not need.
     private let states: [Host: HostState]
     private let hasUnlockKey: Bool
+    /// An earlier run was interrupted between locking the managers and saving their key.
+    private let isKeyUnsaved: Bool
 
-    package init(_ file: HostsFile, _ states: [Host: HostState], hasUnlockKey: Bool = false) {
+    package init(_ file: HostsFile, _ states: [Host: HostState], hasUnlockKey: Bool = false, isKeyUnsaved: Bool = false)
+    {
         self.file = file
         self.states = states
         self.hasUnlockKey = hasUnlockKey
+        self.isKeyUnsaved = isKeyUnsaved
     }
 
     package func nextStep(to goal: Goal) -> Step {
@@ -143,7 +147,9 @@ extension Plan {
     }
 
     private func lockManagers() -> Step? {
-        guard file.unlockKey != nil, let (manager, view) = manager(), !view.hasAutolock else { return nil }
+        guard file.unlockKey != nil, let (manager, view) = manager(), !view.hasAutolock || isKeyUnsaved else {
+            return nil
+        }
         return .lock(manager)
     }
 

@@ -51,6 +51,7 @@ extension Daemon {
         if let obstacle = commandObstacle { return done(.failure(obstacle)) }
         command.findSteadyKey { [self] found in
             guard let key = try? found.get(), let node else { return done(found.flatMap { _ in .failure(.locked) }) }
+            let earlier = node.holder.keyring.commandKey
             node.writer.changeKeyring {
                 $0.commandKey = key.bytes
             } done: { [self] error in
@@ -61,10 +62,11 @@ extension Daemon {
                 }
                 command.findKey(among: slots, longestPause: .seconds(300)) { [self] key in
                     guard let key, (try? file.open(slotKey: key)) != nil else {
-                        return done(
-                            .failure(
-                                UnlockCommand.failure(.failure(command.fault ?? "its output does not open the keyring"))
-                            ))
+                        let failure = UnlockCommand.failure(
+                            .failure(command.fault ?? "its output does not open the keyring"))
+                        // The command that was set up before must still open this manager.
+                        return node.writer.changeKeyring(
+                            { $0.commandKey = earlier }, done: { _ in done(.failure(failure)) })
                     }
                     logger.info("the unlock command opens this manager")
                     done(.success(Reply()))

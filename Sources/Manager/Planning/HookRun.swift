@@ -28,6 +28,8 @@ package struct HookRun: Sendable {
     /// For a certificate's run: the authority as it stands.
     private var authority: Secret?
     private let cluster: ClusterID
+    /// For the authority's run: the names of the certificates that it would have to sign.
+    private var namesInUse: [String] = []
     /// `false`: the program has said for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
@@ -44,6 +46,7 @@ package struct HookRun: Sendable {
         self.seeds = seeds
         cluster = store.cluster?.id ?? .none
         if secret.isCertificate, call.program == .obtain { authority = store.authority }
+        if secret.authority != nil, call.program == .obtain { namesInUse = store.certifiedNames }
         // A credential is retired where it was made.
         program =
             secret[version: call.version]?.obtained?.driver ?? secret.spec?.driver
@@ -144,14 +147,14 @@ package struct HookRun: Sendable {
             "CONCLAVE_SERVICES=\(services.joined(separator: " "))",
             "CONCLAVE_HANDLES=\(handles.joined(separator: "\n"))",
         ]
-        let path = [secret.stack, secret.certifiedService].filter { !$0.isEmpty }.joined(separator: "/")
+        let trial = namesInUse.isEmpty ? [] : ["\(CertificateContract.namesInUse)=\(namesInUse.joined(separator: " "))"]
         let certified = authority.map {
             [
                 "\(CertificateContract.bundle)=\($0.bundle)",
-                "\(CertificateContract.identity)=spiffe://\(cluster)/\(path)",
+                "\(CertificateContract.identity)=\(secret.identity(in: cluster))",
             ]
         }
-        return fixed + lists + (certified ?? [])
+        return fixed + lists + trial + (certified ?? [])
             + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
 

@@ -13,6 +13,8 @@ package enum CertificateContract {
     /// The variables that only the leader sets.
     package static let bundle = "CONCLAVE_BUNDLE"
     package static let identity = "CONCLAVE_SPIFFE_ID"
+    /// For the authority's own run: names in use, as OpenSSL writes them, which an intermediate must allow.
+    package static let namesInUse = "CONCLAVE_NAMES_IN_USE"
 
     /// Whether a driver gets the authority's key. It runs as a user of its own, and no folder of hooks replaces it.
     package static func holdsKey(_ driver: String) -> Bool { driver == authority || driver == certificate }
@@ -20,6 +22,15 @@ package enum CertificateContract {
     /// The names of an option, which commas or spaces separate.
     package static func names(in list: String) -> [String] {
         list.split { $0 == "," || $0 == " " }.map { $0.lowercased() }
+    }
+
+    /// The names of a service's certificate, as OpenSSL writes them.
+    package static func alternativeNames(service: String, names list: String, identity: String) -> [String] {
+        var all = ["DNS:\(service.lowercased())"]
+        for name in names(in: list) where !all.contains("DNS:\(name)") {
+            all.append((isHostName(name) ? "DNS:" : "IP:") + name)
+        }
+        return all + ["URI:\(identity)"]
     }
 
     /// Whether a name is a host's, perhaps with `*.` before it. Services' names have underscores.

@@ -36,6 +36,14 @@ package struct OutputTail {
             .prefix(bytes: Self.maxBytes)
     }
 
+    /// A line such as `-----END CERTIFICATE-----` is no secret, and its words are in most messages about such a value.
+    private static func endOfPEMLabel(in value: UnsafeRawBufferPointer, at offset: Int) -> Int? {
+        guard unsafe value[offset] == 0x2d, unsafe offset == 0 || value[offset - 1] == 0x0a else { return nil }
+        let line = unsafe value[offset...].prefix(64).prefix { $0 == 0x2d || $0 == 0x20 || (0x41...0x5a).contains($0) }
+        let isLabel = unsafe line.starts(with: "-----BEGIN ".utf8) || line.starts(with: "-----END ".utf8)
+        return unsafe isLabel && line.suffix(5).elementsEqual("-----".utf8) ? line.endIndex : nil
+    }
+
     private func markParts(of value: UnsafeRawBufferPointer, in isHidden: inout [Bool]) {
         var count = value.count
         while count > 0, unsafe value[count - 1] <= 0x20 { count -= 1 }
@@ -53,9 +61,14 @@ package struct OutputTail {
             ends[run, default: []].append(end)
             isPossible[slot(run)] = true
         }
-        for offset in 0..<count {
+        var start = 0
+        for offset in 0..<count where offset >= start {
+            if let end = unsafe Self.endOfPEMLabel(in: value, at: offset) {
+                start = end
+                continue
+            }
             run = unsafe (run << 8 | folded(value[offset])) & mask
-            guard offset + 1 >= width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
+            guard offset + 1 >= start + width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
                 continue
             }
             for end in found { for position in end + 1 - width...end { isHidden[position] = true } }

@@ -45,7 +45,7 @@ package struct StackBounds {
     func missing(for task: TaskSpec, of service: String, declaring declared: Set<String> = []) -> [Allowance] {
         guard !has(.root) else { return [] }
         let mounts = (task.program?.mounts ?? []).filter { !$0.isEngineSocket || task.dockerAPI != .discover }
-        var found = Optional(task).references.compactMap(missing)
+        var found = Optional(task).references.flatMap(missing)
         found += missingNetworks(of: task, declared) + mounts.compactMap { missing(for: $0, of: service) }
         found += task.ports.compactMap(missing)
         if task.container == nil, !has(.hostPrograms) { found.append(Allowance(.hostPrograms)) }
@@ -57,7 +57,7 @@ package struct StackBounds {
     func missing(for spec: SecretSpec) -> [Allowance] {
         guard spec.driver != nil || !spec.hook.isEmpty || spec.rotation != nil, !has(.root) else { return [] }
         if let driver = spec.driver, driver.name == CertificateContract.certificate {
-            return missing(toCertify: driver.options)
+            return (has(.certificates) ? [] : [Allowance(.certificates)]) + missingNames(in: driver.options)
         }
         let programs = [spec.driver?.name ?? "", spec.hook].filter { name in
             !name.isEmpty && !has(.driver) { $0.value == name }
@@ -67,14 +67,14 @@ package struct StackBounds {
     }
 
     /// A stack gets the full names of its own services, and no others by itself.
-    private func missing(toCertify options: StringMap) -> [Allowance] {
+    private func missingNames(in options: StringMap) -> [Allowance] {
         let service = options["service"] ?? ""
         let isOwn = store.service(named: service).map { $0.stack == stack } ?? owns(name: service)
         let names = ((isOwn ? [] : [service.lowercased()]) + CertificateContract.names(in: options["names"] ?? ""))
             .filter { name in
                 !has(.certificateName) { $0.value == name }
             }
-        return (has(.certificates) ? [] : [Allowance(.certificates)]) + names.map { Allowance(.certificateName, $0) }
+        return names.map { Allowance(.certificateName, $0) }
     }
 
     /// The same for a network. A subnet captures the nodes' traffic to its addresses.
@@ -95,17 +95,20 @@ package struct StackBounds {
 
     // MARK: - Objects
 
-    private func missing(for reference: SourceReference) -> Allowance? {
+    private func missing(for reference: SourceReference) -> [Allowance] {
         let name = reference.name
         switch reference.source {
         case .secret(let id):
             let secret =
                 id != .none ? store.secrets[id] : SecretID(name).flatMap(store.secret) ?? store.secret(named: name)
-            return missing(.secret, secret, named: name)
+            if let lacking = missing(.secret, secret, named: name) { return [lacking] }
+            // Whoever enters the task gets each renewed key, also after a name was withdrawn or has become another's.
+            guard let secret, secret.isCertificate, secret.stack == stack else { return [] }
+            return missingNames(in: secret.spec?.driver?.options ?? StringMap())
         case .config(let id):
             let config =
                 id != .none ? store.configs[id] : ConfigID(name).flatMap(store.config) ?? store.config(named: name)
-            return missing(.config, config, named: name)
+            return missing(.config, config, named: name).map { [$0] } ?? []
         }
     }
 

@@ -21,6 +21,19 @@ extension ReplicatedStore {
         indexes.secrets.byProgram[CertificateContract.certificate]?.compactMap { secrets[$0.key] } ?? []
     }
 
+    /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; without any, a
+    /// stand-in. Those that an administrator has added come first, since they differ most.
+    package var certifiedNames: [String] {
+        let (id, all) = (cluster?.id ?? .none, certificates)
+        let lists = all.map {
+            CertificateContract.alternativeNames(
+                service: $0.certifiedService, names: $0.programOptions["names"] ?? "", identity: $0.identity(in: id))
+        }
+        var seen: Set<String> = []
+        let names = lists.sorted { $0.count > $1.count }.joined().filter { seen.insert($0).inserted }
+        return all.isEmpty ? ["URI:spiffe://\(id)/stack/stack_service"] : Array(names.prefix(300))
+    }
+
     /// The certificates for which the present stage waits.
     func certificatesBehind(_ state: AuthorityState) -> some Collection<Secret> {
         certificates.lazy.filter { secret in
@@ -101,6 +114,11 @@ extension ReplicatedStore {
 extension Secret {
     package var isCertificate: Bool { spec?.driver?.name == CertificateContract.certificate }
     package var certifiedService: String { spec?.driver?.options["service"] ?? "" }
+
+    /// The SPIFFE ID of a certificate's service.
+    package func identity(in cluster: ClusterID) -> String {
+        "spiffe://\(cluster)/" + [stack, certifiedService].filter { !$0.isEmpty }.joined(separator: "/")
+    }
 
     /// For the authority: the roots that tasks trust now.
     package var bundle: String {

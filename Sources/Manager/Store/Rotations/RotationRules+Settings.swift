@@ -1,4 +1,5 @@
 import Bytes
+import DriverContract
 import Model
 import Wire
 
@@ -19,7 +20,11 @@ extension RotationRules {
 
         var status = secret.rotation ?? RotationStatus()
         let hasOtherInputs = secret.hasOtherInputs(than: old)
-        if hasOtherInputs { status.restsUntil = .zero }
+        // Settings that are taken back after a failed order have their certificate already.
+        let isTakenBack =
+            hasOtherInputs && secret.driverName == CertificateContract.acme && secret.hasInputsOfValue
+            && spec.members == old?.rotationSpec.members && status.asked == .zero
+        if isTakenBack { status.settleDebt() } else if hasOtherInputs { status.restsUntil = .zero }
         guard !isAsked || change?.force == true || status.restsUntil <= at.time else {
             throw Failure(
                 .conflict, "secret \(secret.name) is not rotated again before \(status.restsUntil.wholeSecondsText)",
@@ -40,7 +45,7 @@ extension RotationRules {
             status.owed = status.owed.unlessZero ?? at.time
         }
         if hasOtherInputs || hasOtherSchedule { (status.turn, status.retry) = (at.index, .zero) }
-        if isAsked || hasOtherInputs && secret.spec?.driver != nil {
+        if isAsked || hasOtherInputs && !isTakenBack && secret.spec?.driver != nil {
             status.asked = at.index
             status.owed = status.owed.unlessZero ?? at.time
             status.request = isAsked ? change : nil
@@ -108,6 +113,12 @@ extension RotationStatus {
 }
 
 extension Secret {
+    /// Whether the completed version was made with the driver's present settings.
+    fileprivate var hasInputsOfValue: Bool {
+        guard let obtained = self[version: completed]?.obtained else { return false }
+        return obtained.driver == spec?.driver && obtained.seedNames == rotationSpec.seeds
+    }
+
     /// Whether the spec asks for no program, schedule or template.
     var isPlain: Bool {
         spec?.driver == nil && spec?.templating == nil && hook.isEmpty && rotationSpec == RotationSpec()

@@ -1,3 +1,5 @@
+import DriverContract
+
 /// Makes a version of the certificate authority: a root of the cluster's own, or an intermediate that has passed a trial.
 struct AuthorityDriver: Driver {
     static let settings = [
@@ -16,9 +18,9 @@ struct AuthorityDriver: Driver {
             ? try makeRoot(openssl) : try Issuer(importing: try Files.readBytes(at: run["intermediate"]), openssl)
         try issuer.checkNotEnded()
         _ = try issuer.issue(
-            for: try openssl.makeKey("ec", rsaBits: 0), isRSA: false, as: "stack_service",
-            names: ["DNS:stack_service", "URI:spiffe://cluster/stack/stack_service"], until: OpenSSL.now + 3600, openssl
-        )
+            for: try openssl.makeKey("ec", rsaBits: 0), isRSA: false, as: "services",
+            names: DriverRun.variable(CertificateContract.namesInUse).split(separator: " ").map(String.init),
+            until: OpenSSL.now + 3600, openssl)
         try run.report(.roots, issuer.root)
         try run.report(.expires, "\(issuer.end)")
         return issuer.text

@@ -23,11 +23,8 @@ struct CertificateDriver: Driver {
         )
         try issuer.checkNotEnded()
         let seconds = ((try? Moments.read(duration: run["lifetime"])) ?? 0) / 1_000_000_000
-        var names = ["DNS:\(run["service"].lowercased())"]
-        for name in CertificateContract.names(in: run["names"]) where !names.contains("DNS:\(name)") {
-            names.append((CertificateContract.isHostName(name) ? "DNS:" : "IP:") + name)
-        }
-        names.append("URI:\(DriverRun.variable(CertificateContract.identity))")
+        let names = CertificateContract.alternativeNames(
+            service: run["service"], names: run["names"], identity: DriverRun.variable(CertificateContract.identity))
         let (key, end) = (try openssl.makeKey(run["key-type"], rsaBits: 2048), min(OpenSSL.now + seconds, issuer.end))
         let issued = try issuer.issue(
             for: key, isRSA: run["key-type"] == "rsa", as: run["service"], names: names, until: end, openssl)

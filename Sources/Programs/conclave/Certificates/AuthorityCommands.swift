@@ -35,6 +35,8 @@ enum AuthorityCommands {
                 .conflict, "the cluster has a certificate authority",
                 try: "to replace its root: conclave authority rotate")
         }
+        // An interrupted creation may have left the secret without a key.
+        if (try? SecretCommands.findSecret(name, session)) != nil { try SecretRemoval.discardSecret(name, session) }
         try AuthoritySource(session).makeVersion(after: nil)
         session.print("The authority is ready, and ends on \(try read(session).expires.wholeSecondsText).")
         return 0
@@ -75,7 +77,7 @@ enum AuthorityCommands {
         let shown = try read(session)
         guard shown.state?.stage != .unspecified else { throw Failure(.conflict, "no root is being replaced") }
         // A pause that is still ahead stays.
-        let pauses = shown.state?.wishes?.pauses == true && shown.behind > 0 && session.parsed.isGiven("without")
+        let pauses = shown.state?.wishes?.pauses == true && shown.behind > 0
         try steer(AuthorityStep { ($0.pauses, $0.skipped) = (pauses, session.parsed.list("without")) }, session)
         return try AuthorityWatch(session: session).followReplacement()
     }

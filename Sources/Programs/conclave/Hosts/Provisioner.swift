@@ -114,7 +114,8 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try observeHosts(file.hosts.filter(goal.needsState))
-                let plan = Plan(file, states, hasUnlockKey: unlockKeyPath != nil)
+                let isKeyUnsaved = file.unlockKey.flatMap { try? LinuxFiles().status($0) }?.size == 0
+                let plan = Plan(file, states, hasUnlockKey: unlockKeyPath != nil, isKeyUnsaved: isKeyUnsaved)
                 let step = plan.nextStep(to: goal)
                 (last, repeats) = (step, step == last ? repeats + 1 : 0)
                 switch step {

@@ -1,5 +1,6 @@
 import CommandLine
 import Compose
+import DriverContract
 import Model
 import Wire
 
@@ -88,8 +89,13 @@ struct StackDrivers {
                 if let id = new.standing?.rolloutID, old != nil, id != old?.standing?.rolloutID { rollouts.append(id) }
             }
         } catch {
+            let ordered = orderedSecrets
             for item in items.reversed() {
                 let old = held[item.name.lowercased()]
+                guard !ordered.contains(item.name) else {
+                    session.printNote("secret \(item.name) stays, so that its certificate is not ordered again")
+                    continue
+                }
                 guard old == nil || awaited.contains(item.name) else { continue }
                 if let old, hasNewValue(since: old) {
                     session.printNote("secret \(item.name) keeps its new settings, since they have given a value")
@@ -100,6 +106,16 @@ struct StackDrivers {
             throw Failure(.unspecified, error.message, why: error.why, try: error.advice)
         }
         return rollouts
+    }
+
+    /// The new secrets that have got a public certificate, with their sets and seeds. An authority limits its orders.
+    private var orderedSecrets: Set<String> {
+        let new = items.filter { $0.driver?.name == CertificateContract.acme && held[$0.name.lowercased()] == nil }
+        let secrets = new.compactMap { try? SecretCommands.findSecret($0.name, session).secret }
+        return Set(
+            secrets.filter { !$0.versions.isEmpty }.flatMap {
+                [$0.name] + $0.rotationSpec.memberNames + $0.rotationSpec.seedNames
+            })
     }
 
     /// Tasks may have that value already, and only its driver can renew and retire it.
