@@ -27,7 +27,7 @@ invite() {
     shown "conclave user add $*"
     on m1 user add "$@" | as "$1" "conclave login" || die "$1 could not log in"
 }
-login_name() { quietly_as ann 'conclave exec site_app.1 printenv PGUSER'; }
+login_name() { quietly_as ann 'conclave exec site_app.1 psql -XAt -c "SELECT session_user"'; }
 
 start_site_hosts
 
@@ -55,7 +55,7 @@ umount "$site"
 as ann "conclave stack deploy -c stack.yml --wait --timeout 5m site"
 as ann "curl --silent --show-error --fail --insecure --max-time 20 https://10.0.0.12/visit"
 before=$(login_name)
-as ann "conclave secret rotate --wait site_login"
+as ann "conclave secret rotate --wait site_login >/dev/null"
 [ "$(login_name)" != "$before" ] || die "the application still has the login $before"
 echo "the application's login was $before, and is $(login_name)"
 
@@ -65,7 +65,7 @@ as ci 'CONCLAVE_CREDENTIAL=$(cat credential) RELEASE=2 conclave stack deploy -c 
 
 title "Bob reads logs, and no more"
 as bob "conclave logs --tail 2 site_db"
-refused bob "conclave exec site_app.1 printenv PGPASSWORD"
+refused bob "conclave exec site_app.1 sh -c set"
 
 title "Ann gets nothing of the neighbour"
 as ann "conclave stack ls"

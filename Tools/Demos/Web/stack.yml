@@ -83,7 +83,8 @@ secrets:
   db_password: {x-generate: password}
   login:
     driver: postgres
-    driver_opts: {host: db, database: site, role: site, admin: site}
+    # The managers have no client certificate with which to try a login.
+    driver_opts: {host: db, database: site, role: site, admin: site, try-login: "false"}
     x-seeds: {password: db_password}
     x-rotate: {every: 30d, monitor: 1s}
   login_name:
