@@ -46,8 +46,11 @@ private func reference(_ keys: String) throws -> SecretReference? {
     let files = try read("x-certificate: {names: [a.example], uid: '70'}").services[0].task?.program?.secrets ?? []
     #expect(files.map(\.secretName) == ["s_web.tls.key", "s_web.tls.crt", "s_web.ca.crt"])
     #expect(files[0].target?.mode == 0o400 && files.allSatisfy { $0.reaction?.restart == true })
-    let told = try read("x-certificate: true, x-on-change: 'signal:HUP'").services[0].task?.program?.secrets ?? []
+    let told = try (read("x-certificate: true, x-on-change: 'signal:HUP'").services.first?.task).files
     #expect(told.map { $0.reaction?.onChangeText } == Array(repeating: "signal:HUP", count: 3))
+    #expect(try read("x-certificate: ").secrets.count == 3)
+    let own = try read("user: '1000:7', x-certificate: {mode: 0400}").services[0].task?.program?.secrets.first
+    #expect(own?.target?.uid == "1000")
     #expect(try read("x-certificate: false").secrets.isEmpty)
     #expect(throws: StackProblems.self) { try read("x-certificate: {names: ['a.example, b.example']}") }
 }

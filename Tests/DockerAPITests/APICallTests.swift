@@ -49,7 +49,7 @@ import Wire
 
     @Test func `a task's write is refused before the daemon is asked`() {
         let outcome = call("DELETE", "/services/web", scope: .task(TaskID(high: 1, low: 1), hasEngine: true))
-        #expect(outcome.status == 403 && outcome.message.contains("roles") && outcome.asked.isEmpty)
+        #expect(outcome.status == 403 && outcome.message.contains("--role ROLE") && outcome.asked.isEmpty)
     }
 
     @Test func `the engine's answers do not depend on a leader`() {

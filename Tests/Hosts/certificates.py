@@ -80,7 +80,10 @@ def authority():
         refused("conclave stack deploy -c shop.yml shop", "conclave authority create")
         refused("conclave authority create --cert leaf.pem --key leaf.key", "not an authority's")
         expect(cluster.must("m1", "conclave secret ls -q") == "", "a failed creation leaves no secret")
-        cluster.must("m1", "conclave authority create; conclave stack deploy -c shop.yml --wait shop")
+        cluster.must("m1", "conclave authority create")
+        refused("sed 's/key_type: rsa/uid: app/' shop.yml | conclave stack deploy -c - shop", "was not deployed")
+        expect("shop_" not in cluster.must("m1", "conclave secret ls"), "a refused deploy leaves no certificate")
+        cluster.must("m1", "conclave stack deploy -c shop.yml --wait shop")
         for service in ["shop_web", "shop_old"]:
             expect_accepted(cluster, service)
         refused("sed 's/web.example.com/a..b/' shop.yml | conclave stack deploy -c - shop", "is not a host name")

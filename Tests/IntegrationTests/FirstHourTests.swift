@@ -95,11 +95,13 @@ struct FirstHourTests {
         #expect(try hosts.must(1, "conclave inspect -f '{{.Slot}}' web.3") == "3\n")
         #expect(try hosts.must(1, "conclave inspect -f '{{.Status.Addr}}' host1") == "10.0.0.11\n")
         #expect(try hosts.run(1, "conclave inspect --type secret web").code == 3)
-        for words in ["network connect a b", "volume create v", "login -u me"] {
+        for words in ["network connect a b", "volume create v"] {
             let refused = try hosts.run(1, "conclave \(words)")
             #expect(refused.code == 2 && refused.lines.count == 1, "\(refused.all)")
             #expect(refused.output.contains(/is not supported: .*conclave [a-z]+/), "\(refused.all)")
         }
+        let login = try hosts.run(1, "conclave login -u me")
+        #expect(login.code == 2 && login.lines.first?.contains("use docker login") == true, "\(login.all)")
         for task in ["web", "web.7"] {
             #expect(
                 try hosts.run(1, "conclave exec \(task) ls").output.contains(

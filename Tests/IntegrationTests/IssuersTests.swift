@@ -43,8 +43,11 @@ struct IssuersTests {
         try rig.control("daemon", [try #require(try rig.cluster.leader("m1"))])
         #expect(try eventually(within: 60) { try serial(at: 443).contains("Pebble") && serial(at: 443) != first })
         #expect(try eventually(within: 20) { try serial(at: 8443) == serial(at: 443) })
-        let version = try rig.must(on: "m1", "conclave secret inspect -f '{{len .Versions}}' www_site.crt")
-        #expect(try rig.must(on: "outside", "grep -c 'Added order' pebble.log") == version)
+        #expect(
+            try eventually(within: 20) {
+                try rig.must(on: "m1", "conclave secret inspect -f '{{.CurrentVersion}}' www_site.crt")
+                    == rig.must(on: "outside", "grep -c 'Added order' pebble.log")
+            })
         #expect(try rig.must(on: "outside", "grep -o 'now [0-9]* accounts' pebble.log") == "now 1 accounts")
 
         let order =

@@ -152,6 +152,19 @@ struct LoginTests {
         #expect(leader.world.store.tasks(of: leader.world.service("migrate").id).map(\.state) == [.failed])
     }
 
+    @Test func `a rollback names the driver whose settings the deploy has changed in its first step`() throws {
+        var leader = try Self.deployed()
+        leader.world.deploy([], secrets: [Self.login(host: "other")])
+        leader.wait(0)
+        try leader.end(value: 2, Obtained { ($0.handle, $0.driver) = ("h2", Self.login(host: "other").driver) })
+        leader.world.pass(milliseconds: 20_000)
+        #expect(!StackRollback(of: "shop", in: leader.world.store).kept.contains { $0.contains("shop_login") })
+        leader.world.deploy(Self.stack, secrets: [Self.login(host: "other")])
+        #expect(
+            StackRollback(of: "shop", in: leader.world.store).kept
+                == ["secret shop_login stays at version 2, since its credential is made by a driver or a hook"])
+    }
+
     @Test func `a service of the same name outside the stack gets no seed`() throws {
         var leader = try Self.deployed()
         let id = leader.world.service("db").id

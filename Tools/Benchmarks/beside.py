@@ -15,6 +15,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
+from deploys import WORKS, compare_deploys
+from figures import spread
 from network import Rig
 
 PROGRAMS = Path(os.environ.get("CONCLAVE_BIN", ""))
@@ -70,10 +72,6 @@ def write_to_etcd(work: str, flags: list[str]) -> dict[str, int]:
         leader = addresses[int(output_of(LOAD, "leader", *addresses))]
         line = output_of(LOAD, *flags, work, leader, *pids)
     return dict(json.loads(line))
-
-
-def spread(values: list[float], digits: int = 0) -> str:
-    return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f} to {max(values):.{digits}f})"
 
 
 def compare_writes(case: Case, rounds: int, seconds: int) -> None:
@@ -207,13 +205,14 @@ def compare_idle() -> None:
 
 
 def main() -> None:
-    parts = {"etcd": ["updates", "creations", "large", "failover"], "swarm": ["idle", "failover"]}
+    parts = {"etcd": ["updates", "creations", "large", "failover"], "swarm": ["deploy", "idle", "failover"]}
     parser = argparse.ArgumentParser(prog="Tools/bench --beside", description=__doc__)
     parser.add_argument("peer", choices=parts)
     parser.add_argument("part", nargs="*", help="; ".join(f"{peer}: {', '.join(own)}" for peer, own in parts.items()))
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 64, 256], help="default 1 16 64 256")
     parser.add_argument("--bytes", type=int, default=1024, help="of a value in updates and creations (default 1024)")
-    parser.add_argument("--rounds", type=int, default=3, help="of each number of clients (default 3)")
+    parser.add_argument("--rounds", type=int, default=3, help="of each measurement (default 3)")
+    parser.add_argument("--work", nargs="+", choices=WORKS, default=list(WORKS), help="of deploy (default all)")
     parser.add_argument("--seconds", type=int, default=10, help="of a round (default 10)")
     parser.add_argument("--losses", type=int, help="of each of the three kinds (default 67; beside swarm 3)")
     options = parser.parse_args()
@@ -229,6 +228,8 @@ def main() -> None:
     for part in options.part or parts[options.peer]:
         if part == "failover":
             compare_failover(Etcd if options.peer == "etcd" else Swarm, options.losses)
+        elif part == "deploy":
+            compare_deploys(options.work, options.rounds)
         elif part == "idle":
             compare_idle()
         elif part == "large":

@@ -120,7 +120,7 @@ struct Section {
         return readScalar(key, "one of \(names)") { text in choices.first { $0.key == text }?.value }
     }
 
-    private mutating func readScalar<Value>(_ key: String, _ what: String, _ convert: (String) -> Value?) -> Value? {
+    mutating func readScalar<Value>(_ key: String, _ what: String, _ convert: (String) -> Value?) -> Value? {
         guard let node = node(key) else { return nil }
         if case .scalar(let scalar) = node.content, let value = convert(scalar.text) { return value }
         report.error(node.mark, "\(name(key)) must be \(what)")

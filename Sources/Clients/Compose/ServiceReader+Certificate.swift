@@ -11,7 +11,9 @@ extension ServiceReader {
     /// - Returns: the secret that has the driver; the other two are members of its set.
     mutating func readCertificate(of service: inout ServiceSpec) -> StackDefinition.Item? {
         let key = "x-certificate"
-        guard let node = section.node(key) else { return nil }
+        // The key alone asks for a certificate with the defaults.
+        let hasValue = section.node(key) != nil
+        guard let node = section.mapping[key] else { return nil }
         var driver = Driver { ($0.name, $0.options) = (CertificateContract.certificate, ["service": service.name]) }
         var (rotation, target) = (RotationSpec(), FileTarget())
         if case .mapping = node.content, var inner = section.section(key) {
@@ -22,16 +24,29 @@ extension ServiceReader {
             }
             driver.options["names"] = names.isEmpty ? nil : names.joined(separator: ",")
             driver.options["key-type"] = inner.choice("key_type", ["ec": "ec", "rsa": "rsa"])
-            driver.options["lifetime"] = inner.milliseconds("lifetime").map { "\($0 / 1000)s" }
+            driver.options["lifetime"] = inner.readScalar("lifetime", "a duration from 10s to 2160h; 30 days are 720h")
+            {
+                (try? Moments.read(duration: $0)).map { "\($0 / 1_000_000_000)s" }
+            }
             (target.uid, target.gid) = (inner.text("uid") ?? "", inner.text("gid") ?? "")
             // Many programs refuse a key that others can read.
             target.mode = inner.mode("mode") ?? (target.uid.isEmpty ? 0 : 0o400)
+            let user = String(service.task?.program?.user.prefix { $0 != ":" } ?? "")
+            if target.mode != 0, target.mode & 0o004 == 0, target.uid.isEmpty, target.gid.isEmpty {
+                if UInt32(user) != nil {
+                    target.uid = user
+                } else if !user.isEmpty, user != "root" {
+                    report.warning(
+                        inner.mark(of: "mode"),
+                        "only root can read tls.key; add uid with the number of \(user.printable)")
+                }
+            }
             if var rollout = inner.section("rollout") {
                 rotation.rollout = DriverReader.readRollout(&rollout)
                 rollout.reportUnknownKeys()
             }
             inner.reportUnknownKeys()
-        } else if section.boolean(key) != true {
+        } else if hasValue, section.boolean(key) != true {
             return nil
         }
         let name = { [owner = service.name] (file: String) in "\(owner).\(file)" }

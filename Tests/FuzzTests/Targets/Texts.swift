@@ -92,7 +92,9 @@ extension FuzzTarget {
         run: { (input) throws(Broken) in
             let bytes = unsafe Bytes(input)
             _ = (CertificateEnd.find(in: bytes), CertificateEnd.findFirst(in: bytes))
-            guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512 else { return }
+            // The labels of a PEM file are no secret, and stay.
+            let hasLabel = String(decoding: bytes, as: UTF8.self).utf8.contains("-----".utf8)
+            guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512, !hasLabel else { return }
             var tail = OutputTail()
             tail.appendOutput(bytes)
             let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])

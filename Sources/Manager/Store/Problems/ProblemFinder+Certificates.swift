@@ -44,7 +44,7 @@ extension ProblemFinder {
         if let kept = set.lazy.flatMap({ store.keptCredentials(of: $0) }).first {
             return "task \(kept.1.name) is not notified of changes, and may still use the old files"
         }
-        return "an old version is pinned or still in use; see conclave secret usage \(secret.name)"
+        return "its old version has not been released yet; see conclave secret usage \(secret.name)"
     }
 
     var authorityProblems: [Problem] {

@@ -9,13 +9,16 @@ extension ReplicatedStore {
     mutating func recordDeploy(
         of stack: String, _ named: [ServiceID], _ targets: [SourceVersion], after before: ReplicatedStore
     ) {
+        let earlier = deployedChanges.rows(under: stack)
         let changes =
-            named.compactMap { deployedChange(ofService: $0, after: before) }
+            (named.isEmpty ? [] : earlier.compactMap { adoptedDriverChange($0, after: before) })
+            + named.compactMap { deployedChange(ofService: $0, after: before) }
             + targets.compactMap { deployedChange(of: $0, after: before) }
         guard !changes.isEmpty else { return }
-        let earlier = deployedChanges.rows(under: stack)
         let isUnfinished = earlier.contains { $0.spec != nil && before.services[$0.serviceID]?.isUnproven == true }
-        if !isUnfinished { for change in earlier { removeSilently(change) } }
+        if !isUnfinished {
+            for change in earlier where change.step?.to != 0 || !named.isEmpty { removeSilently(change) }
+        }
         for var change in changes {
             change.stack = stack
             if let first = deployedChanges[change.rowKey], first.spec != nil || first.step != nil {
@@ -24,6 +27,25 @@ extension ReplicatedStore {
             }
             putSilently(change)
         }
+    }
+
+    /// New settings of drivers arrive in a step before the services. Their changes have no target version until
+    /// `recordDeploy` adopts them, so that a step which fails leaves the last deploy as it was.
+    mutating func noteChangedDrivers(among ids: [SecretID], of stack: String, after before: ReplicatedStore) {
+        for id in ids {
+            guard let old = before.secrets[id], old.spec?.driver != nil, secrets[id]?.hasOtherInputs(than: old) == true
+            else { continue }
+            let step = RolloutStep { ($0.source, $0.name, $0.from) = (old.source, old.name, old.completed) }
+            putSilently(DeployedChange { ($0.stack, $0.step) = (stack, step) })
+        }
+    }
+
+    private func adoptedDriverChange(_ change: DeployedChange, after before: ReplicatedStore) -> DeployedChange? {
+        guard var step = change.step, step.to == 0, let secret = versioned(step.source) as? Secret,
+            currentVersion(of: secret) != step.from || secret.hasOtherInputs(than: before.secrets[secret.id])
+        else { return nil }
+        step.to = step.from + 1
+        return DeployedChange { $0.step = step }
     }
 
     private func deployedChange(ofService id: ServiceID, after before: ReplicatedStore) -> DeployedChange? {
@@ -63,7 +85,7 @@ package struct StackRollback {
 
     package init(of stack: String, in store: ReplicatedStore) {
         let changes = store.deployedChanges.rows(under: stack)
-        for step in changes.compactMap(\.step) { addFile(step, store) }
+        for step in changes.compactMap(\.step) where step.to != 0 { addFile(step, store) }
         for change in changes where change.step == nil { addService(change, store) }
         kept.sort()
     }

@@ -107,10 +107,10 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
+        let secretIDs = deployment.pieces.compactMap {
+            if case .secret(let secret) = $0.content { secret.id } else { nil }
+        }
         if at.awaitsValues {
-            let secretIDs = deployment.pieces.compactMap {
-                if case .secret(let secret) = $0.content { secret.id } else { nil }
-            }
             for id in secretIDs { rotationRules.bindServices(of: id, after: before.secrets[id]) }
             try holdServices(named.sorted(), changing: targets.map(\.source), secretIDs, after: before, at)
             rolloutRules.spareHeldServices(in: rollout, at)
@@ -130,6 +130,7 @@ extension ReplicatedStore {
             try checkUserName(of: secret, after: before.secrets[staged.id], staged.change)
         }
         if at.level >= FeatureLevel.provenSpecs, !command.set {
+            noteChangedDrivers(among: secretIDs, of: command.stack, after: before)
             recordDeploy(of: command.stack, named.sorted(), targets, after: before)
         }
         return (rollout, isUnchanged && command.set)

@@ -100,7 +100,8 @@ struct ACMEDriver: Driver {
         try Files.writeText(key, at: "\(path)/\(run["email"]).key")
     }
 
-    /// Says what lego has said last. Once the authority has been asked for something, the leader is told to rest.
+    /// Quotes the start of lego's last error, which may be followed by a server's whole page.
+    /// Once the authority has been asked for something, the leader is told to rest.
     private func failure(in log: String) throws(Failure) -> Failure {
         guard !log.contains("unrecognized DNS provider") else {
             return Failure(
@@ -113,7 +114,13 @@ struct ACMEDriver: Driver {
             try run.report(
                 .rest, "\(min(Self.restAfterFailure.lowerBound << failures, Self.restAfterFailure.upperBound))")
         }
-        let last = log.lines.last { !$0.contains("[INFO]") && !$0.allSatisfy(\.isWhitespace) } ?? ""
-        return Failure("lego got no certificate", why: String(last.drop { $0.isNumber || "/: ".contains($0) }))
+        let isEntry = { (line: Substring) in line.prefix(4).allSatisfy(\.isNumber) && line.dropFirst(4).hasPrefix("/") }
+        let lines = log.split(whereSeparator: \.isNewline)
+        let start = lines.lastIndex { isEntry($0) && !$0.contains("[INFO]") } ?? max(0, lines.count - 1)
+        let words = String(lines[start...].joined(separator: " ").drop { $0.isNumber || "/: ".contains($0) })
+            .replacing("Could not obtain certificates:", with: "")
+            .replacing("error: one or more domains had a problem:", with: "")
+        let why = words.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        return Failure("lego got no certificate", why: String(why.prefix(400)))
     }
 }

@@ -150,6 +150,7 @@ enum StatusCommands {
             ("Last backup", backups(status.backups, isOutdated: isOutdated, session.ago)),
             ("Lock", lockText(keys)), ("Keys", keysText(keys)),
         ]
+        head += status.members.map { ("Manager's disk", diskText($0.name, $0.lock)) }
         var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG", "VERSION"])
         for member in status.members {
             table.append([
@@ -157,19 +158,13 @@ enum StatusCommands {
                 member.reachable || member.leader ? "\(status.lag(of: member))" : "", member.version,
             ])
         }
-        return Showing.block(head) + "\n" + lockTable(status) + table.text
+        return Showing.block(head) + "\n" + table.text
     }
 
     /// A manager of an earlier release does not say what opens it.
-    private static func lockTable(_ status: ClusterStatus) -> String {
-        var table = Table(["MANAGER", "OPENED BY", "ITS STOLEN DISK REVEALS"])
-        for member in status.members {
-            table.append([
-                member.name, member.lock?.openers.joined(separator: ", ") ?? "unknown",
-                member.lock?.exposure ?? "unknown",
-            ])
-        }
-        return table.text + "\n"
+    private static func diskText(_ name: String, _ lock: NodeLock?) -> String {
+        guard let lock else { return "\(name) does not say what opens it" }
+        return "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)"
     }
 
     /// What a user who is no administrator is told of the cluster.

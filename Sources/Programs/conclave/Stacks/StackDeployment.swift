@@ -44,14 +44,9 @@ struct StackDeployment {
         try checkSources()
         let before = try listStackObjects()
         try keepExternalSecrets()
-        let earlier = try deployDrivers()
-        try uploadStack()
-        let rollout: RolloutID
-        do throws(Failure) {
-            rollout = try upload.publishPieces().rolloutID
-        } catch {
-            throw failure(error)
-        }
+        let drivers = try StackDrivers(stack, definition, session)
+        let earlier = try deployDrivers(drivers)
+        let rollout = try publishStack(after: drivers)
         guard let after = try? listStackObjects() else {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
             return (earlier + [rollout]).filter { $0 != .none }
@@ -65,6 +60,7 @@ struct StackDeployment {
         if let advice = secureAdvice(for: definition.services.filter { changed.contains($0.name) }) {
             session.printNote(advice)
         }
+        if !changed.isEmpty || before.services.count > after.services.count { noteLeftDrivers(in: after) }
         let held = after.services.filter(\.isHeld).map(\.name)
         if !held.isEmpty, !session.parsed.has("wait") {
             session.printNote(
@@ -76,6 +72,28 @@ struct StackDeployment {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
         }
         return (earlier + [rollout]).filter { $0 != .none }
+    }
+
+    private mutating func publishStack(after drivers: StackDrivers) throws(Failure) -> RolloutID {
+        do throws(Failure) { try uploadStack() } catch {
+            if !error.leavesOutcomeUnknown { drivers.takeBackSecrets() }
+            throw error
+        }
+        do throws(Failure) { return try upload.publishPieces().rolloutID } catch {
+            if !error.leavesOutcomeUnknown { drivers.takeBackSecrets() }
+            throw failure(error)
+        }
+    }
+
+    /// A deploy removes no secret, so one that has left the files goes on getting new values.
+    private func noteLeftDrivers(in names: Names) {
+        let declared = Set(definition.secrets.map { $0.name.lowercased() })
+        for (name, spec) in names.sources.sorted(by: { $0.key < $1.key })
+        where spec.driver != nil && !declared.contains(name.lowercased()) {
+            session.printNote(
+                "Secret \(name) is not in the files, and its driver still renews it; to remove it: conclave secret rm \(name)"
+            )
+        }
     }
 
     /// Marks the secrets that this stack has made and now calls external, so that they outlive it.
@@ -182,8 +200,7 @@ struct StackDeployment {
     }
 
     /// Deploys the secrets of new and changed drivers with their seeds, and waits for their values.
-    private mutating func deployDrivers() throws(Failure) -> [RolloutID] {
-        let drivers = try StackDrivers(stack, definition, session)
+    private mutating func deployDrivers(_ drivers: StackDrivers) throws(Failure) -> [RolloutID] {
         repeated = drivers.repeated
         guard !drivers.items.isEmpty else { return [] }
         var step = self
@@ -201,12 +218,11 @@ struct StackDeployment {
 
     /// The failure of the final request. That request decides, so if its reply is lost, the outcome is unknown.
     private func failure(_ error: Failure) -> Failure {
-        switch error.code {
-        case .unavailable, .timedOut, .unknownOutcome:
+        if error.leavesOutcomeUnknown {
             Failure(
                 error.code, "it is not known whether stack \(stack.printable) was deployed",
                 why: error.message, try: "deploy it again: parts that are up to date are left alone")
-        default:
+        } else {
             Failure(
                 error.code, "stack \(stack.printable) was not deployed: \(error.message)", why: error.why,
                 try: error.advice)
@@ -390,4 +406,8 @@ struct StackDeployment {
             session.printNote("Removing service \(service.name)")
         }
     }
+}
+
+extension Failure {
+    fileprivate var leavesOutcomeUnknown: Bool { [.unavailable, .timedOut, .unknownOutcome].contains(code) }
 }

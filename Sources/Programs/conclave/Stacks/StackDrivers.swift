@@ -5,7 +5,7 @@ import Model
 import Wire
 
 /// The first step of deploying a stack whose drivers are new or changed: their secrets get values before any service is
-/// touched. If a driver fails, the new secrets are removed, and drivers without a new value get their settings again.
+/// touched. If a driver fails or the rest is refused, the new secrets are removed, and drivers without a new value get their settings again.
 ///
 /// A driver that needs a service of the same deploy can't be tried first. The cluster runs it in the deploy's order.
 struct StackDrivers {
@@ -89,23 +89,28 @@ struct StackDrivers {
                 if let id = new.standing?.rolloutID, old != nil, id != old?.standing?.rolloutID { rollouts.append(id) }
             }
         } catch {
-            let ordered = orderedSecrets
-            for item in items.reversed() {
-                let old = held[item.name.lowercased()]
-                guard !ordered.contains(item.name) else {
-                    session.printNote("secret \(item.name) stays, so that its certificate is not ordered again")
-                    continue
-                }
-                guard old == nil || awaited.contains(item.name) else { continue }
-                if let old, hasNewValue(since: old) {
-                    session.printNote("secret \(item.name) keeps its new settings, since they have given a value")
-                } else {
-                    watch.takeBack(item.name, to: old)
-                }
-            }
+            takeBackSecrets()
             throw Failure(.unspecified, error.message, why: error.why, try: error.advice)
         }
         return rollouts
+    }
+
+    /// Undoes the step as far as possible, once it or the rest of the deploy has been refused.
+    func takeBackSecrets() {
+        let ordered = orderedSecrets
+        for item in items.reversed() {
+            let old = held[item.name.lowercased()]
+            guard !ordered.contains(item.name) else {
+                session.printNote("secret \(item.name) stays, so that its certificate is not ordered again")
+                continue
+            }
+            guard old == nil || awaited.contains(item.name) else { continue }
+            if let old, hasNewValue(since: old) {
+                session.printNote("secret \(item.name) keeps its new settings, since they have given a value")
+            } else {
+                RotationWatch(session: session).takeBack(item.name, to: old)
+            }
+        }
     }
 
     /// The new secrets that have got a public certificate, with their sets and seeds. An authority limits its orders.
