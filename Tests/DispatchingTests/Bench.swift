@@ -242,6 +242,8 @@ extension Assignment {
             case .versions: "versions"
             case .networkRow: "networkRow"
             case .grantRefusals: "grantRefusals"
+            case .withdrawal: "withdrawal"
+            case .nextImage: "nextImage"
             case nil: "nothing"
             }
         }

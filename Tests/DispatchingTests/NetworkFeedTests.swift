@@ -55,6 +55,32 @@ import Wire
         #expect(Self.rows(bench.step(.objectsChanged([.task(tasks[1])]))) == [NetworkRow(removing: .task(tasks[1]))])
     }
 
+    @Test(arguments: [false, true])
+    mutating func `a task's node hears when every node has dropped the task, and at once if it was the last`(isLast: Bool) {
+        func stages(_ effects: [Dispatcher.Effect]) -> [WithdrawalStage] {
+            effects.assignments.flatMap(\.changes).compactMap {
+                if case .withdrawal(let news) = $0.thing { news.stage } else { nil }
+            }
+        }
+        var register = Register { $0.sealKey = Bytes([UInt8](repeating: 1, count: 32)) }
+        register.description = NodeDescription { $0.network = NodeNetwork() }
+        let nodes: [(id: NodeID, channel: ChannelID)] = [(bench.one, 1), (bench.two, 2)]
+        let sessions = nodes.map { node in
+            bench.step(.registered(node.id, node.channel, from: "127.0.0.1:1", register)).assignments[0].session
+        }
+        for place in isLast ? [1] : [0, 1] {
+            let report = Bench.report(tasks[place], .running, session: sessions[place])
+            _ = bench.step(.reported(nodes[place].id, nodes[place].channel, report))
+        }
+        bench.change(tasks[1]) { $0.desired = .shutdown }
+        #expect(stages(bench.step(.objectsChanged([.task(tasks[1])]))) == (isLast ? [.last] : [.asked, .asked]))
+        let answers = [1, 1, 0].map { place in
+            let report = ReportTasks { ($0.session, $0.withdrawals) = (sessions[place], [Withdrawal(tasks[1], .done)]) }
+            return stages(bench.step(.reported(nodes[place].id, nodes[place].channel, report)))
+        }
+        #expect(answers == [[], [], isLast ? [] : [.done]])
+    }
+
     @Test mutating func `a node of an earlier version gets no rows`() {
         let effects = bench.register(bench.one, 1).1
         #expect(!effects.assignments.isEmpty && Self.rows(effects).isEmpty)

@@ -46,7 +46,7 @@ struct FuzzTarget: Sendable {
             .token, .context, .webToken, .bindPath, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
             .payload,
-            .quantities, .values, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .sightings,
+            .quantities, .values, .socketTables, .keyMaterial, .compose, .settings, .hosts, .audit, .processes, .sightings,
             .registries,
             .reactions,
             .schedule, .rotationSchedule, .driverOutput, .checkOutput, .zone, .ports,

@@ -46,6 +46,25 @@ import Wire
         #expect(world.running.filter { $0.image == "app:1@\(Self.first)" }.count == 2)
     }
 
+    @Test(arguments: [false, true])
+    func `a task runs until its node has the next image, or the time is up`(isFetched: Bool) throws {
+        var world = world()
+        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
+        let old = world.running.sorted { $0.slot < $1.slot }
+        var next = spec(replicas: 2)
+        next.task?.container?.image = "app:2"
+        world.update(next)
+        world.pass(milliseconds: 30_000)
+        #expect(Set(world.running.map(\.id)) == Set(old.map(\.id)))
+        for task in old where isFetched {
+            world.observed[task.id]?.nextRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
+            world.observed[task.id]?.nextDigest = Self.second
+            world.news.insert(task.id)
+        }
+        world.pass(milliseconds: isFetched ? 20_000 : 1_300_000)
+        #expect(world.running.map(\.image) == Array(repeating: isFetched ? "app:2@\(Self.second)" : "app:2", count: 2))
+    }
+
     @Test func `an image that was on the node already says nothing about the tag`() {
         var world = world()
         tell(&world, world.running[0], Self.first, isFetched: false)

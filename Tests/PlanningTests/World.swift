@@ -144,7 +144,7 @@ struct World {
 extension World {
     mutating func set(
         _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"],
-        level: UInt32 = FeatureLevel.own
+        level: UInt32 = FeatureLevel.own, fetchesAhead: Bool = false
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
@@ -156,6 +156,7 @@ extension World {
                 $0.memoryBytes = memory
                 $0.runners = runners
                 $0.level = level
+                $0.fetchesAhead = fetchesAhead
             }
         }
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))

@@ -27,6 +27,48 @@ import Testing
         #expect(watch.checkFinished(2, .passed, at: at(24)) == .unchanged)
     }
 
+    /// When a task is found healthy or unhealthy, in milliseconds, and after how many checks.
+    private func verdict(_ check: HealthCheck, isEarly: Bool, passesFrom: UInt64) -> (at: UInt64, checks: UInt64) {
+        var watch = HealthWatch(check, started: at(0), isCheckedEarly: isEarly)
+        while let now = watch.due, let number = watch.beginCheck(at: now) {
+            let time = (now - at(0)).milliseconds
+            if watch.checkFinished(number, time >= passesFrom ? .passed : .failed("no"), at: now) != .unchanged {
+                return (time, number)
+            }
+        }
+        return (0, 0)
+    }
+
+    @Test(arguments: [0, 7000, 45_000] as [UInt64])
+    func `early checks find a task healthy sooner, and unhealthy no sooner`(period: UInt64) {
+        let check = check { $0.startPeriodMilliseconds = period }
+        let failed = verdict(check, isEarly: true, passesFrom: .max)
+        #expect(failed.at == verdict(check, isEarly: false, passesFrom: .max).at && failed.checks < 45)
+        for ready: UInt64 in [0, 900, 3000, 12_000] {
+            #expect(verdict(check, isEarly: true, passesFrom: ready).at <= ready * 4 / 3 + 50)
+        }
+    }
+
+    @Test func `a stated interval for the start is kept`() {
+        let check = check { ($0.startPeriodMilliseconds, $0.startIntervalMilliseconds) = (60_000, 3000) }
+        #expect(verdict(check, isEarly: true, passesFrom: 0) == (3000, 1))
+    }
+
+    @Test(arguments: [(false, false), (true, false), (false, true)])
+    func `a task with a volume gets no early check`(inImage: Bool, inSpec: Bool) {
+        var bench = Bench()
+        bench.activate()
+        var (task, prepared) = (bench.task(1, secrets: 0), PreparedTask())
+        task.spec?.program?.health = check()
+        task.spec?.program?.mounts = inSpec ? [Mount { $0.type = .volume }] : []
+        prepared.hasImageVolume = inImage
+        _ = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
+        _ = bench.step(.runner(task.id, .prepared(prepared)))
+        _ = bench.step(.runner(task.id, .program(.started(pid: 7))))
+        bench.now = bench.now + .milliseconds(100)
+        #expect(bench.step(.wake).names.contains("check") == !(inImage || inSpec))
+    }
+
     @Test func `enough failures in a row make a task unhealthy, and a success resets the count`() {
         var watch = HealthWatch(check(), started: at(0), isHealthy: true)
         var now: UInt64 = 0

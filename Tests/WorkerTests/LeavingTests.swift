@@ -25,6 +25,56 @@ import Wire
 
     @Test func `a task serves through its drain time`() { #expect(stops { _, _ in } == [20]) }
 
+    @Test(arguments: [0, 20_000] as [UInt64])
+    func `a task that every node has dropped stops once it is idle, unless it drains`(drain: UInt64) {
+        var bench = Bench()
+        bench.activate()
+        var task = bench.task(1)
+        task.networks = [TaskNetwork { ($0.network, $0.address) = (Network(), 7) }]
+        bench.run(task)
+        (task.desired, task.drainMilliseconds) = (.shutdown, drain)
+        func news(_ stage: WithdrawalStage) -> AssignmentChange {
+            AssignmentChange { $0.thing = .withdrawal(Withdrawal(task.id, stage)) }
+        }
+        let asked = bench.step(bench.assignment(2, .incremental, [bench.change(task), news(.asked)])).names
+        #expect(asked.contains("awaitWithdrawal") && !asked.contains("awaitIdle") && !asked.contains("stop"))
+        #expect(bench.step(bench.assignment(3, .incremental, [news(.done)])).names.contains("awaitIdle") == (drain == 0))
+        guard drain == 0 else { return }
+        #expect(bench.step(.runner(task.id, .idle)).names.contains("stop"))
+        bench.now = bench.now + .seconds(2)
+        #expect(!bench.step(.wake).names.contains("stop"))
+    }
+
+    @Test(arguments: [
+        ("0200C00A:0050 0300C00A:9C40 01", "", true), ("0200C00A:0050 0300C00A:9C40 03", "", true),
+        ("0200C00A:0050 0300C00A:9C40 06", "", false), ("0200C00A:9C40 0300C00A:1538 01", "", false),
+        ("0100007F:0050 0100007F:9C40 01", "", false), ("", "00000000:0035 00000000:0000 07", true),
+        ("0000000000000000FFFF00000200C00A:0050 0000000000000000FFFF00000300C00A:9C40 01", "", true),
+        ("", "0B00007F:C001 00000000:0000 07", false), ("", "0200C00A:9C40 0300C00A:0035 01", false),
+    ])
+    func `only what comes in from the network keeps a task busy`(tcp: String, udp: String, isBusy: Bool) {
+        let clients = TaskClients(
+            tcp: "  sl  local_address rem_address   st\n   0: 00000000:0050 00000000:0000 0A 0\n   1: \(tcp) 0",
+            udp: "   0: \(udp) 0", counters: "Tcp: ActiveOpens PassiveOpens\nTcp: 3 12\nUdp: InDatagrams\nUdp: 1\n")
+        #expect(clients.listens && clients.isBusy == isBusy && clients.accepted == 12)
+    }
+
+    @Test func `the next image is fetched with the login that came again, which is then dropped`() {
+        var bench = Bench()
+        bench.activate()
+        var task = bench.task(1, secrets: 0)
+        task.spec?.container = ContainerSpec { $0.registry = SecretReference { $0.secretID = bench.secret } }
+        bench.run(task)
+        let next = NextImage { ($0.taskID, $0.revision, $0.usesLogin) = (task.id, Index(9), true) }
+        let changes = [bench.value(task), AssignmentChange { $0.thing = .nextImage(next) }]
+        #expect(!bench.step(bench.assignment(2, .incremental, changes)).names.contains("fetchImage"))
+        let effects = bench.step(.opened(task.id, bench.secret, version: 1, Bench.secretBox()))
+        #expect(effects.contains { if case .fetchImage(next, .some) = $0 { true } else { false } })
+        #expect(bench.agent.task(task.id)?.values.isEmpty == true)
+        _ = bench.step(.runner(task.id, .imageFetched(Index(9), digest: nil)))
+        #expect(bench.agent.task(task.id)?.status.nextRevision == Index(9))
+    }
+
     @Test func `without a leader a drain lasts longer, but ends`() {
         #expect(stops { bench, _ in _ = bench.step(.lost) } == [65])
     }

@@ -66,7 +66,7 @@ class Side:
             return [each.time for each in self.events if each.action == action and each.name.startswith(prefix)]
 
         with self.arrival:
-            if not self.arrival.wait_for(lambda: len(times()) >= count, timeout=600):
+            if not self.arrival.wait_for(lambda: len(times()) >= count, timeout=300):
                 sys.exit(f"bench: {self.command}: {len(times())} of {count} containers {prefix} had the event {action}")
         return max(times())
 
@@ -89,9 +89,9 @@ class Side:
 
 
 @contextmanager
-def booted_sides() -> Iterator[list[Side]]:
-    # Without it, Swarm asks a registry before each task, even for an image that it has.
-    os.environ["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "1"
+def booted_sides(pulls: bool) -> Iterator[list[Side]]:
+    # Without it, Swarm asks a registry before each task, even for an image that it has. With it, Swarm pulls no tag.
+    os.environ["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "" if pulls else "1"
     with ExitStack() as stack:
         own, other = (Rig(f"/var/tmp/conclave-bench-{os.getpid()}-{kind}") for kind in ("docker", "swarm"))
         for rig, kind in (own, "docker"), (other, "swarm"):
@@ -253,7 +253,7 @@ def compare_pulls(sides: list[Side], rounds: int) -> None:
         return [started - side.await_events("die", "one", 1), started - began]
 
     for side in sides:
-        side.create_service("one", "", SLEEPER)
+        side.create_service("one", "", SLEEPER, f"{REGISTRY}/app:first")
     own, other = alternate(rounds, [lambda: replace(sides[0]), lambda: replace(sides[1])])
     print_row("no program while an image is pulled", own, other)
     print_row("  the whole update", own, other, 1)
@@ -273,6 +273,6 @@ WORKS = {
 
 def compare_deploys(names: list[str], rounds: int) -> None:
     print(f"\nseconds, in {rounds} rounds\n{'':<52}{'Conclave':>26}{'Swarm':>28}{'ratio':>22}", flush=True)
-    with booted_sides() as sides:
-        for name in names:
+    for name in names:
+        with booted_sides(pulls=name == "pull") as sides:
             WORKS[name](sides, rounds)

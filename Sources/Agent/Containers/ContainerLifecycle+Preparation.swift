@@ -67,6 +67,9 @@ extension ContainerLifecycle {
         switch fetch.takeAnswer(answer) {
         case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: fetch.operation)
         case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
+        case .success(let image) where work.needs.isImageOnly:
+            state = .idle
+            return [.dropCredentials, .reportPrepared(.success(image))]
         case .success(let image):
             work.result = image
             work.needs.insertStarter(before: fetch.command)

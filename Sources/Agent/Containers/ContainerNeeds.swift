@@ -7,6 +7,8 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var image: ImageName
     /// Whether the image's tag is looked up at the registry even if the node has the image.
     package var resolvesTag = false
+    /// Whether the preparation ends with the image.
+    package var isImageOnly = false
     package var isForPodman = false
     /// The named networks, in the order in which they are joined.
     package var networks: [NetworkAttachment] = []

@@ -56,6 +56,9 @@ extension AgentDriver {
             recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
         case .forget(let id): forgetTask(id)
         case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
+        case .awaitWithdrawal(let id): networks?.awaitRows { [weak self] in self?.stepAgent(.withdrawn(id)) }
+        case .awaitIdle(let id, let quiet): awaitIdle(id, for: quiet)
+        case .fetchImage(let next, let credentials): fetchImage(next, credentials)
         case .remember(let managers): link.rememberManagers(managers)
         case .releaseHost: if let done = hostReleased.take() { environment.time.atEndOfTurn(done) }
         case .wakeAt: break  // `rearmTimer` handles it.

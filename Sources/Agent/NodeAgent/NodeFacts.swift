@@ -20,6 +20,7 @@ package enum NodeFacts {
         description.cpuNano = processors(files) * 1_000_000_000
         description.memoryBytes = memory(files)
         description.version = version
+        description.fetchesAhead = true
         describe(runners, in: &description)
         description.protection = taskFiles.protection
         return description

@@ -69,6 +69,8 @@ extension Agent {
         case .removedConfig(let removed):
             configs[ConfigKey(config: removed.configID, version: removed.revision.rawValue)] = nil
         case .grantRefusals(let list): replaceRefusals(by: list.refusals)
+        case .withdrawal(let withdrawal): followWithdrawal(withdrawal, &effects)
+        case .nextImage(let next): nextImages.append(next)
         case .networkRow: break
         case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }
@@ -96,6 +98,7 @@ extension Agent {
     /// All values of one assignment become visible to a task together, in one generation.
     private mutating func finishAssignment(at now: Moment, _ effects: inout [Effect]) {
         guard opening.isEmpty else { return }
+        fetchNextImages(&effects)
         for id in order { advanceTask(id, at: now, &effects) }
         reportFolders(among: order)
         guard acknowledging != 0, case .active(let id) = session else { return }

@@ -11,6 +11,9 @@ extension Agent {
         tasks[id]?.status.imageFetched = prepared.imageFetched
         tasks[id]?.status.imageWarning = prepared.imageWarning
         tasks[id]?.values.removeAll { held.files.references(to: .secret($0.secretID)).isEmpty }
+        // A database that fills a new volume answers its check from a temporary server, which it then restarts.
+        let mounts = held.task.spec?.program?.mounts ?? []
+        tasks[id]?.isCheckedEarly = !prepared.hasImageVolume && !mounts.contains { $0.type == .volume }
         guard let image = prepared.health else { return }
         tasks[id]?.task.spec?.program?.health = (held.task.spec?.program?.health ?? HealthCheck()).withDefaults(image)
     }
@@ -20,7 +23,8 @@ extension Agent {
         guard let check = tasks[id]?.task.spec?.program?.health, check.isOn else {
             return setTaskState(id, .running, "started")
         }
-        tasks[id]?.health = HealthWatch(check, started: now, isHealthy: isHealthy)
+        let isEarly = tasks[id]?.isCheckedEarly == true
+        tasks[id]?.health = HealthWatch(check, started: now, isHealthy: isHealthy, isCheckedEarly: isEarly)
         tasks[id]?.status.health = check.outline
         watched.append(id)
         if isHealthy {

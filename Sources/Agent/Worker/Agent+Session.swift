@@ -39,6 +39,7 @@ extension Agent {
         acknowledging = 0
         parts = []
         opening = []
+        (nextImages, withdrawn) = ([], [])
         reporting = 0
         extendLease(milliseconds: answer.leaseMilliseconds)
         updateManagers(answer.managers, &effects)

@@ -90,9 +90,7 @@ extension Agent {
                 if held.status.reason != .awaitsPredecessor { setTaskState(id, .accepted, "", .awaitsPredecessor) }
                 return
             }
-            let credentials = held.registry.flatMap {
-                held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
-            }
+            let credentials = held.registryLogin
             guard held.registry == nil || credentials != nil, let files = advanceFiles(of: id, at: now, &effects) else {
                 if let why = tasks[id]?.templates.failure { failTask(id, .rejected, Fault(text: why), &effects) }
                 return
@@ -173,6 +171,8 @@ extension Agent {
         case .actionEnded(let generation, let result):
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .retry: advanceTask(id, at: now, &effects)
+        case .idle: stopIdleTask(id, at: now, &effects)
+        case .imageFetched(let revision, let digest): recordNextImage(of: id, revision, digest: digest)
         case .opened(let versions):
             guard held.mayHoldValues else { return }
             var held = held
@@ -256,7 +256,7 @@ extension Agent {
     /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
     mutating func sendReport(_ effects: inout [Effect]) {
         guard case .active(let session) = session, reporting == 0,
-            !dirty.isEmpty || !dirtyHeld.isEmpty || grants.owesDemands
+            !dirty.isEmpty || !dirtyHeld.isEmpty || !withdrawn.isEmpty || grants.owesDemands
         else { return }
         // The leader hears of the shutdown first, or it might place a successor here.
         guard !(isShuttingDown && owesDescription) else { return }
@@ -267,6 +267,7 @@ extension Agent {
         report.number = reportNumber
         if grants.owesDemands { report.demands = grants.demands }
         grants.owesDemands = false
+        report.withdrawals = exchange(&withdrawn, with: []).map { Withdrawal($0, .done) }
         (report.tasks, report.held) = takeUnreported()
         effects.append(.report(report))
     }

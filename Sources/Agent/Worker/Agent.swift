@@ -38,6 +38,8 @@ package struct Agent {
         case checked(TaskID, number: UInt64, HealthWatch.Result)
         /// The node's description has changed.
         case described(NodeDescription)
+        /// The result of `awaitWithdrawal`.
+        case withdrawn(TaskID)
         case grants(GrantEvent)
         case wake
         /// The node leaves the cluster: every task is stopped.
@@ -70,6 +72,10 @@ package struct Agent {
         case opened([SourceVersion])
         /// Opens may have gone unseen; if that lasts, also those of later versions.
         case opensMissed(isLasting: Bool)
+        /// The result of `awaitIdle`.
+        case idle
+        /// The result of `fetchImage`, with the digest at which its tag was found, if it was looked up.
+        case imageFetched(Revision, digest: String?)
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }
@@ -106,6 +112,12 @@ package struct Agent {
         case forget(TaskID)
         /// Rows of the node's view of the networks; those of a session's first assignment begin it.
         case view([NetworkRow], beginsSession: Bool)
+        /// Waits until this node's names and ports follow the rows so far. After a failure there is no answer.
+        case awaitWithdrawal(TaskID)
+        /// Waits until a task has no client, and has had no new one for a while. If that can't be seen, there is no answer.
+        case awaitIdle(TaskID, for: Duration)
+        /// The registry's credentials are used for this effect alone.
+        case fetchImage(NextImage, credentials: SecretBox?)
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
         /// The answer to `hostShutsDown`: the daemon may end.
@@ -163,6 +175,8 @@ package struct Agent {
     /// The values that are being opened.
     var opening: Set<OpeningKey> = []
     var acknowledging: UInt64 = 0
+    /// The images to fetch ahead, once the values that came with them are open.
+    var nextImages: [NextImage] = []
 
     // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
@@ -182,6 +196,7 @@ package struct Agent {
     // Reports.
     var dirty: [TaskID] = []
     var dirtyHeld: [HeldVersion] = []
+    var withdrawn: [TaskID] = []
     var reportNumber: UInt64 = 0
     var reporting: UInt64 = 0
 
@@ -219,6 +234,7 @@ package struct Agent {
         case .runner(let task, let event): handleRunnerEvent(task, event, at: now, &effects)
         case .checked(let task, let number, let result): healthChecked(task, number, result, at: now, &effects)
         case .described(let description): descriptionChanged(description)
+        case .withdrawn(let task): if isActive { withdrawn.append(task) }
         case .grants(let event): handleGrantEvent(event, at: now, &effects)
         case .wake: handleDeadlines(at: now, &effects)
         case .leave: for id in order { endTask(id, at: now, &effects) }
@@ -261,6 +277,9 @@ extension Agent {
 
     package func task(_ id: TaskID) -> HeldTask? { tasks[id] }
 
+    /// Whether a task has left names and ports, and waits for its stop signal.
+    package func isLeaving(_ id: TaskID) -> Bool { leaving.contains { $0.task == id } }
+
     package func workItem(of id: TaskID) -> WorkItem? {
         (tasks[id]?.task.serviceID).map { WorkItem(.running, $0, tasks[id]?.task.serviceRevision) }
     }
@@ -291,7 +310,7 @@ extension Agent {
     static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.
     static let leaseMargin = Duration.milliseconds(200)
-    /// The time that all nodes get to stop sending clients to a task; as in Swarm.
+    /// The longest time that all nodes get to stop sending clients to a task; as in Swarm.
     static let leavingTime = Duration.seconds(2)
     /// How long an answer to `Register` or a heartbeat may take before the manager counts as silent.
     static let answerTimeout = Duration.milliseconds(2_000)

@@ -44,6 +44,8 @@ package struct HeldTask: Sendable {
     var isStopping = false
     /// `nil`: the task has no health check.
     var health: HealthWatch?
+    /// Whether its health may be checked before the interval is over.
+    var isCheckedEarly = false
     /// The reason why the task is being stopped although it should run: it is unhealthy.
     var complaint: Fault?
     /// Whether an earlier agent found the task healthy; used until its engine confirms that it runs.
@@ -96,6 +98,10 @@ package struct HeldTask: Sendable {
 
     /// The credentials for the image's registry, which the task does not see.
     var registry: SecretReference? { task.spec?.container?.registry }
+
+    var registryLogin: SecretBox? {
+        registry.flatMap { value(of: $0.secretID, files.wanted[.secret($0.secretID)]?.version) }
+    }
 
     func value(of secret: SecretID, _ version: UInt64?) -> SecretBox? {
         values.first { $0.secretID == secret && $0.version == version }?.value

@@ -8,6 +8,7 @@ extension PreparedTask {
         let digests = (image["RepoDigests"]?.array ?? []).compactMap { $0.string }
         imageDigest =
             name.digest.map { "\(name.repository)@\($0)" } ?? name.digest(among: digests) ?? image["Id"]?.string ?? ""
+        hasImageVolume = image["Config"]?["Volumes"]?.object?.isEmpty == false
         // Podman has it at the top.
         health = (image["Healthcheck"] ?? image["Config"]?["Healthcheck"]).flatMap { HealthCheck(dockerJSON: $0) }
     }

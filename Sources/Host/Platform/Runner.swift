@@ -137,6 +137,8 @@ package protocol Runner: AnyObject {
     /// - Parameter credentials: for the image's registry, in the engine's format; not kept.
     func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
+    /// Fetches the image that `launch` names, and nothing else. After a failure, `done` gets no digest.
+    func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void)
     /// Starts a prepared task. `events` receives all its later events.
     func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// Finds a task that an earlier agent started; reports `started`, or `ended` when it ended meanwhile, or `failed`
@@ -176,6 +178,10 @@ extension Runner {
     package var showsStaged: Bool { false }
 
     package var showsOpeners: Bool { true }
+
+    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
+        done(PreparedTask())
+    }
 
     package func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void) { done(false) }
 

@@ -14,6 +14,9 @@ package protocol TaskNetworks: AnyObject {
     /// The rows of one assignment.
     func takeRows(_ rows: [NetworkRow], beginsSession: Bool)
 
+    /// Calls `done`, in a later turn, once the host follows all rows so far; never if that fails.
+    func awaitRows(done: @escaping () -> Void)
+
     /// All tasks of this node that are prepared and have not ended.
     func followTasks(_ tasks: [NetworkedTask])
 

@@ -60,6 +60,7 @@ struct AssignmentPlan {
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
         for row in live where row.value.needsValues { due[row.value.id] = store.versions(for: row.value) }
         let surplus = store.tasksOverMemory(due, room: room, isThere)
+        let fetchesAhead = session.claims.description?.value.fetchesAhead == true
         let level = session.claims.description?.value.level ?? 0
         for row in live.inTurns(after: isThere) {
             var task: StoredTask { row.value }
@@ -78,6 +79,7 @@ struct AssignmentPlan {
             } else {
                 quarantine.during(workItem) {
                     if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
+                    if fetchesAhead { addNextImage(for: task, after: observed[task.id]) }
                 }
             }
         }
@@ -102,6 +104,21 @@ struct AssignmentPlan {
         // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
         if task.needsValues { addFiles(of: task) }
         add(task, withSpec: false)
+    }
+
+    /// The agent has dropped the registry's login after its one use, so that is sent again.
+    private mutating func addNextImage(for task: StoredTask, after observed: TaskStatus?) {
+        guard content.tasks[task.id] != nil, task.spec?.container != nil,
+            let next = store.services.shared(task.serviceID)?.value.nextImage(for: task)
+        else { return }
+        content.images[task.id] = next.revision
+        guard sent.images[task.id] != next.revision, observed?.nextRevision != next.revision else { return }
+        directions.append(.ready(AssignmentChange(.nextImage(next))))
+        guard next.usesLogin, let login = task.spec?.container?.registry?.secretID,
+            let version = due[task.id]?[.secret(login)]?.version
+        else { return }
+        let key = WorkerSession.ValueKey(task: task.id, secret: login, version: version)
+        if sent.values.contains(key) { sendValue(key) }
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {
@@ -168,9 +185,11 @@ struct AssignmentPlan {
     }
 
     private mutating func addValue(_ key: WorkerSession.ValueKey) {
-        guard content.values.insert(key).inserted, !sent.values.contains(key),
-            let envelope = store.envelope(of: key.secret, version: key.version)
-        else { return }
+        if content.values.insert(key).inserted, !sent.values.contains(key) { sendValue(key) }
+    }
+
+    private mutating func sendValue(_ key: WorkerSession.ValueKey) {
+        guard let envelope = store.envelope(of: key.secret, version: key.version) else { return }
         let request = Dispatcher.SealRequest(
             node: node, task: key.task, secret: key.secret, version: key.version, envelope: envelope,
             sealKey: sealKey)

@@ -45,6 +45,16 @@ extension Dispatcher {
         unsettled.insert(node)
     }
 
+    /// Notes the nodes that should fetch the image of a changed service ahead.
+    mutating func noticeImages(among objects: [Change.Object], _ store: ReplicatedStore) {
+        for case .service(let id) in objects {
+            guard let service = store.service(id), service.spec?.task?.container != nil else { continue }
+            for row in store.sharedTasks(of: id) where service.nextImage(for: row.value) != nil {
+                markDirty(row.value.nodeID)
+            }
+        }
+    }
+
     /// Notes the tasks that may be due other versions; `takeNews` looks at them when their nodes have their turn.
     private mutating func noticeVersions(_ store: ReplicatedStore) {
         for (task, node) in pacing.takePlacements(store.placements(using:)) {
@@ -82,6 +92,7 @@ extension Dispatcher {
         if quarantine.omits(session.workItem) {
             session.isDirty = false
             session.feed = nil
+            session.withdrawals = []
         }
         sessions.takeBack(session, of: node)
     }
@@ -92,7 +103,7 @@ extension Dispatcher {
     ) {
         let tasks = session.isDirty ? planTasks(&session, node, store, time, &effects) : []
         // The rows go first, so that a new task finds its names.
-        let steps = takeNetworkRows(&session, of: node) + tasks
+        let steps = takeNetworkRows(&session, of: node) + tasks + takeWithdrawals(&session)
         guard session.number == 0 || !steps.isEmpty else { return }
         session.number += 1
         session.outgoing = steps[...]

@@ -24,6 +24,7 @@ extension Dispatcher {
             for change in changes { sessions[node]?.feed?.noticeRow(change.key, change.old, change.new) }
         }
         unsettled.formUnion(viewers)
+        beginWithdrawals(changes, store)
         guard hadPublishers != (directory.publishers > 0) else { return }
         for node in order where sessions[node]?.feed != nil { markDirty(node) }
     }

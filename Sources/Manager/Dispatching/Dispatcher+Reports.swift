@@ -12,6 +12,7 @@ extension Dispatcher {
         guard requireSession(node, channel, report.session, &effects) else { return }
         if let stated = report.demands { recordDemands(stated, of: node) }
         recordHeldVersions(report.held, of: node, store)
+        recordWithdrawals(report.withdrawals, of: node)
         recordTaskReports(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
         effects.append(.replan)
     }
@@ -48,7 +49,7 @@ extension Dispatcher {
                 ended.insert(task.id)
             } else {
                 setObserved(status, of: task.id)
-                if known?.state != status.state || known?.folder != status.folder { news.insert(task.id) }
+                if known?.state != status.state || known?.folder != status.folder || known?.nextRevision != status.nextRevision { news.insert(task.id) }
             }
         }
         guard !changes.isEmpty else { return answerReport(node, session, number, &effects) }

@@ -128,6 +128,8 @@ package struct Dispatcher {
     var directory: NetworkDirectory
     /// The nodes whose view of the networks is not empty.
     var viewers: Set<NodeID> = []
+    /// The tasks that are leaving names and ports: each one's node, and the nodes that have yet to drop it.
+    var withdrawals: [TaskID: (node: NodeID, asked: Set<NodeID>)] = [:]
     /// Values that each node was sent: for tests and the simulator; bounded.
     package internal(set) var trace = DeliveryTrace()
 
@@ -192,6 +194,7 @@ package struct Dispatcher {
         case .objectsChanged(let objects):
             noticeObjects(objects, store)
             noticeGrants(among: objects, store)
+            noticeImages(among: objects, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
             unsettled.insert(node)

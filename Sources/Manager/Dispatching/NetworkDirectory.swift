@@ -7,6 +7,8 @@ import Wire
 ///
 /// A row follows from the store and from the agents' reports, so a new leader derives the same directory.
 struct NetworkDirectory {
+    typealias RowChange = (key: NetworkRow.Key, old: NetworkRow?, new: NetworkRow?)
+
     private(set) var rows: [NetworkRow.Key: NetworkRow] = [:]
     /// The number of services with a port that every node answers.
     private(set) var publishers = 0
@@ -55,7 +57,7 @@ struct NetworkDirectory {
     /// - Parameter state: whether a task takes traffic; `nil`: it has no row.
     mutating func refreshRows(
         _ store: ReplicatedStore, state: (StoredTask) -> EndpointState?
-    ) -> [(key: NetworkRow.Key, old: NetworkRow?, new: NetworkRow?)] {
+    ) -> [RowChange] {
         guard !stale.isEmpty else { return [] }
         if !listsPeers { stale.formUnion(store.nodes.map { .peer($0.key) }) }
         listsPeers = true

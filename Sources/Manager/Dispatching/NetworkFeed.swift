@@ -50,7 +50,7 @@ struct NetworkFeed: Sendable {
         return rows
     }
 
-    private func sees(_ row: NetworkRow?) -> Bool {
+    func sees(_ row: NetworkRow?) -> Bool {
         guard let row, isViewing else { return false }
         if let service = row.service {
             return !service.ports.isEmpty || reached.contains(service.serviceID)

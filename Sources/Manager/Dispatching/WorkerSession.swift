@@ -23,6 +23,8 @@ struct WorkerSession: Sendable {
         var versions: [TaskID: [SourceVersion]] = [:]
         /// The spec revisions of grants' folders.
         var revisions: [TaskID: Revision] = [:]
+        /// The revisions whose images tasks' nodes fetch ahead.
+        var images: [TaskID: Revision] = [:]
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }
@@ -44,6 +46,7 @@ struct WorkerSession: Sendable {
     var number: UInt64 = 0
     var sent = Content()
     var refusals: [GrantRefusal] = []
+    var withdrawals: [Withdrawal] = []
     var isDirty = true
     /// `nil`: the node has no networks of the cluster.
     var feed: NetworkFeed?
@@ -68,7 +71,8 @@ struct WorkerSession: Sendable {
     /// Whether there may be something to send, and nothing to wait for.
     @inline(__always)
     var isDue: Bool {
-        channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty || feed?.isDue == true)
+        channel != nil && !isWaiting
+            && (isDirty || outgoing != nil || !unchecked.isEmpty || feed?.isDue == true || !withdrawals.isEmpty)
     }
 
     /// Takes the answer to `seal`, and returns the requests that it lacks.

@@ -12,6 +12,9 @@ struct DataAffinity {
 
     init() {}
 
+    /// Notes the node that has fetched the task's image ahead. Data counts for more.
+    mutating func addImage(on node: NodeID) { if familiar.isEmpty { familiar = [node] } }
+
     /// - Parameter claimed: the homes that the plan has given to volumes so far.
     init(
         _ task: StoredTask, _ service: Service, _ slots: ServiceSlots, claimed: [String: Node],

@@ -294,8 +294,10 @@ extension Orchestrator {
     /// The first node that fetched the service's image decides which digest its tag means for all nodes.
     private mutating func pinImage(_ service: Service) {
         guard service.awaitsDigest, let revision = service.meta?.specRevision else { return }
-        for task in view.store.tasks(of: service.id) where task.serviceRevision == revision {
-            guard let digest = view.status(task).fetchedDigest else { continue }
+        for task in view.store.tasks(of: service.id) {
+            let status = view.status(task)
+            let ahead = status.nextRevision == revision && !status.nextDigest.isEmpty ? status.nextDigest : nil
+            guard let digest = task.serviceRevision == revision ? status.fetchedDigest : ahead else { continue }
             let pin = ImagePin {
                 $0.serviceID = service.id
                 $0.specRevision = revision

@@ -48,6 +48,11 @@ struct Scheduler {
         if let service, task.spec?.program?.mounts.isEmpty == false {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
+        if service != nil, task.spec?.container != nil, let last = slots(of: task).lastPlaced[task.slot]?.value,
+            last.status?.nextRevision == task.serviceRevision
+        {
+            affinity.addImage(on: last.nodeID)
+        }
         var choice: Result<Int, Obstacle>?
         if let service, service.kind == .service, service.spec?.startsFirst == false {
             choice = followEarlierPrograms(task, service, affinity.demand, &plan)

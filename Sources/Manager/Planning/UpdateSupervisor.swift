@@ -148,9 +148,21 @@ struct UpdateSupervisor {
             return positions[index].position.slot > 0 && hasSoundNode
         }
         guard decision.progress?.status?.isPaused != true else { return decision }
-        decision.replace = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
-            .map { positions[$0].position }
+        let due = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
+        decision.replace = due.filter { !awaitsImage(positions[$0], &decision.batches) }.map { positions[$0].position }
         return decision
+    }
+
+    /// Whether a position's task serves on while its node fetches the successor's image.
+    private func awaitsImage(_ occupied: Occupied, _ batches: inout Batches) -> Bool {
+        occupied.active.contains { task in
+            guard service.nextImage(for: task) != nil, view.runs(task), view.status(task).nextRevision != revision,
+                view.store.sharedNode(task.nodeID)?.value.description?.fetchesAhead == true
+            else { return false }
+            let changed = service.meta?.updated ?? .zero
+            let begin = view.isAhead(changed) ? view.begun : max(changed, view.begun)
+            return batches.isBefore(begin.adding(milliseconds: PlanLimits.preparingMilliseconds))
+        }
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {

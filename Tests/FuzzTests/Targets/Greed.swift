@@ -172,6 +172,9 @@ private struct JoinedCores {
         case .cleanUp(let task): toAgent.append(.runner(task, .cleaned))
         case .verify(let task, let generation, _, _), .notify(let task, let generation, _):
             toAgent.append(.runner(task, .actionEnded(generation: generation, CommandResult())))
+        case .awaitWithdrawal(let task): toAgent.append(.withdrawn(task))
+        case .awaitIdle(let task, _): toAgent.append(.runner(task, .idle))
+        case .fetchImage(let next, _): toAgent.append(.runner(next.taskID, .imageFetched(next.revision, digest: nil)))
         case .hangUp, .discard, .forget, .remember, .wakeAt, .view, .releaseHost: break
         }
     }

@@ -2,6 +2,7 @@ import Bytes
 import Certificates
 import Model
 import Text
+import Worker
 
 extension FuzzTarget {
     /// A JSON text. A parsed value is written as text that parses again and is then written identically.
@@ -100,5 +101,20 @@ extension FuzzTarget {
             let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])
             // Blanks at the value's end are no part of it, and may split the mark in two.
             try Broken.unless(text.split(separator: " ").allSatisfy { $0 == "***" }, "a quoted value is shown")
+        })
+}
+
+extension FuzzTarget {
+    /// The kernel's tables of a task's sockets.
+    static let socketTables = FuzzTarget(
+        name: "socket-tables",
+        seeds: {
+            ["0: 00000000:0050 00000000:0000 0A 0\n1: 0200C00A:0050 0300C00A:9C40 01 0\nTcp: PassiveOpens\nTcp: 7\n"]
+                .map { Bytes(utf8: $0) }
+        },
+        run: { (input) throws(Broken) in
+            let text = unsafe String(decoding: input, as: UTF8.self)
+            let clients = TaskClients(tcp: text, udp: "", counters: text)
+            try Broken.unless(clients.listens || !clients.isBusy, "a task that does not listen has a client")
         })
 }

@@ -42,6 +42,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
     var tasks: [TaskID: ContainerTask] = [:]
+    /// The images that are being fetched ahead.
+    private var fetches: [String: (fetcher: ContainerTask, waiting: [(PreparedTask) -> Void])] = [:]
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
@@ -131,6 +133,17 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let task = ContainerTask(launch, runner: self)
         tasks[launch.task] = task
         task.prepare(credentials: credentials, done: done)
+    }
+
+    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
+        // The tasks of one service share a pull: registries count requests.
+        let key = "\(launch.service) \(launch.spec.container?.lookup ?? 0) \(launch.spec.container?.image ?? "")"
+        guard fetches[key] == nil else { return fetches[key]?.waiting.append(done) ?? () }
+        let fetcher = ContainerTask(launch, runner: self)
+        fetches[key] = (fetcher, [done])
+        fetcher.fetchImage(credentials: credentials) { [weak self] result in
+            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] { done((try? result.get()) ?? PreparedTask()) }
+        }
     }
 
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {

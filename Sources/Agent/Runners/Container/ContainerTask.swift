@@ -64,6 +64,17 @@ final class ContainerTask: KeptTask {
         stepCore(.prepare(plan.needs))
     }
 
+    /// Takes only the first step of a preparation, which leaves nothing to clean up.
+    func fetchImage(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
+        if let why = runner.unavailable ?? plan.refusal(credentials: credentials) {
+            return done(.failure(SystemError("fetch an image", detail: why)))
+        }
+        (self.credentials, prepared) = (credentials, done)
+        var needs = plan.needs
+        needs.isImageOnly = true
+        stepCore(.prepare(needs))
+    }
+
     func startContainer(_ events: @escaping (TaskEvent) -> Void) {
         self.events = events
         // New values may have come while the image was fetched, and many programs read them only once.

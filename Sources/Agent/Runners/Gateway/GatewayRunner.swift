@@ -96,6 +96,10 @@ extension GatewayRunner {
     package var showsOpeners: Bool { base.showsOpeners }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
+    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
+        base.fetchImage(of: launch, credentials: credentials, done: done)
+    }
+
     package func stopTask(_ task: TaskID, grace: Duration) { base.stopTask(task, grace: grace) }
     package func killTask(_ task: TaskID) { base.killTask(task) }
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { base.signalTask(task, number) }

@@ -45,6 +45,7 @@ package final class LinuxNetworks: TaskNetworks {
     package private(set) var reached: Set<IPv4Address> = []
     private var changed: () -> Void = {}
     private var waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)] = []
+    private var awaitingRows: [() -> Void] = []
     private var isPassing = false
     private var isPassDue = false
     private(set) var isShut = false
@@ -161,6 +162,12 @@ package final class LinuxNetworks: TaskNetworks {
         noteChange()
     }
 
+    package func awaitRows(done: @escaping () -> Void) {
+        guard description.unavailable.isEmpty else { return }
+        awaitingRows.append(done)
+        requestPass()
+    }
+
     package func followTasks(_ tasks: [NetworkedTask]) {
         guard tasks != self.tasks else { return }
         self.tasks = tasks
@@ -258,12 +265,14 @@ package final class LinuxNetworks: TaskNetworks {
         guard !isShut, view.isKnown || left != nil else { return }
         isPassing = true
         let (waiting, checks, isLeaving) = (exchange(&waiting, with: []), exchange(&checks, with: []), left != nil)
+        let awaitingRows = exchange(&awaitingRows, with: [])
         makePlan { [self] plan in
             if plan.isNeeded { neededAt = host.time.now }
             let isUnused = plan.isEmpty && (isLeaving || !isMade || host.time.now > neededAt + Self.linger)
             let pass = NetworkPass(plan, for: self) { [self] in
                 finishPass($0, waiting, isLeaving: isLeaving)
                 tryPaths(after: $0, checks)
+                if $0.followsRows, !isShut { for done in awaitingRows { done() } }
             }
             if !isUnused { pass.applyPlan() } else if isMade { pass.removeAll() } else { pass.finishPass() }
         }

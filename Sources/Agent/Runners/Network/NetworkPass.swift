@@ -104,6 +104,9 @@ final class NetworkPass {
 
     var hasPassingFailure: Bool { failures.contains { $0.subject == HostReconciler.passingSubject } }
 
+    /// Whether names and ports now lead where the plan says.
+    var followsRows: Bool { !failures.contains { Self.neededByAll.contains($0.subject) } }
+
     /// Whether the host has all that a probe needs, so that a lost one has another cause than those in `faults`.
     var canProbe: Bool {
         !failures.contains {

@@ -60,6 +60,8 @@ public struct NodeDescription: Message {
     public var hooks: HookSupport?
     /// Absent: it is no manager, or its version does not say.
     public var lock: NodeLock?
+    /// Whether the node answers a `NextImage`.
+    public var fetchesAhead = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -86,6 +88,7 @@ public struct NodeDescription: Message {
         try coder.message(17, "volumes", &volumes)
         try coder.message(18, "hooks", &hooks)
         try coder.message(19, "lock", &lock)
+        try coder.bool(20, "fetches_ahead", &fetchesAhead)
         try coder.unknown(&unknown)
     }
 }

@@ -10,6 +10,8 @@ public struct PreparedTask: Equatable, Sendable {
     public var imageWarning = ""
     /// The health check that the image itself defines.
     public var health: HealthCheck?
+    /// Whether the image declares a volume.
+    public var hasImageVolume = false
 
     public init() {}
 }

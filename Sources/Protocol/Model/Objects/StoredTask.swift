@@ -31,6 +31,10 @@ public struct TaskStatus: Message {
     public var recordedReason = StatusReason.unspecified
     /// The check in force, with the image's settings; of its test only the first word. Absent: it has none.
     public var health: HealthCheck?
+    /// The `NextImage.revision` whose image the node has fetched, or has failed to.
+    public var nextRevision = Index.zero
+    /// The digest at which it found that image's tag; empty: it did not look the tag up.
+    public var nextDigest = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -53,6 +57,8 @@ public struct TaskStatus: Message {
         try coder.message(13, "fault", &recordedFault)
         try coder.enumeration(14, "reason", &recordedReason)
         try coder.message(15, "health", &health)
+        try coder.uint64(16, "next_revision", &nextRevision)
+        try coder.string(17, "next_digest", &nextDigest)
         try coder.unknown(&unknown)
     }
 }

@@ -105,6 +105,8 @@ public indirect enum AssignedThing: OneOf {
     case versions(AssignedVersions)
     case networkRow(NetworkRow)
     case grantRefusals(GrantRefusals)
+    case withdrawal(Withdrawal)
+    case nextImage(NextImage)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -134,6 +136,12 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(9, "grant_refusals", &value, Self.grantRefusals) {
             if case .grantRefusals(let message) = $0 { message } else { nil }
+        }
+        try coder.message(10, "withdrawal", &value, Self.withdrawal) {
+            if case .withdrawal(let message) = $0 { message } else { nil }
+        }
+        try coder.message(11, "next_image", &value, Self.nextImage) {
+            if case .nextImage(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -339,6 +347,8 @@ public struct ReportTasks: Message {
     public var held: [HeldVersion] = []
     /// Absent: unchanged.
     public var demands: GrantDemands?
+    /// The answers to those that were asked.
+    public var withdrawals: [Withdrawal] = []
 
     @inlinable
     public init() {}
@@ -350,6 +360,7 @@ public struct ReportTasks: Message {
         try coder.messages(3, "tasks", &tasks)
         try coder.messages(4, "held", &held)
         try coder.message(5, "demands", &demands)
+        try coder.messages(6, "withdrawals", &withdrawals)
         coder.dropUnknown()
     }
 }

@@ -31,6 +31,7 @@ final class SimulatedNetworks: TaskNetworks {
     }
 
     func takeRows(_ rows: [NetworkRow], beginsSession: Bool) { view.takeRows(rows, beginsSession: beginsSession) }
+    func awaitRows(done: @escaping () -> Void) { process.time.after(.milliseconds(20), done) }
     func followTasks(_ tasks: [NetworkedTask]) { self.tasks = tasks }
 
     func connectTask(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {

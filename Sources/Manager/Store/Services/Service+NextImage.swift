@@ -1,0 +1,18 @@
+import Model
+import Wire
+
+extension Service {
+    /// The image that a task's node should fetch before a stop-first update stops the task; `nil`: there is none.
+    ///
+    /// A node gets no secret that its tasks don't name, so an image that needs another login is not fetched ahead.
+    package func nextImage(for task: StoredTask) -> NextImage? {
+        guard let revision = meta?.specRevision, revision != task.serviceRevision, kind == .service, task.isActive,
+            spec?.startsFirst == false, updateStatus?.isPaused != true, let own = task.spec?.container,
+            let next = spec?.task?.container, task.spec?.isOfSameImage(as: spec?.task) == false,
+            next.registry == nil || next.registry?.secretID == own.registry?.secretID
+        else { return nil }
+        var fetch = NextImage { ($0.taskID, $0.revision, $0.lookup) = (task.id, revision, next.lookup) }
+        (fetch.image, fetch.usesLogin) = (ImageName.pinned(next.image, imageDigest), next.registry != nil)
+        return fetch
+    }
+}

@@ -1,0 +1,70 @@
+import Wire
+
+/// How far the nodes have come with taking a task out of names and ports.
+@frozen
+public struct WithdrawalStage: WireEnum {
+    public var rawValue: Int32
+    @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
+
+    @inlinable public static var unspecified: WithdrawalStage { WithdrawalStage(rawValue: 0) }
+    /// The node is to report when it sends no more clients to the task.
+    public static let asked = WithdrawalStage(rawValue: 1)
+    /// In a report: this node sends none. In an assignment: no node does.
+    public static let done = WithdrawalStage(rawValue: 2)
+    /// No other task of the service could take its clients, so there are no nodes to wait for.
+    public static let last = WithdrawalStage(rawValue: 3)
+
+    public static let names: [(Int32, String)] = [
+        (0, "WITHDRAWAL_STAGE_UNSPECIFIED"),
+        (1, "WITHDRAWAL_STAGE_ASKED"),
+        (2, "WITHDRAWAL_STAGE_DONE"),
+        (3, "WITHDRAWAL_STAGE_LAST"),
+    ]
+}
+
+/// News of a task that is leaving names and ports. `Withdrawal` in `proto/session.proto`.
+@frozen
+public struct Withdrawal: Message {
+    public var taskID = TaskID.none
+    public var stage = WithdrawalStage.unspecified
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "task_id", &taskID)
+        try coder.enumeration(2, "stage", &stage)
+        coder.dropUnknown()
+    }
+}
+
+extension Withdrawal {
+    package init(_ task: TaskID, _ stage: WithdrawalStage) { (taskID, self.stage) = (task, stage) }
+}
+
+/// The image of a task's successor, which the node fetches while the task runs. `NextImage` in `proto/session.proto`.
+@frozen
+public struct NextImage: Message {
+    public var taskID = TaskID.none
+    /// Of the service's spec that names the image.
+    public var revision = Index.zero
+    public var image = ""
+    /// As in `ContainerSpec`.
+    public var lookup: UInt64 = 0
+    /// Whether the task's own login to its registry is used; its value comes again in the same assignment.
+    public var usesLogin = false
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "task_id", &taskID)
+        try coder.uint64(2, "revision", &revision)
+        try coder.string(3, "image", &image)
+        try coder.uint64(4, "lookup", &lookup)
+        try coder.bool(5, "uses_login", &usesLogin)
+        coder.dropUnknown()
+    }
+}
