@@ -2,6 +2,7 @@ import Bytes
 import Glibc
 import Model
 import Platform
+import Wire
 import Worker
 
 // MARK: - What shortens a task's replacement
@@ -24,7 +25,7 @@ extension AgentDriver {
     /// - Parameter last: how many connections the task had accepted when it was last looked at, and since when.
     func awaitIdle(_ id: TaskID, for quiet: Duration, last: (accepted: UInt64, since: Moment)? = nil) {
         guard !isShut, agent.isLeaving(id), let held = agent.task(id), runner(of: id).showsOpeners,
-            let address = held.task.addresses.first.map({ IPv4Address(rawValue: $0.address) })
+            let address = held.task.addresses.first.map({ IPv4Address($0.address) })
         else { return }
         let (files, pid) = (environment.files, held.status.pid)
         environment.work.job {

@@ -109,7 +109,7 @@ struct AssignmentPlan {
     /// The agent has dropped the registry's login after its one use, so that is sent again.
     private mutating func addNextImage(for task: StoredTask, after observed: TaskStatus?) {
         guard content.tasks[task.id] != nil, task.spec?.container != nil,
-            let next = store.services.shared(task.serviceID)?.value.nextImage(for: task)
+            let next = store.service(task.serviceID)?.nextImage(for: task)
         else { return }
         content.images[task.id] = next.revision
         guard sent.images[task.id] != next.revision, observed?.nextRevision != next.revision else { return }

@@ -9,6 +9,9 @@ struct StackIndexes: Sendable {
     var byVolume = OrderedMap<CompositeKey<String, ServiceID>, String>()
 
     mutating func replace(_ old: Service?, _ new: Service?) {
+        guard old?.stack != new?.stack || old?.volumePatterns.map(\.text) != new?.volumePatterns.map(\.text) else {
+            return
+        }
         if let old { list(old, isPresent: false) }
         if let new { list(new, isPresent: true) }
     }

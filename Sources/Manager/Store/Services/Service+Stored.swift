@@ -53,6 +53,8 @@ struct ServiceIndexes: Sendable {
 extension Indexes {
     fileprivate mutating func replace(_ old: Service?, _ new: Service?) {
         footprint.replace(old, new)
+        // A change that is tried on a copy of the store would otherwise copy the indexes.
+        guard old?.indexed != new?.indexed else { return }
         if let old {
             services.byName[old.name.folded] = nil
             if old.kind == .grant { services.grants[old.id] = nil }
@@ -77,6 +79,22 @@ extension Indexes {
 }
 
 extension Service {
+    /// What `ServiceIndexes` and the ordinals say of a service.
+    fileprivate struct Indexed: Equatable {
+        var name: String
+        var marks: [Bool]
+        var secrets: [SecretID]
+        var configs: [ConfigID]
+        var previous: [Source]
+        var ordinal: UInt32
+    }
+
+    fileprivate var indexed: Indexed {
+        Indexed(
+            name: name, marks: [kind == .grant, spec?.global != nil, hold != nil], secrets: Array(namedSecrets),
+            configs: Array(namedConfigs), previous: previousSources, ordinal: userOrdinal)
+    }
+
     fileprivate var previousSources: [Source] {
         guard let previousSpec else { return [] }
         return previousSpec.task.secretIDs.map(Source.secret) + previousSpec.task.configIDs.map(Source.config)
