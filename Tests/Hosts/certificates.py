@@ -135,3 +135,19 @@ def authority():
         within(20, "a certificate is renewed by itself", lambda: cluster.must("m1", version) == last)
         code, found = cluster.run("m1", f"grep -rlF -e 'PRIVATE KEY' -e $(sed -n 2p good.key) {cluster.folder}/m1")
         expect(code and "state" not in found, "no key is on the disk", found)
+
+
+def authority_node_down():
+    """A new root waits for a node that is down, whose tasks run on"""
+    need("openssl")
+    with booted(m1="none", w1="none") as cluster:
+        service = "x-conclave-process: true, command: sleep 1d, deploy: {mode: global}"
+        stack = f"services: {{web: {{{service}, x-certificate: {{rollout: {{monitor: 100ms}}}}}}}}"
+        cluster.must("m1", f"conclave authority create; echo '{stack}' | conclave stack deploy -c - --wait shop")
+        cluster.control("kill", "w1")
+        cluster.await_problem("node-down", "w1")
+        code, output = cluster.run("m1", "conclave authority rotate --timeout 10s")
+        expect(code and "on w1, which is down" in output, "the command names the node", output)
+        expect("step 1 of 3" in cluster.must("m1", "conclave authority status"), "nothing is issued anew")
+        cluster.control("daemon", "w1")
+        cluster.must("m1", "conclave authority continue")

@@ -67,6 +67,12 @@ def tang():
         managers = Managers(cluster, has_tpm=False)
         for host in cluster.hosts:
             managers.set_up(host, shlex.join(["tang", json.dumps({"url": "http://10.0.0.1:7500"}), "-y"]))
+        jwe = managers.home("m2") / "unlock.jwe"
+        cluster.must("m2", f"mv {jwe} {jwe}.away; ! conclave swarm unlock-command")
+        cluster.await_problem("unlock-command-failed", "m2")
+        expect("a command that now fails" in cluster.must("m1", "conclave status"), "status does not count on it")
+        cluster.must("m2", f"mv {jwe}.away {jwe}")
+        within(30, "the problem goes with its cause", cluster.problems)
         for command, reason in [
             ("sleep 1000", "took over"),
             ("true", "prints nothing"),

@@ -25,6 +25,8 @@ extension Daemon {
     private func tickUnlockCommand(_ command: UnlockCommand) {
         guard command === unlockCommand, !command.line.isEmpty else { return }
         environment.time.after(.milliseconds(500)) { [weak self] in self?.tickUnlockCommand(command) }
+        // An earlier run says nothing about a keyring that is locked later, as after a promotion.
+        if !isLocked, currentManager == nil || node?.holder.keyring.wantedSlots.isEmpty != false { command.checkSoon() }
         guard command.isDue else { return }
         let before = command.fault?.text
         func logFailure() {

@@ -24,6 +24,8 @@ final class UnlockCommand {
 
     var isDue: Bool { !line.isEmpty && !isRunning && due <= environment.time.now }
 
+    func checkSoon() { due = .zero }
+
     /// Runs the command, and finds the slot that its output opens.
     ///
     /// - Parameter longestPause: before the next attempt, if this one fails.
@@ -53,6 +55,11 @@ final class UnlockCommand {
     /// Runs the command twice, and returns the public key that its output stands for.
     func findSteadyKey(done: @escaping (Result<PublicKey, Failure>) -> Void) {
         readOutput { [self] first in
+            if case .failure(let why) = first {
+                fault = why
+                // The regular check ends the problem once the command works again.
+                checkSoon()
+            }
             guard case .text(let text) = first else { return done(.failure(Self.failure(first))) }
             guard let key = KeySlot.fileKey(of: text)?.publicKey else {
                 let fault: Fault = "it prints less than \(KeySlot.leastFileBytes) bytes, which could be guessed"

@@ -8,7 +8,7 @@ import Wire
 //     steady ──a new version──▶ trusting both ──▶ issuing anew ──▶ dropping the old ──▶ steady
 //
 // A certificate is a lease, which the ledger keeps while a task has it, or has opened it last. So a stage ends when every
-// certificate from before it is given up.
+// certificate from before it is given up, and no task with one is out of reach.
 
 extension ReplicatedStore {
     /// `nil`: the cluster has no authority that can sign.
@@ -37,10 +37,18 @@ extension ReplicatedStore {
     /// The certificates for which the present stage waits.
     func certificatesBehind(_ state: AuthorityState) -> some Collection<Secret> {
         certificates.lazy.filter { secret in
-            state.wishes?.skipped.contains(secret.certifiedService) != true
-                && secret.versions.contains {
-                    $0.isUnretired && !$0.isGivenUp && $0.obtained?.generation != state.generation
-                }
+            guard state.wishes?.skipped.contains(secret.certifiedService) != true else { return false }
+            return secret.versions.contains {
+                $0.isUnretired && !$0.isGivenUp && $0.obtained?.generation != state.generation
+            } || absentTask(using: secret) != nil
+        }
+    }
+
+    /// A task that may still run with a certificate's old files. A node counts as down also if only its daemon is away.
+    func absentTask(using secret: Secret) -> StoredTask? {
+        serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first { task in
+            (!task.hasEnded || task.state == .orphaned) && task.spec?.onPartition != .stop
+                && condition(of: task.nodeID)?.isDown == true
         }
     }
 

@@ -26,6 +26,10 @@ extension ProblemFinder {
 
     private func reasonToWait(for secret: Secret, _ state: AuthorityState) -> String {
         let set = [secret] + store.members(of: secret)
+        if let task = store.absentTask(using: secret), let name = store.node(task.nodeID).map(store.shownName) {
+            return "task \(task.name) may still run with the old files on \(name), which is down; "
+                + "bring that node back, or conclave node rm \(name)"
+        }
         if let rollout = store.activeRollout(of: secret) {
             let task = store.taskBehind(on: secret.source, observed: observed.tasks, ledger: observed.ledger)
             return rollout.state == .paused || rollout.state == .staged

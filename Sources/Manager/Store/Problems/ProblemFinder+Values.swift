@@ -9,11 +9,19 @@ extension ProblemFinder {
         let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
         let parts = [
             store.expiringSources(at: time).compactMap(store.versioned).filter {
-                $0.name != CertificateContract.imported
+                $0.name != CertificateContract.imported && !isBesideCertificate($0)
             }.map { expiry(of: $0) }, rollouts.map(pause),
             failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], credentialProblems,
         ]
         return Array(parts.joined())
+    }
+
+    /// A certificate's key and bundle share its expiry, which is one problem.
+    private func isBesideCertificate(_ object: some Versioned) -> Bool {
+        guard let head = (object as? Secret).map(store.head(of:)),
+            head.isCertificate || head.driverName == CertificateContract.acme
+        else { return false }
+        return head.rotationSpec.members["certificate"].map { $0.folded != object.name.folded } == true
     }
 
     private func expiry(of object: some Versioned) -> Problem {

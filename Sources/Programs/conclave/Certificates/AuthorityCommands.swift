@@ -30,6 +30,11 @@ enum AuthorityCommands {
             """,
         flags: AuthoritySource.flags
     ) { session throws(Failure) in
+        guard try session.hasLevel(FeatureLevel.certificates) else {
+            throw Failure(
+                .conflict, "the cluster can't be an authority yet", why: "that needs version 0.9.0 on every manager",
+                try: "upgrade them; conclave status shows for which the feature level waits")
+        }
         guard try session.leaderStatus().authority == nil else {
             throw Failure(
                 .conflict, "the cluster has a certificate authority",
