@@ -56,7 +56,7 @@ import Wire
     }
 
     @Test(arguments: [false, true])
-    mutating func `a task's node hears when every node has dropped the task, and at once if it was the last`(isLast: Bool) {
+    mutating func `a task's node hears when all have dropped it, and at once if it was the last`(isLast: Bool) {
         func stages(_ effects: [Dispatcher.Effect]) -> [WithdrawalStage] {
             effects.assignments.flatMap(\.changes).compactMap {
                 if case .withdrawal(let news) = $0.thing { news.stage } else { nil }
@@ -66,7 +66,8 @@ import Wire
         register.description = NodeDescription { $0.network = NodeNetwork() }
         let nodes: [(id: NodeID, channel: ChannelID)] = [(bench.one, 1), (bench.two, 2)]
         let sessions = nodes.map { node in
-            bench.step(.registered(node.id, node.channel, from: "127.0.0.1:1", register)).assignments[0].session
+            _ = bench.step(.registered(node.id, node.channel, from: "127.0.0.1:1", register))
+            return bench.dispatcher.sessions[node.id]?.id ?? .none
         }
         for place in isLast ? [1] : [0, 1] {
             let report = Bench.report(tasks[place], .running, session: sessions[place])

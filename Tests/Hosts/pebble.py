@@ -36,9 +36,9 @@ def main():
     )
     settings = {"listenAddress": "10.0.0.1:14000", "certificate": f"{folder}/pebble.crt", "privateKey": "pebble.key"}
     Path("pebble.json").write_text(json.dumps({"pebble": settings | {"certificateValidityPeriod": seconds}}))
-    subprocess.Popen("pebble-challtestsrv -http01= -https01= -tlsalpn01= -dns01=:8053".split())
+    subprocess.Popen(["pebble-challtestsrv", "-http01=", "-https01=", "-tlsalpn01=", "-dns01=:8053"])
     variables = os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_AUTHZREUSE": "0"}
-    subprocess.Popen("pebble -config pebble.json -dnsserver 127.0.0.1:8053".split(), env=variables)
+    subprocess.Popen(["pebble", "-config", "pebble.json", "-dnsserver", "127.0.0.1:8053"], env=variables)
     options = {
         "server": "https://10.0.0.1:14000/dir",
         "ca-file": f"{folder}/pebble.crt",

@@ -38,9 +38,9 @@ import Wire
         }
         let asked = bench.step(bench.assignment(2, .incremental, [bench.change(task), news(.asked)])).names
         #expect(asked.contains("awaitWithdrawal") && !asked.contains("awaitIdle") && !asked.contains("stop"))
-        #expect(bench.step(bench.assignment(3, .incremental, [news(.done)])).names.contains("awaitIdle") == (drain == 0))
-        guard drain == 0 else { return }
-        #expect(bench.step(.runner(task.id, .idle)).names.contains("stop"))
+        #expect(
+            bench.step(bench.assignment(3, .incremental, [news(.done)])).names.contains("awaitIdle") == (drain == 0))
+        if drain == 0 { #expect(bench.step(.runner(task.id, .idle)).names.contains("stop")) }
         bench.now = bench.now + .seconds(2)
         #expect(!bench.step(.wake).names.contains("stop"))
     }
