@@ -136,9 +136,11 @@ struct LogsTests {
         try cluster.start(node)
         #expect(isTold && goesOn([1, 2]), "\(follower.errors)")
         #expect(follower.errors.contains("can be read again"), "\(follower.errors)")
-        for slot in [1, 2] {
-            let seen = numbers(slot)
-            #expect(seen == Array((seen.first ?? 0)..<(seen.first ?? 0) + seen.count), "of slot \(slot)")
+        // By task: on a slow machine the node is away for long enough that its slot gets another.
+        let lines = follower.output.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
+        for (task, own) in Dictionary(grouping: lines, by: { $0.prefix { $0 != "@" } }) {
+            let seen = own.compactMap { $0.split(separator: " ").last.flatMap { Int($0) } }
+            #expect(seen == Array((seen.first ?? 0)..<(seen.first ?? 0) + seen.count), "of \(task)")
         }
         // A daemon is gone for good: the other node's task is still followed.
         cluster.kill(node)

@@ -85,6 +85,8 @@ struct TeamTests {
         try act("Rotate", until: "A new version")
         try waitShown("v2 on 2/2 tasks")
         try cluster.must("m1", "secret", "rotate", "--parallelism", "1", "--delay", "1h", "shop_web_key")
+        // Until then the buttons belong to the earlier rollout.
+        try waitShown("v3")
         try act("Pause", until: "The rollout is paused.")
         try act("Resume", until: "The rollout goes on.")
         try act("Abort", until: "is being rolled back")
