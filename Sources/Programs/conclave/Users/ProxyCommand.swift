@@ -54,7 +54,11 @@ enum ProxyCommand {
             throw Failure(.unspecified, "conclave-gateway can't be started", why: "\(error)")
         }
         for _ in 0..<1000 where gateway.status == nil {
-            guard unsafe access(path, F_OK) != 0 else { return }
+            // The socket's file exists a moment before it takes connections, and may be one that was left behind.
+            var dialled: Result<any Connection, SystemError>?
+            loop.connect(.unix(path: path), timeout: .seconds(1)) { dialled = $0 }
+            _ = loop.run(until: { dialled != nil }, limit: .seconds(2))
+            if case .success(let connection)? = dialled { return connection.abort() }
             _ = loop.run(until: { gateway.status != nil }, limit: .milliseconds(10))
         }
         throw Failure(.unspecified, "conclave-gateway does not serve \(path)")
