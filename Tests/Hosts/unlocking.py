@@ -73,6 +73,14 @@ def tang():
         expect("a command that now fails" in cluster.must("m1", "conclave status"), "status does not count on it")
         cluster.must("m2", f"mv {jwe}.away {jwe}")
         within(30, "the problem goes with its cause", cluster.problems)
+        cluster.must("m1", "conclave node demote m2")
+        within(30, "m2 is a worker", lambda: "worker" not in cluster.run("m2", "conclave status")[1])
+        cluster.must("m1", f"mv {jwe} {jwe}.away; conclave node promote m2")
+        cluster.await_problem("unlock-command-failed", "m2")
+        cluster.must("m2", f"mv {jwe}.away {jwe}")
+        # A demotion replaces the unlock key.
+        managers.key = cluster.must("m1", "conclave swarm unlock-key -q")
+        within(30, "the command opens the promoted manager", cluster.problems)
         for command, reason in [
             ("sleep 1000", "took over"),
             ("true", "prints nothing"),

@@ -21,7 +21,9 @@ SERVICES, REPLICAS = 10, 6
 # Process 1 takes no signal for which it has no handler.
 SERVER = ["sh", "-c", "trap exit TERM; httpd -f -h /etc & wait"]
 SLEEPER = ["/bin/sh", "-c", "trap exit TERM; sleep 1000000 & wait"]
-CLIENT = "trap exit TERM; while usleep 100000; do timeout 1 wget -qO- http://web/passwd >/dev/null 2>&1 || echo failed; done"
+CLIENT = (
+    "trap exit TERM; while usleep 100000; do timeout 1 wget -qO- http://web/passwd >/dev/null 2>&1 || echo failed; done"
+)
 CHECK = "wget -qO- http://127.0.0.1/passwd"
 REGISTRY = "127.0.0.1:5000"
 # Longer than an update is monitored, so that no round meets the end of the last one.

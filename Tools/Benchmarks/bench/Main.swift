@@ -37,7 +37,7 @@ struct Bench {
           network     ports, names and networks beside Docker and Swarm; has options of its own
 
           --beside etcd   writes and failover beside etcd; comes first, and has its own options, such as --rounds
-          --beside swarm  an idle manager and failover beside Docker Swarm; likewise
+          --beside swarm  deploys, an idle manager and failover beside Docker Swarm; likewise
 
           --seconds N     of each row of secrets, updates and creations (default 3)
           --bytes N       of a value in updates and creations (default 1024)
