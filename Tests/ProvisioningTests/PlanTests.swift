@@ -105,7 +105,8 @@ private struct World {
         let verb = "\(step)".prefix { $0 != "(" }
         switch step {
         case .install(let hosts), .join(let hosts, _): return "\(verb) " + hosts.map(\.name).joined(separator: ",")
-        case .upgrade(let host), .start(let host), .unlock(let host), .lock(let host), .found(let host), .leave(let host):
+        case .upgrade(let host), .start(let host), .unlock(let host), .lock(let host), .found(let host),
+            .leave(let host):
             return "\(verb) \(host.name)"
         case .changeNode(let words, _, _): return "\(words[0]) \(words[words.count - 1].dropFirst(3))"
         case .wait(let text), .refuse(let text, _): return "\(verb) \(text)"

@@ -44,13 +44,16 @@ extension AgentDriver {
     /// `nil`: the process is gone, has too many sockets, or is not in the network namespace that has the task's address.
     private static func readClients(of pid: UInt32, at address: IPv4Address, _ files: any Files) -> TaskClients? {
         func text(_ name: String) throws(SystemError) -> String {
-            do { return String(decoding: try files.read("/proc/\(pid)/net/\(name)", limit: 1 << 20), as: UTF8.self) } catch {
+            do {
+                return String(decoding: try files.read("/proc/\(pid)/net/\(name)", limit: 1 << 20), as: UTF8.self)
+            } catch {
                 // A kernel may lack IPv6.
                 guard name.hasSuffix("6"), error.code == ENOENT else { throw error }
                 return ""
             }
         }
         guard (try? text("fib_trie"))?.contains("-- \(address)\n") == true else { return nil }
-        return try? TaskClients(tcp: text("tcp") + text("tcp6"), udp: text("udp") + text("udp6"), counters: text("snmp"))
+        return try? TaskClients(
+            tcp: text("tcp") + text("tcp6"), udp: text("udp") + text("udp6"), counters: text("snmp"))
     }
 }

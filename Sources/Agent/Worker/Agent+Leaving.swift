@@ -30,7 +30,8 @@ extension Agent {
         setTaskState(id, .running, "", .leaving)
         let stop = now + max(drain, Self.leavingTime)
         let drains = drain > .zero
-        scheduleStop(LeavingTask(task: id, stop: stop, latest: drains ? stop + Self.maxDrainExtension : stop, drains: drains))
+        scheduleStop(
+            LeavingTask(task: id, stop: stop, latest: drains ? stop + Self.maxDrainExtension : stop, drains: drains))
     }
 
     mutating func followWithdrawal(_ withdrawal: Withdrawal, _ effects: inout [Effect]) {

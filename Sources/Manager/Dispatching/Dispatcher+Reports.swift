@@ -49,7 +49,11 @@ extension Dispatcher {
                 ended.insert(task.id)
             } else {
                 setObserved(status, of: task.id)
-                if known?.state != status.state || known?.folder != status.folder || known?.nextRevision != status.nextRevision { news.insert(task.id) }
+                if known?.state != status.state || known?.folder != status.folder
+                    || known?.nextRevision != status.nextRevision
+                {
+                    news.insert(task.id)
+                }
             }
         }
         guard !changes.isEmpty else { return answerReport(node, session, number, &effects) }

@@ -142,7 +142,9 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let fetcher = ContainerTask(launch, runner: self)
         fetches[key] = (fetcher, [done])
         fetcher.fetchImage(credentials: credentials) { [weak self] result in
-            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] { done((try? result.get()) ?? PreparedTask()) }
+            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] {
+                done((try? result.get()) ?? PreparedTask())
+            }
         }
     }
 

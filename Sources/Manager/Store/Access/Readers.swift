@@ -155,7 +155,8 @@ package struct Readers {
         guard let best else { return nil }
         var row = ValueReader { ($0.kind, $0.name, $0.secret, $0.path) = ("user", user.name, secret.name, best.words) }
         guard best.until != .zero else {
-            row.path += user.isSuspended ? ValueReader.onceResumed : isConfined(best.stack) ? "" : ValueReader.onceConfined
+            row.path +=
+                user.isSuspended ? ValueReader.onceResumed : isConfined(best.stack) ? "" : ValueReader.onceConfined
             return row
         }
         if user.removed != .zero { row.path = "removed; had " + row.path }

@@ -19,7 +19,8 @@ extension Caveats {
                         + "the user's name changes with the password, so a fixed one is refused")
             }
             if secret.head.isEmpty, secret[version: secret.completed]?.obtained?.isLease == true,
-                secret[version: secret.completed]?.expires != .zero, secret.rotationSpec.rollout?.overlapMilliseconds ?? 0 == 0,
+                secret[version: secret.completed]?.expires != .zero,
+                secret.rotationSpec.rollout?.overlapMilliseconds ?? 0 == 0,
                 store.isUntold(service.spec?.task, of: secret.source)
             {
                 lines.append(

@@ -57,7 +57,8 @@ enum ReaderCommands {
                 [
                     "Name": .string(reader.name.printable), "Kind": .string(reader.kind),
                     "Secret": .string(reader.secret),
-                    "Path": .string(reader.path.printable), "Can": .string(reader.isPast ? past : isDormant ? "later" : "now"),
+                    "Path": .string(reader.path.printable),
+                    "Can": .string(reader.isPast ? past : isDormant ? "later" : "now"),
                     "Past": .bool(reader.isPast),
                     "Versions": .string(reader.versions), "InUse": .bool(reader.isInUse || !reader.isPast),
                 ])

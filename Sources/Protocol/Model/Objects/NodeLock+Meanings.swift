@@ -2,7 +2,10 @@ extension NodeLock {
     /// What opens the keyring, in words.
     package var openers: [String] {
         guard isLocked else { return ["a key on its disk"] }
-        let others = [("passphrase", passphrase), ("peers", peers), ("file", file), (commandFault == nil ? "command" : "a command that now fails", command)]
+        let others = [
+            ("passphrase", passphrase), ("peers", peers), ("file", file),
+            (commandFault == nil ? "command" : "a command that now fails", command),
+        ]
         return ["unlock key"] + others.filter(\.1).map(\.0)
     }
 

@@ -77,7 +77,8 @@ extension Problem {
     package static func daemonDown(_ failure: Failure?, isRemote: Bool) -> Problem {
         let reasons = [failure?.message, failure?.why].compactMap(\.self).filter { !$0.isEmpty }
         guard !isRemote else {
-            return Problem(.daemonDown, .cluster, Fault(text: reasons.joined(separator: ": ")), try: failure?.advice ?? "")
+            return Problem(
+                .daemonDown, .cluster, Fault(text: reasons.joined(separator: ": ")), try: failure?.advice ?? "")
         }
         let text = (["the daemon does not answer"] + reasons.suffix(1)).joined(separator: ": ")
         return Problem(.daemonDown, .cluster, Fault(text: text), try: "systemctl status conclaved")
