@@ -28,7 +28,9 @@ enum KeyCommands {
                 .invalid, "`--cert-expiry` flag requires the `--rotate` flag to update the CA",
                 try: "conclave swarm update --cert-expiry, to keep the root")
         }
-        var keys = try session.leaderStatus().keys ?? KeyStatus()
+        guard var keys = try session.leaderStatus().keys else {
+            throw Failure(.denied, "the cluster's keys can't be shown", why: "that needs the role admin")
+        }
         if session.parsed.has("rotate") {
             change.rotate = [.root]
             _ = try session.askDaemon(.changeCluster(change))

@@ -65,7 +65,9 @@ extension Session {
     func awaitMembers(behind isBehind: (MemberStatus) -> Bool) -> [MemberStatus]? {
         var behind: [MemberStatus]?
         _ = try? poll(for: .seconds(5), firstPause: .milliseconds(20)) { (ask) throws(Failure) in
-            let members = try ClusterStatus(leaders: try ask(.getStatus(GetStatus()))).members.filter(isBehind)
+            let status = try ClusterStatus(leaders: try ask(.getStatus(GetStatus())))
+            // Only an administrator is told how far the members are.
+            let members = status.limitingPermits == nil ? status.members.filter(isBehind) : []
             behind = members
             return members.contains(where: \.isInTouch) ? members.names : nil
         }
@@ -80,7 +82,8 @@ extension ClusterStatus {
     init(leaders reply: Reply) throws(Failure) {
         guard case .status(let status)? = reply.result else { throw .unexpected }
         guard !status.locked else { throw .locked }
-        guard status.keys != nil else {
+        // Only an administrator is told of the keys.
+        guard status.keys != nil || status.limitingPermits != nil else {
             throw status.role == .manager
                 ? Failure(.unavailable, "the leader has not listed the cluster's keys yet", try: "conclave status")
                 : Failure(.denied, "This node is not a swarm manager.", try: "the same command on a manager")
