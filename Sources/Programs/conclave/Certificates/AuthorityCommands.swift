@@ -122,11 +122,7 @@ enum AuthorityCommands {
     private static let detach = Flag.truth("detach", "d", "Do not wait for the rollouts")
 
     private static func read(_ session: Session) throws(Failure) -> ShownAuthority {
-        // A user who is no administrator gets a status without the keys.
-        let reply = try session.askDaemon(.getStatus(GetStatus()))
-        guard case .status(let status)? = reply.result else { throw .unexpected }
-        let own = status.authority == nil && status.asker == nil ? try ClusterStatus(leaders: reply) : status
-        guard let shown = own.authority else { throw .noAuthority }
+        guard let shown = try session.leaderStatus().authority else { throw .noAuthority }
         return shown
     }
 
