@@ -22,7 +22,10 @@ enum Tour: CaseIterable {
         case .commands: Self.users("Secrets/FromCommand")
         case .gateway: Self.users("Services/TaskSocket", "Start/DockerClients")
         case .jobs: Self.users("Services/Jobs")
-        case .rotation: Self.users("Secrets/Rotation", "Secrets/Schedules", "Secrets/WriteSource")
+        case .rotation:
+            Self.users(
+                "Secrets/Rotation", "Secrets/OwnCertificates", "Secrets/Hooks", "Secrets/Schedules",
+                "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
         case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
@@ -31,26 +34,19 @@ enum Tour: CaseIterable {
         case .acme: Self.users("Secrets/PublicCertificates")
         case .unlocking: Self.users("Cluster/UnlockCommand")
         case .data: Self.users("Services/Volumes")
-        case .volumes: Self.users("Secrets/DockerVolumes", "Secrets/SwarmVolumes", "Secrets/PodmanVolumes")
+        case .volumes: Self.users("Secrets/DockerVolumes")
         case .containers:
             Self.users(
-                "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
-                "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders", "Secrets/Variables", "Secrets/SecureStack",
-                "Services/ScaleService")
+                "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/UpdateService",
+                "Services/DeployStack", "Services/Images", "Services/ContainerFiles", "Secrets/Variables",
+                "Secrets/SecureStack")
         case .operations:
             Self.users(
-                "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Cluster/Reboot",
-                "Secrets/ChangeSecret",
-                "Secrets/RemoveSecret", "Monitoring/Journal", "Monitoring/Audit", "Monitoring/Metrics",
-                "Secrets/Grants", "Cluster/JoinTokens", "Cluster/NodeClaims", "Cluster/ChangeRole",
-                "Cluster/ChangeAddress",
-                "Failures/NodeCompromised", "Cluster/RemoveNode", "Cluster/Certificates", "Failures/DiskFull")
+                "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Monitoring/Audit",
+                "Monitoring/Metrics", "Secrets/Grants", "Start/Production", "Cluster/Nodes", "Failures/DiskFull")
         case .recovery:
-            Self.users(
-                "Cluster/InstallCluster", "Backups/BackUp", "Backups/TestBackup", "Backups/RestoreSecret",
-                "Cluster/UpgradeCluster", "Cluster/RotateKeys", "Cluster/LockManagers", "Failures/Locked",
-                "Failures/ReplaceManager", "Failures/MostManagersLost", "Failures/AllManagersLost")
+            Self.users("Cluster/InstallCluster", "Cluster/Backups") + ["\(Markdown.manual)/Upgrading.md"]
+                + Self.users("Cluster/Keys", "Cluster/LockManagers", "Failures/ManagerLost", "Failures/AllManagersLost")
         }
     }
 
