@@ -25,6 +25,9 @@ struct PackageTests {
         try hosts.waitFor(1, reads)
         try hosts.must(
             1, "cd /usr/share/doc/conclave && test -s Sources/Manual.docc/README.md -a -s examples/Vault/srv/shop.yml")
+        try hosts.must(
+            1, "cd /usr/share && test -s doc/conclave/html/index.html -a -s conclave/grafana-dashboard.json")
+        try hosts.must(1, "cd /usr/share/doc/conclave && test -s Sources/Manual.docc/Pictures/console.png")
         let refusal = try hosts.run(1, "conclave secret create --driver redis --driver-opt host=/run/absent cache")
         #expect(refusal.all.contains("apt install redis-tools"), "\(refusal.all)")
         #expect(

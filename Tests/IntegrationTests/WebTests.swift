@@ -35,10 +35,11 @@ final class WebTests {
         return String(try #require(program.errors.firstMatch(of: pattern)).1)
     }
 
-    private func startWeb() throws {
+    private func startWeb(reading socket: String? = nil) throws {
         port = try startProgram(
             productsFolder.path + "/conclave-web",
-            ["--listen", "127.0.0.1:0", "--host", monitor, "--token-file", tokenFile], until: /serving on (.*)\n/)
+            ["--listen", "127.0.0.1:0", "--host", socket ?? monitor, "--token-file", tokenFile],
+            until: /serving on (.*)\n/)
     }
 
     private func formCluster() throws {
@@ -51,6 +52,12 @@ final class WebTests {
             "m1", "service", "create", "-d", "--name", "web", "--mode", "global", "--secret", "db", "--process", "--",
             "sleep", "1000")
         try cluster.waitRunning("m1", "web", 4)
+    }
+
+    private func backUp(on node: String) throws {
+        try cluster.shell("umask 077; echo correct horse battery staple >passphrase")
+        let folder = cluster.base.path
+        try cluster.must(node, "backup", "create", "--passphrase-file", folder + "/passphrase", folder + "/backup")
     }
 
     /// The body, then the status code.
@@ -100,16 +107,25 @@ final class WebTests {
             until: /"Listening on" address=(\S+)/)
         func waitTrue(_ query: String) throws {
             try cluster.waitUntil(query) {
-                try run("/usr/bin/promtool", ["query", "instant", "http://\(prometheus)", query]).output.contains("=>")
+                let answer = try run("/usr/bin/promtool", ["query", "instant", "http://\(prometheus)", query])
+                try #require(!answer.errors.contains("bad_data"), "\(query): \(answer.all)")
+                return answer.output.contains("=>")
             }
         }
         try waitTrue(#"conclave_service_running_tasks{service="web"} == 4"#)
         try waitTrue("conclave_rotation_next_timestamp_seconds > time() and conclave_rotation_overdue == 0")
+        try cluster.must("m1", "secret", "rotate", "monthly")
+        try backUp(on: "m1")
         try cluster.must("m1", "secret", "update", "--expires", "1s", "db")
         cluster.kill("w1")
         try waitTrue(#"ALERTS{alertname="ConclaveSecretExpiring"}"#)
         try waitTrue(#"conclave_problem{code="value-expired", kind="secret", name="db", accepted="false"} == 1"#)
         try waitTrue(#"ALERTS{alertname="ConclaveNodeDown", node="w1"} and on () conclave_nodes_lost_total == 1"#)
+
+        // By now the cluster has something for every panel to show.
+        let dashboard = try Dashboard(job: "conclave")
+        #expect(dashboard.queries.count > 20)
+        for query in dashboard.metrics + dashboard.queries { try waitTrue(query) }
     }
 
     @Test func `health tells every state of the daemon apart, and the monitor socket changes and reveals nothing`()
@@ -251,5 +267,51 @@ final class WebTests {
         }
         kill(programs[0].pid, SIGKILL)
         try waitShown("No connection")
+    }
+
+    /// With `CONCLAVE_ACCEPT` set, the picture replaces the one in the manual.
+    @Test func `a shop in the middle of a rotation gives the picture for the README`() throws {
+        let monitor = cluster.folder("host1").path + "/monitor.sock"
+        try cluster.start("host1", ["--monitor-socket", monitor])
+        try cluster.form(managers: ["host1", "host2", "host3"])
+        for (name, days) in [("db-password", 30), ("cache-password", 30), ("session-key", 7)] {
+            try cluster.must("host1", "secret", "create", "--generate", "password", "--rotate-every", "\(days)d", name)
+        }
+        try cluster.must("host1", "secret", "create", "--expires", "2160h", "payment-api-key", "-", input: "key")
+        let settings = "daemon off; pid /dev/null; error_log stderr; events {}"
+        try cluster.must("host1", "config", "create", "nginx.conf", "-", input: settings)
+        let python = "--process -- python3 -c __import__('signal').pause()"
+        for (name, replicas, options) in [
+            ("api", 6, "--secret db-password --secret cache-password --secret session-key \(python)"),
+            ("billing", 2, "--secret db-password --secret payment-api-key \(python)"),
+            ("cache", 1, "--secret cache-password --process -- redis-server --port 0 --unixsocket /tmp/redis.sock"),
+            ("web", 3, "--config nginx.conf --process -- nginx -e stderr -c /run/configs/nginx.conf"),
+        ] {
+            let line = "service create -d --name \(name) --replicas \(replicas) \(options)"
+            try cluster.must("host1", arguments: line.components(separatedBy: " "))
+        }
+        try backUp(on: "host1")
+        try startWeb(reading: monitor)
+        let browser = try Browser(in: cluster.base.path)
+        defer { browser.close() }
+        func waitShown(_ texts: String...) throws {
+            let isShown = try eventually { try texts.allSatisfy(browser.evaluate("document.body.innerText").contains) }
+            try #require(isShown, "\((try? browser.evaluate("document.body.innerText")) ?? "")")
+        }
+        try browser.resize(width: 1400)
+        try browser.call("Page.navigate", ["url": "http://\(port)/#token=\(token)"])
+        try waitShown("12/12")
+        try cluster.must("host1", "secret", "rotate", "--monitor", "1s", "session-key")
+        try cluster.must("host1", "secret", "rotate", "--parallelism", "3", "--delay", "1h", "db-password")
+        try waitShown("All is well", "12/12", "v2 on 3/8 tasks", "v2 completed")
+
+        // The picture ends above the nodes, whose addresses are those of a test.
+        let nodes = "[...document.querySelectorAll('h2')].find((each) => each.innerText == 'Nodes')"
+        let height = try browser.evaluate("Math.floor(\(nodes).getBoundingClientRect().top)")
+        try browser.resize(width: 1400, height: try #require(Int(height)))
+        let isAccepted = ProcessInfo.processInfo.environment["CONCLAVE_ACCEPT"] != nil
+        let folder = isAccepted ? Repository.root.appending(path: "\(Markdown.manual)/Pictures") : productsFolder
+        try browser.saveScreenshot(folder.path + "/console.png", ofWholePage: false)
+        #expect((10_000..<150_000).contains(try Data(contentsOf: folder.appending(path: "console.png")).count))
     }
 }

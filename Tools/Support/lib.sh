@@ -55,7 +55,8 @@ need_swift() {
 
 # g++ is needed for its library: a program with Swift's runtime built in links against it.
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev libmicrohttpd-dev pkg-config g++ libc6-dev"
-PACKAGE_PACKAGES="dpkg-dev"
+PACKAGE_PACKAGES="dpkg-dev binutils python3"
+SITE_PACKAGES="mkdocs mkdocs-material"
 RUN_PACKAGES="bubblewrap nftables iproute2 conntrack wireguard-tools wireguard-go tzdata"
 ROTATION_PACKAGES="curl postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
@@ -75,9 +76,9 @@ TEST_PACKAGES="$TEST_PACKAGES socat dnsmasq-base"
 # What makes the package, and systemd's programs.
 TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES systemd-container"
 # Only for Tools/test --all: the languages of the manual's examples, the databases whose passwords are rotated beside Redis,
-# and what tests the package, its booted hosts, its metrics and its page.
+# and what tests the package, its booted hosts, its metrics, its page and its manual.
 HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-server-core mariadb-client-core"
-HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES pgbouncer lintian debootstrap prometheus chromium"
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES pgbouncer lintian debootstrap prometheus chromium $SITE_PACKAGES"
 # Public certificates, and managers that unlock without a person.
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lego swtpm clevis clevis-tpm2 libtss2-tcti-swtpm0 tang"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is

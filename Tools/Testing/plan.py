@@ -23,7 +23,7 @@ HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
-HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation", "Team", "Issuers"]
+HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation", "Team", "Issuers", "ManualSite"]
 # Single tests that need --all, in suites that otherwise do not.
 HEAVY_TESTS = ["a stack of containers and processes is deployed, updated and removed"]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.

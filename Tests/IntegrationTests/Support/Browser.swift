@@ -47,9 +47,15 @@ final class Browser {
             as? String ?? ""
     }
 
-    /// Saves a picture of the whole page, for a person to look at.
-    func saveScreenshot(_ path: String) throws {
-        let picture = try call("Page.captureScreenshot", ["captureBeyondViewport": true])["data"] as? String
+    func resize(width: Int, height: Int = 800) throws {
+        try call(
+            "Emulation.setDeviceMetricsOverride",
+            ["width": width, "height": height, "deviceScaleFactor": 1, "mobile": false])
+    }
+
+    /// Saves a picture of the whole page, or only of the window, for a person to look at.
+    func saveScreenshot(_ path: String, ofWholePage: Bool = true) throws {
+        let picture = try call("Page.captureScreenshot", ["captureBeyondViewport": ofWholePage])["data"] as? String
         try Data(base64Encoded: picture ?? "")?.write(to: URL(filePath: path))
     }
 
@@ -68,9 +74,7 @@ final class Browser {
         var backgrounds: Set<String> = []
         for (scheme, width) in [("dark", 360), ("light", 1400)] {
             try call("Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
-            try call(
-                "Emulation.setDeviceMetricsOverride",
-                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
+            try resize(width: width)
             #expect(try eventually { try evaluate("document.documentElement.scrollWidth <= innerWidth") == "true" })
             #expect(try evaluate(brokenWords) == ".")
             backgrounds.insert(try evaluate("getComputedStyle(document.body).backgroundColor"))

@@ -22,6 +22,7 @@ enum UnrunCommands {
         "Tools/guest": "It emulates whole machines, for many minutes. Tools/soak runs it.",
         "Tools/engine": "Pages only name it. RealEngine runs it, and Tools/soak fetches with it.",
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
+        "Tools/site": "Pages only name it. ManualSiteTests runs it.",
         "Tools/build": "Tools/test runs it as a step of its own.",
         "conformance_test_runner": "No package has protobuf's runner. ConformanceVectors plays its part.",
     ]
