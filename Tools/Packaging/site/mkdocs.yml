@@ -8,7 +8,6 @@ theme:
   font: false
   icon: { logo: material/key-variant }
   favicon: assets/icon.svg
-  features: [navigation.sections]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
