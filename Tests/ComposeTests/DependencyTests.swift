@@ -26,9 +26,9 @@ struct DependencyTests {
         ("condition: service_healthy, required: false", "", "not required"),
         ("condition: service_healthy", "healthcheck: {disable: true}", "no health check"),
         ("condition: service_healthy", "deploy: {replicas: 0}", "no replicas"),
-        ("condition: service_healthy", "deploy: {mode: replicated-job}", "never healthy"),
-        ("condition: service_completed_successfully", "restart: always", "restarted when it ends"),
-        ("condition: service_completed_successfully", "x-conclave-schedule: '@daily'", "only by its schedule"),
+        ("condition: service_healthy", "deploy: {mode: replicated-job}", "never becomes healthy"),
+        ("condition: service_completed_successfully", "restart: always", "restarted when it exits"),
+        ("condition: service_completed_successfully", "x-conclave-schedule: '@daily'", "only on its schedule"),
     ])
     func `a condition that can never hold is ignored with a warning`(condition: String, other: String, words: String) {
         let read = read(condition, other: other)

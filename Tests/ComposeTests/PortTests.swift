@@ -21,9 +21,10 @@ func `each form of a port is read`(text: String, expected: String) throws {
 @Test(arguments: [
     ("", "the task's port is missing"), ("80:", "the task's port is missing"), ("0", "the port 0 is out of range"),
     ("65536:80", "the port 65536 is out of range"), ("99999999999:80", "the port 99999999999 is out of range"),
-    ("+80", "neither a port nor a range"), ("9-8", "ends before it begins"), ("1-2:1-3", "2 published ports"),
+    ("+80", "neither a port nor a range"), ("9-8", "ends before it starts"), ("1-2:1-3", "2 published ports"),
     ("1-4097", "the range has 4097 ports"), ("80/sctp", "neither tcp nor udp"), ("web:80:80", "not an IPv4 or IPv6"),
-    ("127.0.0.1:80", "needs both ports"), ("[::1]:80", "needs both ports"), ("target=80,mode=x", "neither ingress"),
+    ("127.0.0.1:80", "followed by both ports"), ("[::1]:80", "followed by both ports"),
+    ("target=80,mode=x", "neither ingress"),
     ("target=80,port=1", "the key 'port'"), ("target=80,udp", "not KEY=VALUE"),
 ])
 func `a bad port is refused with the reason`(text: String, why: String) {

@@ -27,7 +27,7 @@ import Testing
 
     @Test func `a variable at the declaration gets a warning`() {
         let read = ReadStack(service: "secrets: [db]", "secrets: {db: {external: true, x-env: PW}}")
-        #expect(read.isTaken && read.says("x-env", "beside source"), "\(read.said)")
+        #expect(read.isTaken && read.says("x-env", "next to source"), "\(read.said)")
     }
 
     @Test(arguments: ["env", "x-evn", "x-environment"])

@@ -93,7 +93,7 @@ class MariaDB(Rotator, Case):
             self.assertTrue(
                 accepts(self.rotate(admin="mighty", database=AWKWARD), f"CREATE TABLE {name}.t{number} (i int)")
             )
-        self.refused("is no privilege", privileges="ALL ON *.* TO weak; --")
+        self.refused("is not a privilege", privileges="ALL ON *.* TO weak; --")
 
     def test_what_is_missing_is_named(self):
         self.refused("GRANT CREATE USER, PROCESS, CONNECTION", admin="weak")

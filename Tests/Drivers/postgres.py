@@ -179,7 +179,7 @@ class Postgres(Rotator, Case):
         sql("GRANT pg_read_all_stats TO admin")
         replay("pause")
         version = self.must()
-        self.refused("does not take the new login", "prepare", version, code=NOT_YET, try_hosts="127.0.0.1:5433")
+        self.refused("does not accept the new login", "prepare", version, code=NOT_YET, try_hosts="127.0.0.1:5433")
         resume = threading.Timer(2, replay, ["resume"])
         resume.start()
         self.addCleanup(resume.join)

@@ -171,11 +171,11 @@ class Rotator:
 
     def test_a_foreign_login_is_not_retired(self):
         for handle in ["", "admin", "x'; --_123456789012"]:
-            self.refused("was not made by", "retire", SimpleNamespace(handle=handle))
+            self.refused("was not created by", "retire", SimpleNamespace(handle=handle))
 
     def test_tls_needs_the_right_authority(self):
         self.options |= {"host": "localhost", "port": self.tls_port, "tls": None}
         self.assertTrue(self.accepts(self.rotate(seeds={"ca": authority()})))
         self.refused("certificate", code=AWAY, seeds={"ca": authority("stranger")})
         self.refused("certificate", code=AWAY, tls="true")
-        self.refused("cert and key go together", seeds={"cert": authority("client")})
+        self.refused("cert and key must be given together", seeds={"cert": authority("client")})

@@ -173,7 +173,7 @@ class KeyValue(VaultCase):
         self.assertEqual(self.must(seeds=client_certificate()).value, AWKWARD)
 
     def test_the_end_of_a_token_is_announced(self):
-        ends = {"ends in": {"ttl": "2h", "renewable": False}, "maximum life": {"ttl": "2h"}}
+        ends = {"expires in": {"ttl": "2h", "renewable": False}, "maximum life": {"ttl": "2h"}}
         ends |= {"uses left": {"num_uses": 20}, "may pass between two renewals": {"period": "5m"}}
         for words, settings in ends.items():
             self.use_token(new_token(**settings))
@@ -206,7 +206,7 @@ class Logins(VaultCase):
             self.must("retire", old)
             self.assertEqual((accepts(old), accepts(new)), (False, True))
         self.assertNotIn(old.username, postgres.sql("SELECT rolname FROM pg_roles"))
-        self.refused("can't make a credential again", "prepare", old)
+        self.refused("can't re-create a credential", "prepare", old)
 
     def test_a_check_finds_a_revoked_lease_and_asks_for_another_only_if_it_may(self):
         version = self.must()
@@ -221,7 +221,7 @@ class Logins(VaultCase):
         self.use_role("database/creds/shop", token_ttl=seconds)
         version = self.must()
         self.assertEqual(version.expires, f"+{seconds}")
-        self.assertIn("the lease of 3600 s ends with its token", version.warning)
+        self.assertIn("the lease of 3600 s expires with its token", version.warning)
         wait_for(lambda: not accepts(version))
         self.must("retire", version)
         self.use_token(new_token(ttl="10m", renewable=False))

@@ -1,6 +1,6 @@
 extension Command {
-    /// What a server with the flag `--version` prints for a command line. Completions, help and the version are answered
-    /// here, and all else by `run`.
+    /// The output of a server program for a command line. This method handles completions, help and `--version`;
+    /// `run` handles everything else.
     package func output(for words: [String], _ run: (Parsed<Action>) throws(UsageError) -> String) throws(UsageError)
         -> String
     {

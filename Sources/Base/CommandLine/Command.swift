@@ -1,5 +1,5 @@
 /// A declared command: its name, its options and arguments, and its action. A command has subcommands or an action; if
-/// it has both, the action is for a line that names no subcommand.
+/// it has both, the action runs when the line has no subcommand.
 ///
 /// Help, errors, completion scripts and manual pages all come from this declaration.
 package struct Command<Action> {
@@ -14,8 +14,8 @@ package struct Command<Action> {
     package var flags: [Flag] = []
     /// Whether the program's subcommands accept its options too.
     package var sharesFlags = true
-    /// Unsupported options that the same command has elsewhere, each with the reason. The keys are long or short names
-    /// without dashes.
+    /// Options that Docker's command has but that are not supported here, each with the reason. The keys are long or
+    /// short names without dashes.
     package var refused: [String: String] = [:]
     /// Subcommands that people expect here but that do not exist, each with one line of advice.
     package var refusedCommands: [String: String] = [:]
@@ -38,7 +38,7 @@ package struct Command<Action> {
         self.action = action
     }
 
-    /// This program with `commands` beside its own action; they do not share its options.
+    /// This program with `commands` in addition to its own action; they do not share its options.
     package func with(commands: [Command<Action>]) -> Command<Action> {
         var program = self
         program.commands = commands

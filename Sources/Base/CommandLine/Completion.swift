@@ -99,7 +99,7 @@ extension Completion {
         }
     }
 
-    /// Whether a shell takes `name` literally. Other users choose names, and a completed word must not run anything.
+    /// Whether a shell reads `name` literally. Other users choose names, and a completed word must not run anything.
     private static func isPlain(_ name: String) -> Bool {
         guard let first = name.first, first.isLetter || first.isNumber else { return false }
         return name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-#".contains($0)) }

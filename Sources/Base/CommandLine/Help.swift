@@ -50,7 +50,7 @@ extension Command {
             (flag.short.map { "  -\($0), " } ?? "      ") + "--" + flag.name
                 + (flag.placeholder.isEmpty ? "" : " " + flag.placeholder)
         }
-        // A head that is longer than this gets a line of its own, so that the text keeps its room.
+        // An option whose name is longer than this gets a line of its own, which leaves room for the help text.
         let indent = min((heads.map(\.count).max() ?? 0) + 3, 34)
         return zip(sorted, heads).map { flag, head in
             Wrap.hanging(head, flag.helpText, indent: indent, width: width)

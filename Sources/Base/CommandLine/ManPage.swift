@@ -1,7 +1,7 @@
 import Text
 
 extension Command {
-    /// The names that `supportFile` takes.
+    /// The names that `supportFile` accepts.
     package static var supportFiles: [String] { Shell.allCases.map(\.rawValue) + ["man"] }
 
     /// The program's completion script for a shell, or its manual page; `nil`: `name` is neither.
@@ -17,7 +17,7 @@ extension Command {
             arguments: [Argument("bash|zsh|fish|man", offering: [.words(supportFiles)])], action: action)
     }
 
-    /// What that command prints.
+    /// The output of the command `completion`.
     package func supportFile(askedBy parsed: Parsed<Action>) throws(UsageError) -> String {
         guard let text = supportFile(parsed.arguments[0], section: 8) else {
             throw parsed.failure("unknown shell \(parsed.arguments[0].printable)")
@@ -48,7 +48,7 @@ extension Command {
     }
 
     /// Visits this command and every command below it, each with its full path.
-    private func visit(path: String, _ body: (String, Command) -> Void) {
+    func visit(path: String, _ body: (String, Command) -> Void) {
         body(path, self)
         for command in commands { command.visit(path: path + " " + command.name, body) }
     }
@@ -65,7 +65,7 @@ extension Command {
         }.joined()
     }
 
-    /// `text` with everything escaped that roff would take for a command.
+    /// `text` with everything escaped that roff would interpret as a command.
     private static func escaped(_ text: String) -> String {
         var output = ""
         for character in text {

@@ -30,14 +30,14 @@ package struct Parsed<Action> {
     /// Whether the option was given, on the line itself or by `Settings`.
     package func isGiven(_ name: String) -> Bool { said[name] != nil }
 
-    /// Where an option's value comes from, for people.
+    /// Where an option's value comes from, as text for people.
     package func origin(of name: String) -> String {
         settings[name]?.first?.location ?? (isGiven(name) ? "the command line" : "default")
     }
 
-    /// The error for an argument or option whose meaning is wrong.
+    /// The error for an argument or option that parses but is invalid.
     ///
-    /// - Parameter flag: the option at fault, whose location is named if it is not on the line.
+    /// - Parameter flag: the option at fault, whose location is reported if it is not on the command line.
     package func failure(_ message: String, at flag: String = "", try advice: String = "") -> UsageError {
         if let setting = settings[flag]?.first { return UsageError("\(setting.location): \(message)", try: advice) }
         return UsageError(message, try: advice, path: path, usage: command.usageLine(path))

@@ -3,7 +3,7 @@ import Text
 
 /// The options of a program that also come from its environment and its configuration file.
 ///
-/// The command line wins over the environment, the environment over the file, and the file over the default. A list is
+/// The order of precedence is the command line, the environment, the file, and then the default. A list is
 /// taken whole from the first of them that has it. The file has lines `option = value`, and comments after `#`.
 package struct Settings: Sendable {
     private let program: String
@@ -27,9 +27,9 @@ package struct Settings: Sendable {
     /// The rule of precedence, for the program's help.
     package var discussion: String {
         """
-        Each option can also be set in the environment, as \(variable(flags[0].name)) stands for --\(flags[0].name), or in \
-        \(standardPath), as a line "option = value". The command line wins over the environment, and the \
-        environment over the file.
+        Each option can also be set in the environment, for example \(variable(flags[0].name)) for --\(flags[0].name), or in \
+        \(standardPath), as a line "option = value". The command line overrides the environment, and the \
+        environment overrides the file.
         """
     }
 
@@ -37,7 +37,7 @@ package struct Settings: Sendable {
     package var commentedFile: String {
         let head =
             "The settings of \(program), as \"option = value\". \(program)'s command line and variables such as "
-            + "\(variable(flags[0].name)) win over this file. Repeat the line of an option that takes several values."
+            + "\(variable(flags[0].name)) override this file. Repeat the line of an option that takes several values."
         func comment(_ text: String) -> String { Wrap.lines(text, width: 78).map { "# \($0)\n" }.joined() }
         return flags.reduce(comment(head)) { text, flag in
             let value = flag.takesValue ? flag.standard : "false"
@@ -47,7 +47,7 @@ package struct Settings: Sendable {
 
     /// The command line with the options that it omits taken from the environment and the file.
     ///
-    /// - Throws: the first fault, with its variable, or its line and column.
+    /// - Throws: the first error, with its variable, or its line and column.
     package func complete<Action>(_ parsed: Parsed<Action>, environment: (String) -> String?) throws(UsageError)
         -> Parsed<Action>
     {
@@ -74,11 +74,11 @@ package struct Settings: Sendable {
         return parsed
     }
 
-    /// Refuses a variable that has the program's prefix and nearly an option's name. Its value is never shown.
+    /// Refuses a variable that has the program's prefix and looks like a misspelt option. Its value is never shown.
     ///
     /// - Parameters:
     ///   - environment: as `NAME=value`.
-    ///   - isStrict: also refuses a name that is near no option's. A start allows it: it may be a script's own.
+    ///   - isStrict: also refuses a name that resembles no option. Startup allows it, since a script may use it.
     package func checkVariables(_ environment: [String], isStrict: Bool = false) throws(UsageError) {
         let prefix = variable("")
         let known = (flags + [fileFlag]).map { String(variable($0.name).dropFirst(prefix.count)) }
@@ -132,7 +132,8 @@ package struct Settings: Sendable {
         return settings
     }
 
-    private func variable(_ option: String) -> String {
+    /// The name of the environment variable that sets an option.
+    func variable(_ option: String) -> String {
         String("\(program)-\(option)".uppercased().map { $0 == "-" ? "_" : $0 })
     }
 

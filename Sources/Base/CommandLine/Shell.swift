@@ -1,7 +1,7 @@
 /// A shell for which there is a completion script.
 ///
 /// A script knows no command and no option. At each TAB it runs `PROGRAM __complete WORD…` and shows `Completion.text`,
-/// so it stays right when the program is upgraded.
+/// so it stays correct when the program is upgraded.
 package enum Shell: String, CaseIterable, Sendable {
     case bash, zsh, fish
 

@@ -2,8 +2,8 @@ import Model
 import Text
 import Wire
 
-/// Reads `depends_on`. Only two conditions of its long form order a deploy: Swarm refuses that form, so no file of Swarm
-/// changes its meaning.
+/// Reads `depends_on`. Only two conditions of its long form affect the order of a deploy. Swarm refuses that form, so
+/// no Swarm file changes its meaning.
 struct DependencyReader {
     private struct Wish {
         var service: String
@@ -26,7 +26,7 @@ struct DependencyReader {
                 "service_started": nil, "service_healthy": false, "service_completed_successfully": true,
             ]
             let awaitsCompletion = inner.choice("condition", conditions) ?? nil
-            inner.noteIgnoredKeys(["restart": "a service is not restarted for another"])
+            inner.noteIgnoredKeys(["restart": "a service is not restarted when its dependency changes"])
             let isRequired = inner.boolean("required") ?? true
             inner.reportUnknownKeys()
             guard let awaitsCompletion else {
@@ -52,7 +52,7 @@ struct DependencyReader {
                 report.warning(wish.mark, "\(wish.path) is ignored: the stack has no such service")
                 continue
             }
-            // Compose never restarts a service unless it is told to, so its migrations need not say so.
+            // Compose restarts a service only on request, so a migration in its files may have no restart policy.
             if wish.dependency.awaitsCompletion, services[other].job == nil, services[other].task?.restart == nil {
                 services[other].task?.restart = RestartPolicy { $0.condition = .none }
             }
@@ -68,14 +68,14 @@ struct DependencyReader {
     }
 
     private static func obstacle(to dependency: Dependency, _ other: ServiceSpec) -> String? {
-        if other.job?.schedule.isEmpty == false { return "that job runs only by its schedule" }
+        if other.job?.schedule.isEmpty == false { return "that job runs only on its schedule" }
         if other.replicated?.replicas == 0 { return "that service has no replicas" }
         guard !dependency.awaitsCompletion else {
             let ends =
                 other.job != nil || [.none, .onFailure].contains((other.task?.restart ?? RestartPolicy()).condition)
-            return ends ? nil : "that service is restarted when it ends; give it restart: \"no\""
+            return ends ? nil : "that service is restarted when it exits; give it restart: \"no\""
         }
-        if other.job != nil { return "a job ends, and so is never healthy; write service_completed_successfully" }
+        if other.job != nil { return "a job exits, so it never becomes healthy; write service_completed_successfully" }
         // An image may bring its own check.
         let test = other.task?.program?.health?.test.first
         return test == "NONE" || test == nil && other.task?.container == nil ? "that service has no health check" : nil

@@ -2,11 +2,12 @@ import Model
 import Text
 import Wire
 
-/// Reads the keys of secrets whose values come from drivers: `driver`, `driver_opts`, `x-seeds`, `x-rotate` and `x-from`.
+/// Reads the keys of secrets whose values come from drivers: `driver`, `driver_opts`, `x-seeds`, `x-rotate` and
+/// `x-from`.
 enum DriverReader {
     typealias Item = StackDefinition.Item
 
-    /// Seeds and heads have the file's keys until `link` has given them their names in the cluster.
+    /// Seeds and the main secrets of sets are identified by their keys in the file, until `link` resolves their names.
     ///
     /// - Returns: the sources of the value that these keys name.
     static func readKeys(_ section: inout Section, into item: inout Item) -> [StackDefinition.Source] {
@@ -14,7 +15,7 @@ enum DriverReader {
         if var from = section.section("x-from") {
             sources.append(.member(of: from.text("secret") ?? "", field: from.text("field") ?? ""))
             from.reportUnknownKeys()
-            let reason = "a member of a set is like the secret that has the driver"
+            let reason = "a member of a set inherits this from the secret that has the driver"
             section.noteIgnoredKeys(["labels": reason, "template_driver": reason])
         }
         guard let name = section.text("driver"), !name.isEmpty else {
@@ -55,7 +56,7 @@ enum DriverReader {
                 continue
             }
             if let other = items[head].rotation?.members[field] {
-                report.error(item.mark, "the field \(field.printable) is in secret \(other.printable) already")
+                report.error(item.mark, "the field \(field.printable) is already used by secret \(other.printable)")
             }
             items[head].rotation?.members[field] = item.name
         }
@@ -68,7 +69,7 @@ enum DriverReader {
             let missing = Set(left.flatMap { [$0.name] + ($0.rotation?.memberNames ?? []) })
             func isReady(_ item: Item) -> Bool { missing.isDisjoint(with: item.rotation?.seedNames ?? []) }
             guard left.contains(where: isReady) else {
-                report.error(first.mark, "the seeds of \(first.name.printable) lead in a circle")
+                report.error(first.mark, "the seeds of \(first.name.printable) depend on each other in a cycle")
                 break
             }
             done += left.filter(isReady)
@@ -95,14 +96,14 @@ enum DriverReader {
 }
 
 extension StackDefinition.Item {
-    /// The item, after one for each member of its set.
+    /// An item for each member of this item's set, followed by this item.
     var withMembers: [Self] {
         (rotation?.members.pairs ?? []).map {
             Self(name: $0.value, source: .member(of: name, field: $0.key), mark: mark)
         } + [self]
     }
 
-    /// Whether a deployment has a piece for the item: the cluster makes a set's members itself.
+    /// Whether a deployment has a piece for the item: the cluster creates a set's members itself.
     package var isSent: Bool {
         if case .member = source { false } else { source != .external }
     }

@@ -142,7 +142,7 @@ struct Interpolation {
         let word = try readWord(&rest, depth: 1, isUsed: true, mark)
         guard !start[..<rest.startIndex].elementsEqual(word.unicodeScalars) else { return word }
         let unset = hiddenMissing > hidden ? ", and uses a variable that is not set" : ""
-        let advice = "Swarm takes it literally: for that double each $ in it"
+        let advice = "Swarm takes it literally: to get Swarm's behaviour, double each $ in it"
         doubts.append(ComposeError(mark, "the default of \(name) is expanded\(unset); \(advice)"))
         return word
     }

@@ -1,8 +1,8 @@
 import Text
 
 extension Merging {
-    /// Warns of each secret or config that `over` gives a second target. Swarm knows a reference by its source, and so
-    /// moves the file instead.
+    /// Warns of each secret or config that `over` gives a second target. Swarm identifies a reference by its source,
+    /// and so moves the file instead.
     static func warnOfSecondTargets(_ base: YAMLNode, _ over: YAMLNode, _ report: Report) {
         guard case .mapping(let services)? = over["services"]?.content, over["services"]?.tag == "" else { return }
         for service in services.pairs where service.value.tag.isEmpty {
@@ -17,7 +17,7 @@ extension Merging {
                     report.warning(
                         item.mark,
                         "services.\(service.key.printable).\(kind) gives \(name.printable) a second target, while "
-                            + "Swarm moves it; for that write \(kind): !override, with the whole list")
+                            + "Swarm moves it; to get Swarm's behaviour, write \(kind): !override, with the whole list")
                 }
             }
         }

@@ -133,7 +133,7 @@ enum Merging {
         return result
     }
 
-    /// The nodes' side of an item of `ports`; `nil`: the cluster chooses it, or the item is reported later.
+    /// The published port of an item of `ports`; `nil`: the cluster chooses it, or the item is reported later.
     private static func publishedPorts(_ item: YAMLNode) -> String? {
         let ports = ServiceReader.ports(item, "", Report())
         guard let first = ports.first, first.published != 0 else { return nil }

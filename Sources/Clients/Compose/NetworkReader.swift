@@ -7,7 +7,7 @@ struct NetworkReader {
     var section: Section
     let stack: String
 
-    /// The network of services that name none, unless the file declares it.
+    /// The network of services that list no networks, unless the file declares it.
     static func defaultNetwork(of stack: String) -> NetworkSpec { spec("\(stack)_default", stack) }
 
     private static func spec(_ name: String, _ stack: String) -> NetworkSpec {
@@ -22,7 +22,7 @@ struct NetworkReader {
         defer { section.reportUnknownKeys() }
         let (name, isExternal) = section.objectName(key, in: stack)
         guard !isExternal, !Network.builtInNames.contains(name) else {
-            let own = "the network is not the stack's own"
+            let own = "the network does not belong to the stack"
             section.noteIgnoredKeys([
                 "driver": own, "driver_opts": own, "ipam": own, "internal": own, "attachable": own, "labels": own,
             ])
@@ -41,7 +41,8 @@ struct NetworkReader {
             // Traffic between nodes is always encrypted.
             if option != "encrypted" {
                 section.note(
-                    "driver_opts", "has no effect with \(option.printable): the cluster sets its links up itself")
+                    "driver_opts",
+                    "has no effect with \(option.printable): the cluster configures the network interfaces itself")
             }
         }
         if let ipam = section.section("ipam") { spec.subnet = readSubnet(ipam) }
@@ -63,12 +64,12 @@ struct NetworkReader {
     private func readSubnet(_ given: Section) -> String {
         var ipam = given
         if let driver = ipam.text("driver"), !["", "default"].contains(driver) {
-            ipam.note("driver", "is ignored: the managers give out the addresses")
+            ipam.note("driver", "is ignored: the managers assign the addresses")
         }
         var first: Subnet?
         for (index, item) in ipam.items("config").enumerated() {
             guard var pool = Section(item, path: ipam.name("config[\(index)]"), report: ipam.report) else { continue }
-            let reason = "the managers divide the subnet"
+            let reason = "the managers divide the subnet among the nodes"
             pool.reportUnsupportedKeys(["gateway": reason, "ip_range": reason, "aux_addresses": reason])
             if let text = pool.text("subnet"), !text.isEmpty {
                 if first != nil || text.contains(":") {
@@ -83,7 +84,7 @@ struct NetworkReader {
             }
             pool.reportUnknownKeys()
         }
-        ipam.reportUnsupportedKeys(["options": "the managers give out the addresses"])
+        ipam.reportUnsupportedKeys(["options": "the managers assign the addresses"])
         ipam.reportUnknownKeys()
         return first?.description ?? ""
     }

@@ -23,7 +23,7 @@ package enum PortSyntax {
 
     /// The ports that `text` names, with ranges expanded.
     ///
-    /// - Throws: `invalid`. Its `why` stands alone, for callers that name the place themselves.
+    /// - Throws: `invalid`. Its `why` is a complete message, for callers that report the position themselves.
     package static func read(_ text: String) throws(Failure) -> [PortConfig] {
         do throws(Failure) {
             return try ports(text.utf8.contains(UInt8(ascii: "=")) ? longForm(text) : shortForm(text))
@@ -78,7 +78,7 @@ package enum PortSyntax {
         parts.published = String(fields.popLast() ?? "")
         parts.address = fields.joined(separator: ":")
         if parts.published.hasSuffix("]") || IPv4Address(parts.published) != nil {
-            throw invalid("an address needs both ports behind it, as in 127.0.0.1:8080:80 or 127.0.0.1::80")
+            throw invalid("an address must be followed by both ports, as in 127.0.0.1:8080:80 or 127.0.0.1::80")
         }
         return parts
     }
@@ -115,7 +115,7 @@ package enum PortSyntax {
             throw invalid("the port \(String(ends[index]).printable) is out of range: ports go from 1 to 65535")
         }
         let (first, last) = (numbers[0], numbers[numbers.count - 1])
-        guard first <= last else { throw invalid("the range \(first)-\(last) ends before it begins") }
+        guard first <= last else { throw invalid("the range \(first)-\(last) ends before it starts") }
         return first...last
     }
 

@@ -1,7 +1,7 @@
 import Model
 import Text
 
-// The parts of a reaction, as options and labels write them. `context` names the option or label in an error.
+// Parses the parts of a reaction from options and labels. `context` names the option or label in an error.
 
 extension Reaction {
     package mutating func setOnChange(_ text: String, in context: String, isOfGrant: Bool) throws(Failure) {

@@ -4,7 +4,7 @@ import Text
 /// Turns the command line of a `verify` or an `exec:` into a program and its arguments.
 ///
 /// A plain line runs without a shell, so that it works in an image that has none. A line with shell syntax runs in
-/// `/bin/sh`, like a health command. A character that may as well be part of an argument is refused.
+/// `/bin/sh`, like a health command. A character that could be either shell syntax or part of an argument is refused.
 package enum ReactionCommand {
     private enum Syntax: Comparable {
         case none
@@ -17,7 +17,7 @@ package enum ReactionCommand {
         "!", ".", "{", "case", "cd", "command", "eval", "exec", "exit", "export", "for", "if", "set", "source", "umask",
         "until", "while",
     ]
-    /// The node fills these into the arguments.
+    /// The node substitutes these in the arguments.
     private static let filledVariables = ["CONCLAVE_SECRETS", "CONCLAVE_CONFIGS"].flatMap { ["$\($0)", "${\($0)}"] }
     /// Programs whose arguments are patterns or scripts, in which `|`, `;`, `<` and `>` are usual.
     private static let patternReaders: Set<String> = ["awk", "egrep", "grep", "pgrep", "pkill", "sed"]
@@ -50,7 +50,7 @@ package enum ReactionCommand {
         if line.hasSeveralLines || isAssignment || shellCommands.contains(first) { return .shell }
         let readsPatterns = patternReaders.contains(first.split(separator: "/").last.map(String.init) ?? "")
         return words.indices.map { index in
-            // It ends the -exec of find.
+            // A final semicolon ends the -exec of find.
             if index == words.count - 1, words[index] == ";" { return .none }
             // The program's own interpreter expands the script after -c or -e.
             let isScript = index > 0 && words[index - 1].hasPrefix("-") && "ce".contains(words[index - 1].last ?? "-")

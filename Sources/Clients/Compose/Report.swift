@@ -16,11 +16,14 @@ package struct Problem: Hashable, Sendable {
 
 /// Collects the problems found while one stack is read.
 final class Report {
-    /// What is said of a key, with all the sections that have the key.
+    /// A warning about a key, with all the sections that have the key.
     private struct Note {
         var problem: Problem
         var sections: [String]
     }
+
+    /// Receives the path of each key that the reader looks for, whether or not the file has that key.
+    var keyObserver: ((_ path: String, KeyUse) -> Void)?
 
     private var found: [Problem] = []
     private var known: Set<Problem> = []
@@ -28,7 +31,7 @@ final class Report {
     /// The place in `notes`, by key and text.
     private var notePlaces: [[String]: Int] = [:]
 
-    /// A note names at most so many further sections.
+    /// The maximum number of further sections that a note lists.
     private static let namedSections = 5
 
     var problems: [Problem] {

@@ -37,7 +37,8 @@ struct Section {
     func name(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
     /// Marks a key as read and returns its value; a key with a null value counts as absent.
-    mutating func node(_ key: String) -> YAMLNode? {
+    mutating func node(_ key: String, use: KeyUse = .read) -> YAMLNode? {
+        report.keyObserver?(name(key), use)
         taken.insert(key)
         guard let node = mapping[key] else { return nil }
         if case .scalar(let scalar) = node.content, scalar.isNull { return nil }
@@ -173,13 +174,13 @@ struct Section {
             report.warning(
                 node.mark,
                 "\(name(key)) keeps a backslash in double quotes, as a shell does, while Swarm drops it; "
-                    + "for that remove the backslash, or write the words as a list")
+                    + "to get Swarm's behaviour, remove the backslash, or write the words as a list")
         }
         if line.letters.contains(where: { $0.first == ShellWords.Letter(scalar: "#", quoting: .bare) }) {
             report.warning(
                 node.mark,
                 "\(name(key)) keeps a word that begins with #, while Swarm drops the rest of its line; "
-                    + "for that remove the comment, or write the words as a list")
+                    + "to get Swarm's behaviour, remove the comment, or write the words as a list")
         }
         return line.words
     }
@@ -216,7 +217,7 @@ struct Section {
     // MARK: Sections
 
     mutating func section(_ key: String) -> Section? {
-        guard let node = node(key) else { return nil }
+        guard let node = node(key, use: .readAsSection) else { return nil }
         return Section(node, path: name(key), report: report)
     }
 
@@ -224,7 +225,7 @@ struct Section {
     ///
     /// A name may begin with `x-`: the user chooses all of these names.
     mutating func sections(_ key: String) -> [(name: String, mark: Mark, section: Section)] {
-        guard let node = node(key) else { return [] }
+        guard let node = node(key, use: .readAsSection) else { return [] }
         guard case .mapping(let mapping) = node.content else {
             report.error(node.mark, "\(name(key)) must be a mapping")
             return []
@@ -268,7 +269,7 @@ struct Section {
 
     /// Notes the listed keys, which Swarm ignores too, unless their value is null, empty or false.
     mutating func noteIgnoredKeys(_ reasons: KeyValuePairs<String, String>) {
-        for (key, reason) in reasons where node(key)?.asksNothing == false {
+        for (key, reason) in reasons where node(key, use: .ignored(reason: reason))?.asksNothing == false {
             note(key, "is ignored, as in Swarm: \(reason)")
         }
     }
@@ -276,8 +277,7 @@ struct Section {
     /// Reports the listed compose keys as unsupported, unless their value is null, empty or false.
     mutating func reportUnsupportedKeys(_ reasons: KeyValuePairs<String, String>) {
         for (key, reason) in reasons {
-            taken.insert(key)
-            guard let value = mapping[key], !value.asksNothing else { continue }
+            guard node(key, use: .refused(reason: reason))?.asksNothing == false else { continue }
             report.unsupported(mark(of: key), "\(name(key)) is not supported: \(reason)")
         }
     }
@@ -293,7 +293,7 @@ struct Section {
                     report.warning(
                         pair.mark,
                         "\(name(pair.key.printable)) is ignored; write \(meant) in a service"
-                            + (meant == "x-certificate" ? "" : ", or beside a source:"))
+                            + (meant == "x-certificate" ? "" : ", or next to a source:"))
                 }
                 continue
             }

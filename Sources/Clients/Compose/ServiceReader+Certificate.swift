@@ -56,8 +56,8 @@ extension ServiceReader {
             return nil
         }
         rotation.members = ["certificate": name("tls.crt"), "bundle": name("ca.crt")]
-        // A program that is never told would go on with a certificate that has ended.
-        let isTold =
+        // A program that is never notified would keep using an expired certificate.
+        let isNotified =
             service.task?.program?.reaction.map { $0.notifies || $0.restart } == true
             || section.node("x-on-change") != nil
         let files = ["tls.key", "tls.crt", "ca.crt"].map { file in
@@ -65,7 +65,7 @@ extension ServiceReader {
                 ($0.secretName, $0.target) = (name(file), file == "tls.key" ? target : FileTarget())
             }
             reference.target?.name = file
-            reference.reaction = isTold ? nil : Reaction { $0.restart = true }
+            reference.reaction = isNotified ? nil : Reaction { $0.restart = true }
             return reference
         }
         service.task?.program?.secrets += files

@@ -13,7 +13,8 @@ extension ServiceReader {
         if let restart = deploy.section("restart_policy") {
             task.restart = readRestartPolicy(restart)
         } else if task.restart?.condition == RestartCondition.none {
-            section.note("restart", "is obeyed, while Swarm restarts the task all the same; for that remove it")
+            section.note(
+                "restart", "is obeyed, while Swarm restarts the task anyway; remove it to get Swarm's behaviour")
         }
         if spec.job != nil {
             adaptToJob(&deploy, &task)
@@ -120,7 +121,7 @@ extension ServiceReader {
             return prefix + text.dropFirst(prefix.count)
         }
         preference.noteIgnoredKeys([
-            "spread": "it takes a label such as node.labels.zone; tasks are spread over the nodes anyway"
+            "spread": "it must be a label such as node.labels.zone; tasks are spread over the nodes anyway"
         ])
         return nil
     }
@@ -138,7 +139,8 @@ extension ServiceReader {
         let resources = readResources(&inner)
         inner.reportUnsupportedKeys(["devices": "nodes do not track devices"])
         if inner.node("generic_resources")?.asksNothing == false {
-            inner.note("generic_resources", "is ignored: nodes do not count them; use a constraint, and devices")
+            inner.note(
+                "generic_resources", "is ignored: nodes do not track them; use a constraint together with devices")
         }
         inner.reportUnknownKeys()
         return resources

@@ -22,7 +22,7 @@ extension ServiceReader {
                 $0.version = pin
             }
         }
-        // Alone, an x-timeout is the user's own key.
+        // Without one of these two keys, `x-timeout` is the user's own extension.
         if section.node("x-verify") != nil || section.node("x-on-change") != nil {
             var service = section
             program.reaction = readReaction(&service)
@@ -31,7 +31,8 @@ extension ServiceReader {
         program.dropEmptyReactions()
     }
 
-    /// Reads each `name`, or `source`, `target`, `x-env`, `uid`, `gid`, `mode` and a reaction; sources become names in the cluster.
+    /// Reads each `name`, or `source`, `target`, `x-env`, `uid`, `gid`, `mode` and a reaction; sources become names in
+    /// the cluster.
     private mutating func references(_ key: String, _ declared: [String: String]) -> [(
         String, FileTarget, Reaction?, UInt64
     )] {
@@ -73,7 +74,9 @@ extension ServiceReader {
         guard let name = inner.text("x-env") else {
             let meant = { (key: String) in key == "env" || key.hasPrefix("x-env") || key.sorted() == "x-env".sorted() }
             for key in inner.mapping.pairs.map(\.key) where meant(key) && inner.node(key) != nil {
-                let (mark, text) = (inner.mark(of: key), "\(inner.name(key.printable)) gives no variable; write x-env")
+                let (mark, text) = (
+                    inner.mark(of: key), "\(inner.name(key.printable)) does not set a variable; write x-env"
+                )
                 if key.hasPrefix("x-") { report.warning(mark, text) } else { report.error(mark, text) }
             }
             return ""
@@ -84,7 +87,7 @@ extension ServiceReader {
         } else if reaction?.notifies == true || reaction?.silent == true {
             report.error(
                 inner.mark(of: "x-on-change"),
-                "\(inner.name("x-on-change")) can't stand beside x-env: a variable changes only by a restart")
+                "\(inner.name("x-on-change")) can't be combined with x-env: a variable changes only with a restart")
         }
         return name
     }

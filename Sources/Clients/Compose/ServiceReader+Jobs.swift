@@ -5,7 +5,7 @@ import Wire
 // MARK: - The mode, and jobs
 
 extension ServiceReader {
-    /// Reads `deploy.mode`, `deploy.replicas` and the service's schedule, which alone makes it a replicated job.
+    /// Reads `deploy.mode`, `deploy.replicas` and the service's schedule, which by itself makes it a replicated job.
     mutating func readMode(_ deploy: inout Section, _ spec: inout ServiceSpec) {
         var job = readSchedule()
         let modes: KeyValuePairs = [
@@ -46,7 +46,7 @@ extension ServiceReader {
         return JobSpec()
     }
 
-    /// A job's task that has succeeded is never restarted, and a changed job runs anew instead of being updated.
+    /// A job's task that has succeeded is never restarted, and a changed job runs again instead of being updated.
     func adaptToJob(_ deploy: inout Section, _ task: inout TaskSpec) {
         var restart = task.restart ?? RestartPolicy()
         if restart.condition != .none { restart.condition = .onFailure }

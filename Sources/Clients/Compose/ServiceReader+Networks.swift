@@ -70,12 +70,14 @@ extension ServiceReader {
         let path = section.name("networks.\(pair.key.printable)")
         guard var inner = Section(pair.value, path: path, report: report) else { return nil }
         let aliases = inner.texts("aliases")
-        let chosen = "the managers give each task its address"
+        let chosen = "the managers assign each task's address"
         inner.noteIgnoredKeys(["ipv4_address": chosen, "ipv6_address": chosen])
         if inner.node("driver_opts")?.asksNothing == false {
-            inner.note("driver_opts", "is ignored: the cluster sets its links up itself; see the service's sysctls")
+            inner.note(
+                "driver_opts",
+                "is ignored: the cluster configures the network interfaces itself; see the service's sysctls")
         }
-        let own = "the cluster sets its links up itself"
+        let own = "the cluster configures the network interfaces itself"
         inner.reportUnsupportedKeys([
             "link_local_ips": own, "mac_address": own, "priority": own, "gw_priority": own, "interface_name": own,
         ])
@@ -131,7 +133,7 @@ extension ServiceReader {
                 target: inner.text("target") ?? "", published: inner.text("published") ?? "",
                 protocolName: inner.text("protocol") ?? "", mode: inner.text("mode") ?? "",
                 address: inner.text("host_ip") ?? "", name: inner.text("name") ?? "")
-            // Only a hint for people.
+            // This key is only documentation.
             _ = inner.text("app_protocol")
             inner.reportUnknownKeys()
             return try PortSyntax.ports(parts)

@@ -2,12 +2,12 @@ extension ServiceReader {
     static let oneEngine = "it is for standalone containers; use deploy.resources"
     private static let isolation = "a task's isolation can't be changed"
 
-    /// Notes the keys that Swarm takes and ignores, each with the reason.
+    /// Notes the keys that Swarm accepts but ignores, each with the reason.
     mutating func noteIgnoredKeys() {
         let isolation = Self.isolation
         section.noteIgnoredKeys([
-            "build": "images are not built here; build and push the image, then set image",
-            "expose": "tasks on the same network reach all of each other's ports",
+            "build": "Conclave does not build images; build and push the image, then set image",
+            "expose": "tasks on the same network can reach all of each other's ports",
             "container_name": "containers are named after their service and slot", "links": "use a network and aliases",
             "external_links": "use a network and aliases", "privileged": "use cap_add and devices",
             "security_opt": isolation, "userns_mode": isolation, "pid": isolation, "ipc": isolation,
@@ -25,7 +25,7 @@ extension ServiceReader {
             "extends": "use YAML anchors, or several -c files",
             "pull_policy": "an image is pulled only if the node lacks it",
             "pull_refresh_after": "an image is pulled only if the node lacks it", "label_file": "use labels",
-            "models": "language models are not run here", "platform": "use a placement constraint",
+            "models": "Conclave does not run language models", "platform": "use a placement constraint",
             "uts": isolation, "cgroup": isolation, "gpus": "use devices", "device_cgroup_rules": "use devices",
             "runtime": "configure it in the container engine",
             "volumes_from": "mount a named volume in both services",
@@ -37,8 +37,9 @@ extension ServiceReader {
             "pids_limit": engine, "blkio_config": engine, "annotations": "the container engine does not use them",
             "attach": "deploying a stack does not attach to its output",
             "develop": "it applies only to local development",
-            "provider": "services are containers or processes", "post_start": "run it from the program itself",
-            "pre_stop": "run it from the program itself", "use_api_socket": isolation,
+            "provider": "a service is either a container or a host program",
+            "post_start": "run the command from the service's own program",
+            "pre_stop": "run the command from the service's own program", "use_api_socket": isolation,
         ])
     }
 }

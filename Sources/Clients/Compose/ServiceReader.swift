@@ -68,7 +68,8 @@ struct ServiceReader {
         for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
             report.warning(
                 section.mark(of: "deploy"),
-                "the label \(pair.key) takes effect only through docker stack deploy; use this command's own key")
+                "the label \(pair.key) takes effect only through docker stack deploy; use the equivalent stack file key"
+            )
         }
     }
 
@@ -109,7 +110,7 @@ struct ServiceReader {
 
     private mutating func words(_ key: String) -> [String] {
         guard let words = section.words(key) else { return [] }
-        if words.isEmpty { section.note(key, "is empty, and so is ignored, as in Swarm: the image's own stays") }
+        if words.isEmpty { section.note(key, "is empty, and so is ignored, as in Swarm: the image's default applies") }
         return words
     }
 

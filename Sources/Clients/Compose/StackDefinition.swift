@@ -14,11 +14,11 @@ package struct StackDefinition: Equatable, Sendable {
         /// The value is inline in the stack file.
         case content(String)
         case command(ValueCommand)
-        /// A manager makes the value once, by this recipe.
+        /// A manager generates the value once, from this recipe.
         case generated(String)
-        /// The item's driver gives the values.
+        /// The item's driver supplies the values.
         case driver
-        /// The driver of the secret with this key in the file gives them.
+        /// The driver of the secret with this key in the file supplies the values.
         case member(of: String, field: String)
     }
 

@@ -95,7 +95,7 @@ package struct StackReader {
         readVersion(&top)
         top.reportUnsupportedKeys([
             "include": "pass each file with -c",
-            "models": "language models are not run here",
+            "models": "Conclave does not run language models",
         ])
         var names = StackNames(stack: context.stack)
         definition.secrets = readItems(&top, "secrets", &names.secrets)
@@ -164,7 +164,7 @@ package struct StackReader {
             let (name, isExternal) = section.objectName(key, in: context.stack)
             var item = StackDefinition.Item(name: name, source: .external, mark: mark)
             if isExternal {
-                let external = "the object exists already"
+                let external = "the object already exists"
                 section.noteIgnoredKeys([
                     "file": external, "labels": external, "template_driver": external, "driver": external,
                     "driver_opts": external,
@@ -186,7 +186,7 @@ package struct StackReader {
                 }
             }
             if section.node("x-env") != nil {
-                section.note("x-env", "has no effect here: put it beside source, in a service's \(kind)")
+                section.note("x-env", "has no effect here: put it next to source, in a service's \(kind)")
             }
             section.reportUnknownKeys()
             names[key] = item.name
@@ -211,7 +211,7 @@ package struct StackReader {
         if kind == "secrets" { sources += DriverReader.readKeys(&section, into: &item) + readRecipe(&section, &item) }
         // As in Swarm, a driver's file is not read.
         if sources.count == 2, case .file = sources[0], sources[1] == .driver {
-            section.note("file", "is ignored: the driver gives the value")
+            section.note("file", "is ignored: the driver supplies the value")
             sources.removeFirst()
         }
         if sources.count != 1 {
@@ -250,7 +250,7 @@ package struct StackReader {
         return networks
     }
 
-    /// As in Swarm, only the networks that a service uses are created. Of two with one name, the first counts.
+    /// As in Swarm, only the networks that a service uses are created. If two have the same name, the first is used.
     private func usedNetworks(_ networks: [(NetworkSpec, Section?)], by services: [ServiceSpec]) -> [NetworkSpec] {
         let used = Set(services.flatMap { $0.task?.networkNames ?? [] })
         var seen: Set<String> = []

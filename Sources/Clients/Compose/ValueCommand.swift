@@ -5,7 +5,8 @@ package struct ValueCommand: Hashable, Sendable {
 }
 
 extension ValueCommand {
-    /// A line for the shell, which fails if any of its commands does. Debian's `sh` can't tell that of a pipeline.
+    /// A line for the shell, which fails if any of its commands does. Debian's `sh` can't detect a failure inside a
+    /// pipeline.
     package init(line: String, folder: String) {
         self.init(words: ["bash", "-e", "-o", "pipefail", "-c", "--", line], folder: folder)
     }

@@ -112,7 +112,7 @@ struct VariableFile {
                 ComposeError(
                     location,
                     "the value of \(name.printable) is taken literally, as in Swarm, since Compose can't read it; "
-                        + "format: raw takes every line so"))
+                        + "format: raw reads every line literally"))
             return literal
         }
         guard !value.utf8.elementsEqual(literal.utf8) else { return value }
@@ -121,7 +121,7 @@ struct VariableFile {
             ComposeError(
                 location,
                 "the value of \(name.printable) is read as in Compose, with quotes, comments and variables\(unset); "
-                    + "Swarm takes the line literally: for that write env_file: [{path: \(mark.file.printable), format: raw}]"
+                    + "Swarm takes the line literally: to get Swarm's behaviour, write env_file: [{path: \(mark.file.printable), format: raw}]"
             ))
         return value
     }

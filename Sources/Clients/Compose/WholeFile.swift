@@ -3,7 +3,7 @@
 struct WholeFile {
     let context: StackContext
 
-    /// The ends of the paths at which Docker takes only a number or a Boolean, not a string that spells one.
+    /// The keys for which Docker accepts only a number or a Boolean, not a string that spells one.
     private static let typedKeys: Set<String> = [
         "replicas", "parallelism", "max_failure_ratio", "max_attempts", "max_replicas_per_node", "pids", "retries",
         "target", "published", "soft", "hard", "mode", "size", "oom_score_adj", "privileged", "read_only", "stdin_open",

@@ -1,20 +1,22 @@
 import DockerJSON
 import Model
 
-// `Manual.docc/Users/Monitoring/Metrics.md` explains each of these metrics.
+// `Manual.docc/Reference/Metrics.md` is generated from these declarations.
 extension ClusterSample {
     private typealias Sample = Metric.Sample
 
     package var metrics: [Metric] {
         let states = DaemonState.allCases.map { Sample(["state": $0.rawValue], $0 == state) }
-        var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states), problemMetric]
+        var metrics = [
+            Metric("daemon_state", "1 for the daemon's current state, and 0 for the others.", states), problemMetric,
+        ]
         if let own { metrics += Self.nodeMetrics(own) }
         if let own, own.role == .manager, let counts = own.counts { metrics += Self.managerMetrics(own, counts) }
         if let cluster { metrics += Self.clusterMetrics(cluster) + objectMetrics + grantMetrics }
         return metrics
     }
 
-    /// One series for each code and object, however many sentences the list has about them.
+    /// One series for each code and object, however many problems the list has for that pair.
     private var problemMetric: Metric {
         var seen: Set<[String]> = []
         let samples = problems.compactMap { problem -> Sample? in
@@ -35,7 +37,7 @@ extension ClusterSample {
             [Sample(["node": own.name, "role": own.roleWord, "version": own.version], 1)])
         guard let counts = own.counts else { return [info] }
         return [
-            info, Metric("start_timestamp_seconds", "When the node started.", counts.started.seconds),
+            info, Metric("start_timestamp_seconds", "When the daemon started.", counts.started.seconds),
             Metric(
                 "certificate_expiry_timestamp_seconds", "When the node's certificate expires.",
                 own.certificateEnd.seconds),
@@ -47,23 +49,25 @@ extension ClusterSample {
 
     private static func managerMetrics(_ own: ClusterStatus, _ counts: NodeCounts) -> [Metric] {
         [
-            Metric("feature_level", "The feature level that the cluster works at.", own.level),
-            Metric("log_applied_index", "The last entry that this manager has applied.", own.applied.rawValue),
+            Metric("feature_level", "The cluster's feature level.", own.level),
+            Metric(
+                "log_applied_index", "The index of the last log entry that this manager has applied.",
+                own.applied.rawValue),
             Metric("log_bytes", "The size of the Raft log on this manager's disk.", own.logBytes),
             Metric("log_writes_total", "Synchronous writes of the Raft log.", counts.logWrites),
             Metric(
-                "log_write_seconds_total", "The time that those writes took.",
+                "log_write_seconds_total", "Time spent in synchronous writes of the Raft log.",
                 [Sample([:], Double(counts.logWriteMilliseconds) / 1000)]),
-            Metric("leader_changes_total", "Leaders that this manager has seen.", counts.leaderChanges),
-            Metric("requests_total", "Requests of this manager's clients.", counts.requests),
+            Metric("leader_changes_total", "Changes of leader that this manager has seen.", counts.leaderChanges),
+            Metric("requests_total", "Requests from this manager's clients.", counts.requests),
             Metric(
-                "requests_unserved_total", "Requests that failed for lack of a leader, of time or of room.",
+                "requests_unserved_total", "Requests that failed because of a missing leader, a timeout or overload.",
                 counts.requestsUnserved),
             Metric("task_failures_total", "Tasks that failed or were rejected, on any node.", counts.taskFailures),
             Metric("nodes_lost_total", "Nodes that were marked down.", counts.nodesLost),
-            Metric("joins_refused_total", "Joiners that this manager has turned away.", counts.joinsRefused),
+            Metric("joins_refused_total", "Attempts to join that this manager has refused.", counts.joinsRefused),
             Metric(
-                "audit_used_ratio", "The share of its size limit that the audit trail takes.",
+                "audit_used_ratio", "The size of the audit trail, as a fraction of its limit.",
                 [Sample([:], Double(own.audit?.bytes ?? 0) / Double(StoreLimits.auditBytes))]),
         ]
     }
@@ -74,9 +78,11 @@ extension ClusterSample {
         }
         let backups = cluster.backups ?? BackupRecord()
         return [
-            Metric("survivable_failures", "Managers that may still fail.", max(0, cluster.survivableFailures)),
             Metric(
-                "manager_healthy", "1 if the leader reaches the manager, and its log takes entries.",
+                "survivable_failures", "How many more managers can fail without loss of quorum.",
+                max(0, cluster.survivableFailures)),
+            Metric(
+                "manager_healthy", "1 if the leader reaches the manager, and the manager can store log entries.",
                 each { $0.isSound ? 1 : 0 }),
             Metric("manager_lag_entries", "Entries of the leader's log that the manager lacks.", each(cluster.lag)),
             Metric("backup_timestamp_seconds", "When the last backup was stored; 0 if never.", backups.stored.seconds),
@@ -90,7 +96,7 @@ extension ClusterSample {
             grants.map { Sample(["grant": $0.service?.spec?.name ?? ""], value($0)) }
         }
         return [
-            Metric("grant_folders", "Folders of the grant, also on nodes that are down.", each(\.desired)),
+            Metric("grant_folders", "Folders of the grant, including those on nodes that are down.", each(\.desired)),
             Metric("grant_ready_folders", "Folders whose nodes report that they have the files.", each(\.running)),
             Metric("grant_consumers", "Containers and units that use the grant.", each(\.consumers)),
         ]
@@ -119,7 +125,7 @@ extension ClusterSample {
                 "tasks_behind", "Running tasks that lack the current version.",
                 each(sources.filter { $0.using > 0 }) { $0.using - min($0.using, $0.holding) }),
             Metric(
-                "rollouts", "Rollouts that have not ended, by state.",
+                "rollouts", "Unfinished rollouts, by state.",
                 states.map { state in Sample(["state": state.word], rollouts.count { $0.rollout?.state == state }) }),
         ]
     }

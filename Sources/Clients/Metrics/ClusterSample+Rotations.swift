@@ -15,10 +15,10 @@ extension ClusterSample {
                 "rotation_last_timestamp_seconds", "When a rotation last completed, or found the same content.",
                 each(\.lastRotation?.seconds)),
             Metric(
-                "rotation_failures", "Failed attempts in a row to rotate the secret.",
+                "rotation_failures", "Consecutive failed attempts to rotate the secret.",
                 each { UInt64($0.rotation?.failures ?? 0) }),
             Metric(
-                "rotation_overdue", "1 if the secret's rotation is overdue.",
+                "rotation_overdue", "1 if the secret's rotation is ten minutes late, or its version has expired.",
                 each { $0.isRotationOverdue(at: taken) ? 1 : 0 }),
         ]
     }

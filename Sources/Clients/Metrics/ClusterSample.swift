@@ -1,16 +1,16 @@
 import Model
 
-/// All that one daemon has said about itself and its cluster at one moment.
+/// Everything that one daemon has reported about itself and its cluster at one moment.
 package struct ClusterSample {
     /// When the sample was taken.
     package var taken = Timestamp.zero
     /// The daemon's own status; `nil`: it does not answer.
     package var own: ClusterStatus?
-    /// The leader's status; `nil`: the daemon is no manager, or has no leader.
+    /// The leader's status; `nil`: the daemon is not a manager, or has no leader.
     package var cluster: ClusterStatus?
-    /// Why a part is missing that this daemon should have.
+    /// Why this daemon could not supply a part of the sample.
     package var failure: Failure?
-    /// Without `cluster`, the lists are a manager's own copy, which knows of no running task.
+    /// Without `cluster`, the lists are a manager's own copy, which has no information about running tasks.
     package var nodes: [ShownNode] = []
     package var services: [ShownService] = []
     package var grants: [ShownService] = []
@@ -18,12 +18,12 @@ package struct ClusterSample {
     /// Newest first.
     package var rollouts: [ShownRollout] = []
 
-    /// The sample is a user's, perhaps on a machine without a daemon.
+    /// Whether the sample was taken through a user's login, perhaps on a machine without a daemon.
     package var isRemote = false
 
     package init() {}
 
-    /// The one list of what is wrong, as `conclave status` shows it on this node.
+    /// The list of problems, as `conclave status` shows it on this node.
     package var problems: [Problem] {
         guard let own else { return [.daemonDown(failure, isRemote: isRemote)] }
         if let cluster { return cluster.problems }
@@ -62,7 +62,7 @@ package enum DaemonState: String, CaseIterable, Sendable {
     case down
 }
 
-/// A secret or a config, as far as both are shown alike.
+/// The properties that secrets and configs have in common when they are shown.
 package struct SourceSummary {
     package let object: any Versioned
     package let current: UInt64
@@ -87,6 +87,6 @@ package struct SourceSummary {
         services = shown.services
     }
 
-    /// The end of the version in use; zero: it has none.
+    /// When the version in use expires; zero: never.
     package var expires: Timestamp { object[version: object.completed]?.expires ?? .zero }
 }

@@ -1,4 +1,4 @@
-/// One measured thing by name, with a value for each set of labels.
+/// A named metric, with a value for each set of labels.
 package struct Metric: Sendable {
     package struct Sample: Sendable {
         package var labels: KeyValuePairs<String, String>
@@ -15,7 +15,7 @@ package struct Metric: Sendable {
         package init(_ labels: KeyValuePairs<String, String>, _ isTrue: Bool) { self.init(labels, isTrue ? 1 : 0) }
     }
 
-    /// Without the prefix `conclave_`. A name that ends in `_total` is a counter's, and any other a gauge's.
+    /// Without the prefix `conclave_`. A metric whose name ends in `_total` is a counter; any other is a gauge.
     package let name: String
     package let help: String
     package let samples: [Sample]
@@ -30,15 +30,17 @@ package struct Metric: Sendable {
     }
     package init(_ name: String, _ help: String, _ isTrue: Bool) { self.init(name, help, [Sample([:], isTrue)]) }
 
+    package var fullName: String { "conclave_\(name)" }
+    package var type: String { name.hasSuffix("_total") ? "counter" : "gauge" }
+
     /// The metric in Prometheus's text format 0.0.4; empty without samples.
     package var text: String {
         guard !samples.isEmpty else { return "" }
-        let full = "conclave_\(name)"
-        var text = "# HELP \(full) \(help)\n# TYPE \(full) \(name.hasSuffix("_total") ? "counter" : "gauge")\n"
+        var text = "# HELP \(fullName) \(help)\n# TYPE \(fullName) \(type)\n"
         for sample in samples {
             let labels = sample.labels.map { "\($0.key)=\"\(Self.escaped($0.value))\"" }.joined(separator: ",")
             let value = Int64(exactly: sample.value).map(String.init) ?? String(sample.value)
-            text += full + (labels.isEmpty ? "" : "{\(labels)}") + " \(value)\n"
+            text += fullName + (labels.isEmpty ? "" : "{\(labels)}") + " \(value)\n"
         }
         return text
     }

@@ -5,39 +5,31 @@ import Text
 
 @main
 struct Main {
-    private enum Work {
+    enum Work {
         case showVersion, showSupportFile, verifyToken
         case drive(any Driver.Type)
     }
 
-    private static let declaration = Command<Work>(
+    static let declaration = Command<Work>(
         "conclave-driver", "Fetches secrets from Vault, rotates passwords, and issues certificates",
         discussion: """
             Fetches secrets from Vault, rotates the passwords of databases, and issues certificates. The leader runs it, without privileges, for \
-            a secret that was made with "conclave secret create --driver". The help of each command lists the settings of \
+            a secret that was created with "conclave secret create --driver". The help of each command lists the settings of \
             that driver.
             """,
         flags: [.truth("version", nil, "Show the version")], action: .showVersion
-    ).with(commands: [
-        .completion(.showSupportFile),
-        command(CertificateContract.acme, "Order a certificate with lego", ACMEDriver.self),
-        command(CertificateContract.authority, "Make the root of the cluster's authority", AuthorityDriver.self),
-        command(CertificateContract.certificate, "Issue a service's certificate", CertificateDriver.self),
-        command("mariadb", "Make a user of MariaDB for each version", MariaDBRotator.self),
-        command("mysql", "Make a user of MySQL for each version", MariaDBRotator.self),
-        command("openbao", "Fetch values, logins or certificates from OpenBao", VaultDriver.self),
-        command("postgres", "Make a login of PostgreSQL for each version", PostgresRotator.self),
-        command("redis", "Give a user of Redis a password for each version", RedisRotator.self),
-        command("vault", "Fetch values, logins or certificates from Vault", VaultDriver.self),
-        Command(
-            TokenContract.name, "Verify the OIDC token of a CI job that logs in", arguments: [Argument("verify")],
-            action: .verifyToken),
-    ])
+    ).with(
+        commands: [.completion(.showSupportFile)] + ShippedDriver.all.map(command) + [
+            Command(
+                TokenContract.name, "Verify the OIDC token of a CI job that logs in", arguments: [Argument("verify")],
+                action: .verifyToken)
+        ])
 
-    private static func command(_ name: String, _ summary: String, _ driver: any Driver.Type) -> Command<Work> {
-        Command(
-            name, summary, discussion: (["\(summary)."] + driver.settings.map(\.help)).joined(separator: "\n\n"),
-            arguments: [Argument("obtain|prepare|retire|check")], action: .drive(driver))
+    private static func command(for driver: ShippedDriver) -> Command<Work> {
+        let paragraphs = ["\(driver.summary)."] + driver.kind.values + driver.kind.settings.map(\.help)
+        return Command(
+            driver.name, driver.summary, discussion: paragraphs.joined(separator: "\n\n"),
+            arguments: [Argument("obtain|prepare|retire|check")], action: .drive(driver.kind))
     }
 
     static func main() {
@@ -87,7 +79,8 @@ struct Main {
         }
     }
 
-    /// Only a check tells the leader that the driver's own login was refused: it alone is repeated without anybody asking.
+    /// Only a check reports to the leader that the driver's own login was refused, since only checks are repeated
+    /// automatically.
     private static func checkCredential(_ kind: any Driver.Type, _ run: DriverRun) throws(Failure) {
         do { try kind.init(run).check() } catch {
             var failure = error

@@ -50,7 +50,7 @@ struct TokenVerification {
         // Only an issuer on loopback may do without TLS, and only for its own address.
         guard settings["issuer"]?.string == issuer, let address = settings["jwks_uri"]?.string,
             address.hasPrefix("https://") || address.hasPrefix(issuer + "/")
-        else { throw Failure("\(issuer) does not name itself and its keys as an OIDC issuer does") }
+        else { throw Failure("\(issuer) does not publish its name and keys as an OIDC issuer must") }
         let keys = try fetch(address)
         try Files.writeText(keys.text, at: "\(DriverRun.variable("CONCLAVE_OUTPUT"))/\(TokenContract.keys)")
         return keys
@@ -68,7 +68,7 @@ struct TokenVerification {
                 try: "let the managers reach that address, and trust its certificate")
         }
         guard let json = try? JSON.read(result.output, limits: JSONLimits(bytes: Self.documentBytes)) else {
-            throw Failure("\(address) has no JSON")
+            throw Failure("\(address) did not return JSON")
         }
         return json
     }

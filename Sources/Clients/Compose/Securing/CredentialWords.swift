@@ -1,4 +1,5 @@
-/// Guesses which names stand for credentials, and which parts of a text are credentials. All places are offsets in UTF-8.
+/// Guesses which names stand for credentials, and which parts of a text are credentials. All places are offsets in
+/// UTF-8.
 enum CredentialWords {
     /// A credential inside a text.
     struct Part: Equatable {
@@ -20,7 +21,7 @@ enum CredentialWords {
         "public", "pub", "publishable", "site", "partition", "routing", "sort", "primary", "cache", "index", "row",
         "host", "ssh", "tls", "ssl",
     ]
-    /// Words that, behind the credential's, make it a setting about one.
+    /// Words that, after a credential's word, make the name a setting about that credential.
     private static let settings: Set = [
         "file", "path", "dir", "folder", "location", "id", "name", "user", "username", "length", "len", "size",
         "enabled", "enable", "disabled", "required", "type", "algorithm", "algo", "url", "uri", "endpoint", "host",
@@ -53,7 +54,7 @@ enum CredentialWords {
         return settings.isDisjoint(with: words[(place + 1)...])
     }
 
-    /// Whether a value is no switch, no path and no reference to something else.
+    /// Whether a value is not a switch, a path or a reference to something else.
     static func mayBeCredential(_ value: String) -> Bool {
         let isPath = [
             "/run/", "/etc/", "/var/", "/opt/", "/home/", "/usr/", "/data/", "/certs/", "/config/", "./", "file:",
@@ -74,7 +75,7 @@ enum CredentialWords {
     /// The credentials in a variable: all of it, or parts.
     static func parts(ofVariable name: String, _ value: String) -> [Part] {
         let inner = parts(in: value)
-        // Whoever knows the URL of a webhook can post to it.
+        // Anybody who knows the URL of a webhook can post to it.
         let isWebhook =
             value.hasPrefix("https://")
             && !["slack", "discord", "webhook"].allSatisfy { !words(of: name).contains($0) }
@@ -88,7 +89,7 @@ enum CredentialWords {
         return mayBeCredential(value) ? [Part(range: 0..<count)] : []
     }
 
-    /// The passwords of URLs, and the values behind `password=`, `--password` and their like, in order.
+    /// The passwords of URLs, and the values after `password=`, `--password` and similar words, in order.
     static func parts(in text: String) -> [Part] {
         let bytes = Array(text.utf8)
         var found: [Part] = []
@@ -135,7 +136,7 @@ enum CredentialWords {
 
     private static func isNameByte(_ byte: UInt8) -> Bool { Section.isAlphanumeric(byte) || "_.-".utf8.contains(byte) }
 
-    /// In small letters; `dbPassword2` has `db` and `password`.
+    /// In lowercase; `dbPassword2` has `db` and `password`.
     private static func words(of name: String) -> [String] {
         var words = [""]
         var wasSmall = false

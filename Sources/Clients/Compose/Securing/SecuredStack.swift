@@ -3,8 +3,8 @@ import Wire
 
 /// A stack's files with its credentials replaced by the names of secrets.
 ///
-/// The files are changed as text, and then read again. A credential is moved only if every service then has the spec that
-/// it had, but for the secrets that it needs and the variables that name them.
+/// The files are changed as text, and then read again. A credential is moved only if every service then has the spec
+/// that it had, except for the secrets that it needs and the variables that name them.
 package struct SecuredStack {
     package typealias Credential = StackCredentials.Credential
 
@@ -15,7 +15,7 @@ package struct SecuredStack {
     private let found: StackCredentials
     private let unused: StackReader
 
-    /// A service takes at most so many templates.
+    /// The maximum number of templates of a service.
     private static let maxTemplates = 64
 
     /// - Parameter unused: the reader that `found` was given.
@@ -55,7 +55,8 @@ package struct SecuredStack {
         }
         guard actions.values.allSatisfy({ $0.count <= Self.maxTemplates }), let replaced = replacingScalars(actions)
         else { return nil }
-        // A service that inherits its keys from another would inherit that one's new secrets, unless it has a list of its own.
+        // A service that inherits its keys from another would inherit that one's new secrets, unless it has a list of
+        // its own.
         for _ in 0..<2 {
             guard let files = addingEntries(to: replaced, actions, needs, keys: credentials.map(\.key)) else {
                 return nil
@@ -150,7 +151,7 @@ package struct SecuredStack {
         func ownPair(_ key: String) -> YAMLMapping.Pair? {
             service.value.pair(key).flatMap { $0.mark.precedes(service.mark) ? nil : $0 }
         }
-        // Both may go behind the same line, where a new key must come last.
+        // Both may be inserted after the same line, where a new key must come last.
         for addition in additions where !addition.entries.isEmpty {
             if let pair = ownPair(addition.key) { editor.append(addition.entries, inList: addition.inList, to: pair) }
         }

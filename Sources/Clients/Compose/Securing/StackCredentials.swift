@@ -37,7 +37,7 @@ package struct StackCredentials {
     package private(set) var leftovers: [Leftover] = []
     package let files: [StackReader.File]
     package let definition: StackDefinition
-    /// Has read the files.
+    /// The reader, after it has read the files.
     let reader: StackReader
     /// The scalars of the files as they are written.
     private(set) var scalars: [Mark: YAMLNode] = [:]
@@ -47,7 +47,7 @@ package struct StackCredentials {
     /// The longest text of a variable that is a template, with room for its actions.
     private static let templateBytes = 3800
 
-    /// - Parameter also: variables that are credentials whatever their names say.
+    /// - Parameter also: variables that are credentials whatever their names are.
     package init(_ files: [StackReader.File], _ unused: StackReader, also: Set<String> = []) throws(StackProblems) {
         var reader = unused
         let merged = try reader.merged(files)
@@ -71,7 +71,7 @@ package struct StackCredentials {
             let isUsed = credentials.contains { $0.places.contains(mark) || $0.value == reader.context.variables[name] }
             if !isUsed {
                 leftovers.append(
-                    Leftover(mark: mark, subject: name, reason: "no variable of a task takes it from here"))
+                    Leftover(mark: mark, subject: name, reason: "no variable of a task gets its value from here"))
             }
         }
     }
@@ -180,7 +180,7 @@ package struct StackCredentials {
 
     // MARK: - Everything else
 
-    /// Finds the credentials in commands, checks, labels and options, which are no templates.
+    /// Finds the credentials in commands, checks, labels and options, which are not templates.
     private mutating func examineOtherKeys(_ merged: YAMLNode) {
         var previous = (path: [String](), text: "")
         merged.forEachScalar { node, path in

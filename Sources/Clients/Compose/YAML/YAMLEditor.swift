@@ -71,7 +71,7 @@ struct YAMLEditor {
         guard let last = node.end else { return }
         var (start, end) = (offset(of: node.mark), offset(of: last))
         start = min(skippingProperties(from: start), end)
-        // A block scalar takes the line breaks behind it.
+        // A block scalar includes the line breaks after it.
         while end > start, Self.isBreak(scalars[end - 1]) || scalars[end - 1] == " " { end -= 1 }
         let gap = start == end && start > 0 && scalars[start - 1] != " " ? " " : ""
         edits.append(Edit(range: start..<end, text: gap + Self.quoted(text)))
@@ -85,7 +85,7 @@ struct YAMLEditor {
     mutating func append(_ entries: [String], inList: Bool, to pair: YAMLMapping.Pair) {
         let start = valueStart(of: pair)
         guard scalars[start...].first != "*" else {
-            // An alias gives way to a copy, so that its other users stay as they are.
+            // An alias is replaced by a copy, so that its other users stay as they are.
             let name = scalars[start...].prefix { !Self.isBreak($0) && !" \t,]}".unicodeScalars.contains($0) }
             let copy = Self.flowText(pair.value).dropFirst().dropLast()
             let all =
@@ -161,7 +161,7 @@ struct YAMLEditor {
         return first - text.startIndex
     }
 
-    /// Where a pair's value is written, behind any anchor, tag and comment.
+    /// Where a pair's value is written, after any anchor, tag and comment.
     private func valueStart(of pair: YAMLMapping.Pair) -> Int {
         var place = scalars[offset(of: pair.mark)...].firstIndex(of: ":").map { $0 + 1 } ?? scalars.count
         while true {

@@ -25,7 +25,7 @@ package struct YAMLNode: Hashable, Sendable {
     package var mark: Mark
     /// A custom tag, such as `!reset`; empty: no tag.
     package var tag = ""
-    /// The position behind a scalar that was read from a file.
+    /// The position after a scalar that was read from a file.
     var end: Mark?
 
     package init(_ content: Content, _ mark: Mark, tag: String = "") {

@@ -4,23 +4,37 @@ import Text
 
 /// Orders a certificate from a public authority, with lego and the challenge DNS-01.
 ///
-/// An account is its key. That is a seed, so every run on every leader finds the same account, also after a failure.
+/// An account is identified by its key. The key is a seed, so every run on every leader finds the same account, also
+/// after a failure.
 struct ACMEDriver: Driver {
+    static let values = [
+        """
+        The secret's value is the private key. The field certificate is required, and holds the \
+        certificate with its chain. The names are validated with the challenge DNS-01.
+        """
+    ]
     static let settings =
         [
-            Setting("names", "the host names, with commas between; *.example.com is allowed"),
-            Setting("provider", "lego's code for the DNS provider; options and seeds in capitals become its variables"),
-            Setting("email", "the account's contact"),
+            Setting("names", "the host names, separated by commas; *.example.com is allowed"),
+            Setting("provider", "lego's code for the DNS provider").explained(
+                """
+                "lego dnshelp" lists the codes. Options and seeds with uppercase names become the provider's \
+                environment variables. Give each credential as a seed.
+                """),
+            Setting("email", "the account's contact address"),
             Setting("accept-terms", "true, if you accept the authority's terms of service", .choice(["true"])),
-            Setting("account", "the account's key: a secret made with --generate hex:32, or a key in PEM", .file),
-            Setting("server", "the authority's directory", standard: "https://acme-v02.api.letsencrypt.org/directory"),
-            Setting("resolvers", "the DNS servers to ask, as HOST:PORT with commas between", standard: ""),
-            .truth("await-propagation", "whether all of the zone's name servers must have the record first"),
+            Setting("account", "the account's key: a secret created with --generate hex:32, or a key in PEM", .file),
+            Setting(
+                "server", "the URL of the authority's ACME directory",
+                standard: "https://acme-v02.api.letsencrypt.org/directory"),
+            Setting("resolvers", "the DNS servers to query, as HOST:PORT,…", standard: ""),
+            .truth("await-propagation", "whether to wait until all of the zone's name servers have the record"),
             OpenSSL.keyType,
         ] + Setting.authority
     static let takesVariables = true
 
-    /// Let's Encrypt allows five failed validations of a name in an hour, and five certificates for the same names in a week.
+    /// Let's Encrypt allows five failed validations of a name in an hour, and five certificates for the same names in a
+    /// week.
     private static let restAfterFailure: ClosedRange<Int64> = 900...43_200
     private static let restAfterSuccess: Int64 = 36 * 3600
 
@@ -58,7 +72,7 @@ struct ACMEDriver: Driver {
         }) {
             throw Failure(
                 "\(wrong.doubleQuoted) is not a public host name",
-                try: "a name such as www.example.com or *.example.com; for other letters than ASCII, the form with xn--"
+                try: "a name such as www.example.com or *.example.com; for letters outside ASCII, the form with xn--"
             )
         }
         guard run["email"].contains("@"), !run["email"].contains("/") else { throw Failure("email is not an address") }
@@ -101,13 +115,13 @@ struct ACMEDriver: Driver {
     }
 
     /// Quotes the start of lego's last error, which may be followed by a server's whole page.
-    /// Once the authority has been asked for something, the leader is told to rest.
+    /// If the authority was contacted, the leader is asked to wait before it retries.
     private func failure(in log: String) throws(Failure) -> Failure {
         guard !log.contains("unrecognized DNS provider") else {
             return Failure(
                 "the installed lego has no provider \(run.quotable("provider") ?? "of that name")",
                 why: "Debian's build lacks some that its help lists",
-                try: "check the spelling, or put a lego from its makers into /usr/local/bin on every manager")
+                try: "check the spelling, or put an official build of lego into /usr/local/bin on every manager")
         }
         if log.contains("acme: Registering account") {
             let failures = min(Int64(DriverRun.variable("CONCLAVE_FAILURES")) ?? 0, 10)

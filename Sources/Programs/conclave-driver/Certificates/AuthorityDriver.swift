@@ -1,9 +1,19 @@
 import DriverContract
 
-/// Makes a version of the certificate authority: a root of the cluster's own, or an intermediate that has passed a trial.
+/// Creates a version of the certificate authority: a new root, or an imported intermediate that has signed a test
+/// certificate.
 struct AuthorityDriver: Driver {
+    static let values = [
+        """
+        "conclave authority" sets this driver up for you. The secret's value is the signing key with \
+        its chain.
+        """
+    ]
     static let settings = [
-        OpenSSL.keyType, Setting("intermediate", "a key with its chain, in PEM", .file, standard: ""),
+        OpenSSL.keyType,
+        Setting(
+            "intermediate", "the key and chain of an intermediate to use instead of a new root, in PEM", .file,
+            standard: ""),
     ]
     private static let rootSeconds: Int64 = 3653 * 86_400
 
@@ -16,7 +26,7 @@ struct AuthorityDriver: Driver {
         let issuer =
             run["intermediate"].isEmpty
             ? try makeRoot(openssl) : try Issuer(importing: try Files.readBytes(at: run["intermediate"]), openssl)
-        try issuer.checkNotEnded()
+        try issuer.checkNotExpired()
         _ = try issuer.issue(
             for: try openssl.makeKey("ec", rsaBits: 0), isRSA: false, as: "services",
             names: DriverRun.variable(CertificateContract.namesInUse).split(separator: " ").map(String.init),

@@ -3,12 +3,19 @@ import Text
 
 /// Gives a service a new key, with a certificate of the cluster's authority and the roots to trust.
 ///
-/// The store has checked the names. Nothing is revoked: a certificate's life is short instead.
+/// The store has checked the names. Nothing is revoked: certificates are short-lived instead.
 struct CertificateDriver: Driver {
+    static let values = [
+        """
+        The key x-certificate of a stack file sets this driver up for you. The secret's value is the \
+        private key. The field certificate is required, and the optional field bundle holds the \
+        roots to trust.
+        """
+    ]
     static let settings = [
         Setting("service", "the service, whose name is the subject"),
-        Setting("names", "further host names or addresses, with commas between", standard: ""),
-        Setting("lifetime", "how long a certificate lasts", standard: "360h"), OpenSSL.keyType,
+        Setting("names", "further host names or IP addresses, separated by commas", standard: ""),
+        Setting("lifetime", "how long a certificate is valid", standard: "360h"), OpenSSL.keyType,
     ]
 
     private let run: DriverRun
@@ -21,7 +28,7 @@ struct CertificateDriver: Driver {
         let (openssl, issuer) = (
             try OpenSSL(), try Issuer(text: String(decoding: try Files.readBytes(at: path), as: UTF8.self))
         )
-        try issuer.checkNotEnded()
+        try issuer.checkNotExpired()
         let seconds = ((try? Moments.read(duration: run["lifetime"])) ?? 0) / 1_000_000_000
         let names = CertificateContract.alternativeNames(
             service: run["service"], names: run["names"], identity: DriverRun.variable(CertificateContract.identity))
@@ -31,7 +38,7 @@ struct CertificateDriver: Driver {
         try run.writeFields(["certificate": issued.chain, "bundle": DriverRun.variable(CertificateContract.bundle)])
         try run.report(.handle, "serial \(issued.serial)")
         try run.report(.expires, "\(end)")
-        // Not by `end`: near the end of the authority's own chain, a renewal would bring nothing.
+        // Not based on `end`: shortly before the authority's own chain expires, a renewal would gain nothing.
         try run.report(.refresh, "+\(seconds * 2 / 3)")
         return key
     }

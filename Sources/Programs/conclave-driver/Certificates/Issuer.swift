@@ -88,7 +88,7 @@ extension Issuer {
         self.init(key: key, chain: chain)
     }
 
-    func checkNotEnded() throws(Failure) {
+    func checkNotExpired() throws(Failure) {
         guard end <= OpenSSL.now else { return }
         throw Failure(
             "the authority's chain expired on \(Moments.timestamp(end * 1_000_000_000))",

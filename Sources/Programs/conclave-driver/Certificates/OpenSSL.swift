@@ -9,7 +9,8 @@ import Text
 struct OpenSSL {
     private let program: ClientProgram
 
-    static let keyType = Setting("key-type", "P-256 or RSA", .choice(["ec", "rsa"]), standard: "ec")
+    static let keyType = Setting(
+        "key-type", "the type of the key: ec for P-256, or rsa", .choice(["ec", "rsa"]), standard: "ec")
     static var now: Int64 { Int64(time(nil)) }
 
     init() throws(Failure) { program = try ClientProgram(.openssl) }
@@ -35,13 +36,13 @@ struct OpenSSL {
     func makeKey(_ type: String, rsaBits: Int) throws(Failure) -> String {
         try run(
             "genpkey", "-algorithm", type.uppercased(), "-pkeyopt",
-            type == "rsa" ? "rsa_keygen_bits:\(rsaBits)" : "ec_paramgen_curve:P-256", else: "no key can be made")
+            type == "rsa" ? "rsa_keygen_bits:\(rsaBits)" : "ec_paramgen_curve:P-256", else: "no key can be generated")
     }
 
-    /// Signs a certificate. It begins five minutes early, for clocks that are behind.
+    /// Signs a certificate. Its validity starts five minutes early, for clocks that are behind.
     ///
     /// - Parameters:
-    ///   - extensions: lines of OpenSSL's configuration, beside the keys' identifiers.
+    ///   - extensions: lines of OpenSSL's configuration, in addition to the keys' identifiers.
     ///   - issuer: `nil`: the certificate signs itself.
     func certify(_ key: String, as name: String, until end: Int64, extensions: [String], by issuer: Issuer?)
         throws(Failure)
@@ -67,7 +68,7 @@ struct OpenSSL {
         if let issuer {
             signer = ["-keyfile", try file("issuer.key", issuer.key), "-cert", try file("issuer.crt", issuer.chain[0])]
         }
-        // Only this command of OpenSSL 3.0 takes a time of day.
+        // In OpenSSL 3.0, only this command accepts a time of day.
         let result = try program.runClient(
             ["ca", "-batch", "-notext", "-config", settings, "-in", try file("request", request)] + signer
                 + ["-startdate", Self.date(Self.now - min(300, (end - Self.now) / 10)), "-enddate", Self.date(end)])
@@ -91,7 +92,7 @@ struct OpenSSL {
         return blocks
     }
 
-    /// In seconds since 1970; a certificate without an end lasts until 2200.
+    /// The expiry in seconds since 1970; a certificate that never expires counts as valid until 2200.
     static func end(of certificate: String) -> Int64 {
         min((CertificateEnd.find(in: Bytes(utf8: certificate)) ?? .max) / 1_000_000_000, 7_258_118_400)
     }

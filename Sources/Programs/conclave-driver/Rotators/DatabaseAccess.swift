@@ -18,23 +18,42 @@ struct DatabaseAccess {
 
     static let loginAdvice =
         "check --driver-opt admin=USER and --seed password=SECRET; in a stack file, driver_opts and x-seeds"
-    static let trialAdvice = "if only the managers may not log in, add --driver-opt try-login=false"
+    static let tryLoginAdvice = "if only the managers may not log in, add --driver-opt try-login=false"
 
-    /// For the rotators that make a user for each version.
+    /// For the rotators that create a user for each version.
     static let userSettings: [Setting] = [
-        .truth("try-login", "whether a login is tried before any task gets it, and every few minutes"),
-        Setting("try-hosts", "replicas and poolers at which it must work too, as HOST[:PORT],…", standard: ""),
-        .truth("end-connections", "whether the connections of a retired login are ended"),
-        .truth("remake", "whether a login that has stopped working is made again", standard: false),
+        .truth("try-login", "whether to test each login before any task gets it, and every few minutes afterwards")
+            .explained(
+                """
+                Set it to false if the server admits the application only from other hosts, or only with a \
+                client certificate.
+                """),
+        Setting("try-hosts", "replicas and poolers at which each login must work too, as HOST[:PORT],…", standard: "")
+            .explained(
+                """
+                No task gets a login before it works at all of them. The driver waits for up to five \
+                minutes.
+                """),
+        .truth("end-connections", "whether to close the connections of a login when it is retired"),
+        .truth("remake", "whether to re-create a login that has stopped working", standard: false),
     ]
 
-    static func settings(port: String, admin: String) -> [Setting] {
-        [
-            Setting("host", "the server's service, name or address, or the path of its socket"),
+    /// - Parameter hostNote: what is special about `host` for this database.
+    static func settings(port: String, admin: String, hostNote: String) -> [Setting] {
+        let hostDetails = "Every manager's host must be able to reach a server outside the cluster. \(hostNote)"
+        return [
+            Setting("host", "the server's service, name or address, or the path of its socket").explained(hostDetails),
             Setting("port", "the server's port", .port, standard: port),
             Setting("admin", "the administrator's name", standard: admin),
             Setting("password", "the administrator's password", .secret, standard: ""),
-            Setting("tls", "true demands a valid certificate, as ca does", .choice(["true", "false"]), standard: ""),
+            Setting(
+                "tls", "whether to require TLS with a verified certificate", .choice(["true", "false"]), standard: ""
+            ).explained(
+                """
+                With true, the certificate must come from the system's authorities; false turns TLS off. \
+                Giving ca, ca-file or cert implies true. With none of these settings, the client's default \
+                applies, and the server is not verified.
+                """),
         ] + Setting.authority + Setting.clientCertificate
     }
 

@@ -3,8 +3,8 @@ import Glibc
 
 /// A user's name and password at a database.
 ///
-/// A rotator's `obtain` only invents a login, and `prepare` makes it once the cluster has stored it. So a leader that dies
-/// between the two leaves nothing at the database that the cluster does not know.
+/// A rotator's `obtain` only invents a login, and `prepare` creates it once the cluster has stored it. So a leader that
+/// dies between the two leaves nothing at the database that the cluster does not know.
 struct Login {
     var name: String
     var password: String
@@ -36,12 +36,12 @@ struct Login {
     /// Matches the names of `newName`, as a regular expression of SQL.
     static func pattern(after word: String?) -> String { "^\(stem(after: word))[a-z0-9]{\(suffixLength)}$" }
 
-    /// The name in a run's handle. A rotator changes no user whose name it could not have invented.
+    /// The name in a run's handle. A rotator changes only users whose names it could have invented.
     static func inventedName(in run: DriverRun, handle: String? = nil) throws(Failure) -> String {
         let handle = handle ?? run.handle
         let parts = handle.split(separator: "_")
         guard parts.count > 1, parts.last?.count == suffixLength, parts.joined().allSatisfy(smallCharacters.contains)
-        else { throw Failure("this version's login was not made by the driver \(run.driver)") }
+        else { throw Failure("this version's login was not created by the driver \(run.driver)") }
         return handle
     }
 

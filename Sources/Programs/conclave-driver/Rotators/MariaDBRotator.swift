@@ -6,21 +6,31 @@ import DriverContract
 ///
 /// MySQL's second password would not do: a repeated `prepare` would push out the password that is in use.
 struct MariaDBRotator: UserRotator {
+    static let values = [
+        """
+        The secret's value is the password. The field username is required, because each version has \
+        its own user.
+        """
+    ]
     static let settings =
         [
-            Setting("database", "the application's database"),
-            Setting("privileges", "what each user may do there, separated by commas", standard: "ALL"),
-            Setting("user-host", "the hosts from which each user may log in", standard: "%"),
-        ] + DatabaseAccess.settings(port: "3306", admin: "root") + DatabaseAccess.userSettings
+            Setting("database", "the application's database").explained(
+                "Each user gets privileges on this database only."),
+            Setting("privileges", "each user's privileges on that database, such as SELECT,INSERT", standard: "ALL"),
+            Setting("user-host", "the hosts from which each user may log in, such as 10.0.%", standard: "%"),
+        ]
+        + DatabaseAccess.settings(
+            port: "3306", admin: "root", hostNote: "It must be the primary: a read-only server is refused.")
+        + DatabaseAccess.userSettings
 
-    /// Those that can be granted on a database. A privilege is a keyword, which can't be quoted.
+    /// The privileges that can be granted on a database. A privilege is a keyword, which can't be quoted.
     private static let knownPrivileges = [
         "ALL", "ALL PRIVILEGES", "ALTER", "ALTER ROUTINE", "CREATE", "CREATE ROUTINE", "CREATE TEMPORARY TABLES",
         "CREATE VIEW", "DELETE", "DELETE HISTORY", "DROP", "EVENT", "EXECUTE", "INDEX", "INSERT", "LOCK TABLES",
         "REFERENCES", "SELECT", "SHOW CREATE ROUTINE", "SHOW VIEW", "TRIGGER", "UPDATE",
     ]
     private static let unknownThreadError = 1094
-    /// MySQL's answer to `CREATE USER IF NOT EXISTS` for a user that exists, and has made a view.
+    /// MySQL's answer to `CREATE USER IF NOT EXISTS` for a user that exists, and has defined a view.
     private static let definerError = 4006
 
     let run: DriverRun
@@ -36,7 +46,7 @@ struct MariaDBRotator: UserRotator {
             .map { $0.split(separator: " ").joined(separator: " ") }
         if let unknown = listed.first(where: { !Self.knownPrivileges.contains($0) }) {
             let word = run.quotable("privileges") == nil ? "a word of the seed privileges" : "\"\(unknown)\""
-            throw Failure("\(word) is no privilege on a database", try: "--driver-opt privileges=SELECT,INSERT")
+            throw Failure("\(word) is not a privilege on a database", try: "--driver-opt privileges=SELECT,INSERT")
         }
         privileges = listed.joined(separator: ", ")
         access = try DatabaseAccess(run)
@@ -50,7 +60,7 @@ struct MariaDBRotator: UserRotator {
         return try login.offer(to: run, handle: login.name)
     }
 
-    /// Without PROCESS, `retire` would see no connection to end, and report success.
+    /// Without PROCESS, `retire` would see no connection to close, and report success.
     private func checkRights() throws(Failure) {
         let rows = try client.runScript(
             """
@@ -70,7 +80,7 @@ struct MariaDBRotator: UserRotator {
             .filter { !held.contains($0) && !held.contains("ALL PRIVILEGES") }.joined(separator: ", ")
         guard missing.isEmpty else {
             throw Failure(
-                "the administrator may not make users and end their connections",
+                "the administrator may not create users and close their connections",
                 try: "GRANT \(missing) ON *.* TO \(MariaDBClient.identifier(run["admin"]))")
         }
         guard rows.contains("found") else {
@@ -124,7 +134,7 @@ struct MariaDBRotator: UserRotator {
             ? client : try MariaDBClient(server, prefersMySQL: run.driver == "mysql")
         // A replica may have the user, and not yet its privileges.
         do { try other.runScript("USE \(MariaDBClient.identifier(run["database"]));", as: login) } catch {
-            throw error.exit == .away ? error : Failure(error.what, why: error.why, try: DatabaseAccess.trialAdvice)
+            throw error.exit == .away ? error : Failure(error.what, why: error.why, try: DatabaseAccess.tryLoginAdvice)
         }
     }
 
@@ -136,12 +146,12 @@ struct MariaDBRotator: UserRotator {
             isMariaDB
             ? "SELECT user FROM mysql.global_priv \(filter) AND coalesce(json_value(priv, '$.account_locked'), 0) IN (0, 'false');"
             : "SELECT user FROM mysql.user \(filter) AND account_locked = 'N';"
-        // An administrator need not see the table of users. Then only the login itself tells.
+        // An administrator need not see the table of users. Then only a login attempt shows whether the user works.
         return (try? client.runScript(query)) ?? [present]
     }
 
-    /// The method that the server gives new users, with the hash made here: a statement with the password would reach the
-    /// general log.
+    /// The method that the server gives new users, with the hash computed here: a statement with the password would
+    /// reach the general log.
     ///
     /// - Parameter server: its version, and its variables.
     private static func authentication(_ password: String, _ server: [String]) -> String {
@@ -169,8 +179,8 @@ struct MariaDBRotator: UserRotator {
         if run.isOn("end-connections"), !connections.isEmpty {
             try client.runScript(connections.map { "KILL \($0);\n" }.joined(), ignoring: Self.unknownThreadError)
         }
-        // These objects run as the user who made them. Without that user, a table with a trigger takes no more rows; so
-        // such a user stays, locked.
+        // These objects run as the user who defined them. Without that user, a table with a trigger accepts no more
+        // rows, so such a user stays, locked.
         let searches = ["views", "triggers", "routines", "events"].map {
             "SELECT 1 FROM information_schema.\($0) WHERE substring_index(definer, '@', 1) = '\(name)' LIMIT 1;\n"
         }

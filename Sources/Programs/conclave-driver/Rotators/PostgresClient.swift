@@ -6,7 +6,7 @@ struct PostgresClient {
     private let access: DatabaseAccess
     private let database: String
 
-    /// What a server or a pooler says while it can take nobody's login.
+    /// The errors of a server or a pooler that temporarily accepts no logins at all.
     private static let absences = [
         "the database system is", "too many clients", "connection slots", "no more connections",
         "server login has been failing",

@@ -2,12 +2,24 @@ import Bytes
 import DriverContract
 import Glibc
 
-/// A login for each version, since a role of PostgreSQL has one password. Every login acts as one lasting role, which
-/// therefore owns whatever the logins create.
+/// A login for each version, since a PostgreSQL role has only one password. Every login acts as one permanent role,
+/// which therefore owns whatever the logins create.
 struct PostgresRotator: UserRotator {
+    static let values = [
+        """
+        The secret's value is the password. The field username is required, because each version has \
+        its own login.
+        """
+    ]
     static let settings =
-        [Setting("database", "the application's database"), Setting("role", "the role as which every login acts")]
-        + DatabaseAccess.settings(port: "5432", admin: "postgres") + DatabaseAccess.userSettings
+        [
+            Setting("database", "the application's database"),
+            Setting("role", "the role as which every login acts").explained(
+                "It may be the user that the application has used so far."),
+        ]
+        + DatabaseAccess.settings(
+            port: "5432", admin: "postgres", hostNote: "For a socket, give the path of its folder.")
+        + DatabaseAccess.userSettings
 
     /// How long `prepare` waits for the replicas, within the 30 seconds of a run.
     private static let replicaSeconds = 24
@@ -19,7 +31,7 @@ struct PostgresRotator: UserRotator {
     let run: DriverRun
     let access: DatabaseAccess
     private let client: PostgresClient
-    /// The lasting role, as an identifier and as a literal.
+    /// The permanent role, as an identifier and as a literal.
     private let role: String
     private let roleText: String
 
@@ -64,7 +76,7 @@ struct PostgresRotator: UserRotator {
         case "self":
             throw Failure(
                 what, why: "that role is the administrator, and one administrator with a fixed login must remain",
-                try: "make a second role with CREATEROLE for the rotated logins, and keep \(admin) for the driver")
+                try: "create a second role with CREATEROLE for the rotated logins, and keep \(admin) for the driver")
         case "admin": throw Failure(what, try: "GRANT \(role) TO \(admin) WITH ADMIN OPTION")
         default: throw Failure(what, try: "ALTER ROLE \(admin) CREATEROLE INHERIT")
         }
@@ -82,7 +94,7 @@ struct PostgresRotator: UserRotator {
         """
     }
 
-    /// Says what the new login will lack, or get late.
+    /// Warns about settings that the new login will lack, and about replicas that will get it late.
     private func reportDoubts() throws(Failure) {
         let doubts = try client.runScript(
             """
@@ -122,7 +134,8 @@ struct PostgresRotator: UserRotator {
             """, answers: "\(login.password)\n\(login.password)\n")
     }
 
-    /// Waits until the replicas have the new login. One that is delayed on purpose must not stop rotations, so the wait ends.
+    /// Waits until the replicas have the new login. One that is delayed on purpose must not stop rotations, so the wait
+    /// ends.
     private func awaitReplicas() throws(Failure) {
         let query = "SELECT pg_current_wal_lsn() FROM pg_stat_replication WHERE replay_lsn IS NOT NULL LIMIT 1;"
         guard let position = (try? client.runScript(query))?.first else { return }
@@ -138,7 +151,7 @@ struct PostgresRotator: UserRotator {
                 error.what, why: error.why,
                 try: error.why.contains("permission denied for database")
                     ? "GRANT CONNECT ON DATABASE \(PostgresClient.identifier(run["database"])) TO \(role)"
-                    : "allow +\(run["role"]) in pg_hba.conf; \(DatabaseAccess.trialAdvice)")
+                    : "allow +\(run["role"]) in pg_hba.conf; \(DatabaseAccess.tryLoginAdvice)")
         }
     }
 
@@ -154,7 +167,8 @@ struct PostgresRotator: UserRotator {
     func retire() throws(Failure) {
         let login = try Login.inventedName(in: run)
         let name = PostgresClient.identifier(login)
-        // Only a member of a role may end its connections, and give its objects away. A query would outlive DROP ROLE.
+        // Only a member of a role may close its connections, and give its objects away. A query would outlive DROP
+        // ROLE.
         try client.runScript(
             """
             SELECT 'ALTER ROLE \(name) NOLOGIN',
@@ -169,7 +183,7 @@ struct PostgresRotator: UserRotator {
             FROM pg_shdepend LEFT JOIN pg_database ON pg_database.oid = dbid
             WHERE refclassid = 'pg_authid'::regclass AND refobjid = to_regrole('\(name)');
             """)
-        // A login owns something only if it has left its role. After the REASSIGN, DROP OWNED takes only its rights.
+        // A login owns something only if it has left its role. After the REASSIGN, DROP OWNED removes only its rights.
         for database in databases.compactMap(Hex.bytes) {
             try client.runScript(
                 "REASSIGN OWNED BY \(name) TO \(role); DROP OWNED BY \(name);",

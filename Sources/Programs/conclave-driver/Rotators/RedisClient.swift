@@ -1,6 +1,6 @@
 import DriverContract
 
-/// Commands for one server of Redis, through redis-cli, as the administrator.
+/// Commands for one Redis server, through redis-cli, as the administrator.
 struct RedisClient {
     let host: String
     /// Whether the server is a task of the cluster.
@@ -35,13 +35,13 @@ struct RedisClient {
             }
         }
         throw Failure(
-            "Redis at \(host) takes none of the secret's passwords",
+            "Redis at \(host) accepts none of the secret's passwords",
             try: isTask
                 ? "make its command take --requirepass from this secret, and restart it with conclave service update --force; "
                     + "that loses the data that it has not saved" : DatabaseAccess.loginAdvice, exit: .refused)
     }
 
-    /// After a refused login, redis-cli goes on as the user `default`. So the first command changes nothing.
+    /// After a refused login, redis-cli continues as the user `default`. So the first command changes nothing.
     private mutating func logIn(with password: String) throws(Failure) {
         login = Login(name: access.admin.name, password: password)
         try send("ACL", "WHOAMI")
@@ -53,7 +53,8 @@ struct RedisClient {
         try answer(to: words).split(separator: ",").map(String.init)
     }
 
-    /// The path of the server's configuration file, which is empty if it has none; `nil`: the administrator may not ask.
+    /// The path of the server's configuration file, which is empty if it has none; `nil`: the administrator may not
+    /// ask.
     var configurationPath: String? {
         // redis-cli prints this answer as it is.
         (try? answerLines(to: ["INFO", "server"]))?.first { $0.hasPrefix("config_file:") }.map {

@@ -1,10 +1,11 @@
 import Glibc
 
-/// Decides whether `CONFIG REWRITE` is harmless to a server of Redis.
+/// Decides whether `CONFIG REWRITE` is harmless to a Redis server.
 ///
 /// That command writes all users, modules and passwords into the main file, wherever the server got them. At the next
 /// start, a user or a module that an `include` or the command line has too is an error; and a password from there would
-/// be on disk. Redis does not say where it got what, so only the file can show that it has everything already.
+/// be on disk. Redis does not report where each setting came from, so only the file can show that it has everything
+/// already.
 struct RedisConfiguration {
     /// The words of each line, without their quotes.
     private let directives: [[String]]
@@ -26,7 +27,7 @@ struct RedisConfiguration {
 
     private func values(of name: String) -> [String] { directives.filter { $0[0] == name }.map { $0[1] } }
 
-    /// What the server has from elsewhere; `nil`: nothing. No password is quoted.
+    /// Describes a setting that the server did not get from this file; `nil`: there is none. No password is quoted.
     func foreignPart(of server: RedisClient) throws(Failure) -> String? {
         func words(_ command: String...) throws(Failure) -> [String] {
             try server.answer(to: command).split(separator: "\",").map { String($0.filter { $0 != "\"" }) }

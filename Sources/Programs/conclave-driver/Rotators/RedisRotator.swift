@@ -2,23 +2,45 @@ import Bytes
 import Cryptography
 import DriverContract
 
-/// A password for each version, all of one user of Redis. The server is told only their hashes.
+/// A password for each version, all for one Redis user. The server receives only their hashes.
 ///
 /// A version's handle is the start of its hash, by which `retire` finds the password.
 struct RedisRotator: Driver {
+    static let values = [
+        "The secret's value is the password. The optional field username holds the user's name.",
+        """
+        With TLS, redis-cli checks the authority of the server's certificate but not its name, so \
+        use an authority of your own.
+        """,
+    ]
     static let settings =
         [
-            Setting("user", "the user who gets the passwords", standard: "default"),
+            Setting("user", "the user who gets the passwords", standard: "default").explained(
+                """
+                The user must exist, be switched on, and not have the flag nopass. It may be the \
+                administrator.
+                """),
             Setting(
-                "save", "whether the server must save its users; rewrite allows its configuration file for that",
-                .choice(["true", "false", "rewrite"]), standard: ""),
+                "save", "whether the server must save its users to disk",
+                .choice(["true", "false", "rewrite"]), standard: ""
+            ).explained(
+                """
+                The default is true, unless the server is a service of the cluster. With false, a server \
+                that can't save its users is accepted. With rewrite, the server may rewrite its \
+                configuration file even if the driver can't read that file.
+                """),
             Setting(
-                "remake", "whether passwords that the server has lost are added again; by default if it saves none",
-                .choice(["true", "false"]), standard: ""),
-        ] + DatabaseAccess.settings(port: "6379", admin: "default")
+                "remake", "whether the next check restores passwords that the server has lost",
+                .choice(["true", "false"]), standard: ""
+            ).explained(
+                "The default is true for a server that need not save its users."),
+        ]
+        + DatabaseAccess.settings(
+            port: "6379", admin: "default",
+            hostNote: "Redis does not replicate its users, so list every replica, as HOST[:PORT],…")
 
     private static let handleDigits = 16
-    /// Redis knows nothing of a password but its hash, so the driver chooses passwords whose hashes begin alike.
+    /// Redis knows nothing of a password but its hash, so the driver chooses passwords whose hashes share a prefix.
     private static let hashMark = "c1a"
 
     private let run: DriverRun
@@ -76,7 +98,7 @@ struct RedisRotator: Driver {
 
     func retire() throws(Failure) {
         guard run.handle.count == Self.handleDigits, Hex.bytes(run.handle) != nil else {
-            throw Failure("this version's password was not made by the driver redis")
+            throw Failure("this version's password was not created by the driver redis")
         }
         for server in servers {
             // Removing a password that is gone would be an error.
@@ -119,7 +141,7 @@ struct RedisRotator: Driver {
         guard server.isTask, sharesLogin, hashes.contains(where: { !$0.hasPrefix(Self.hashMark) }) else { return }
         try run.report(
             .warning,
-            "Redis at \(server.host) still takes a password from before the driver; to end that, restart its clients from "
+            "Redis at \(server.host) still accepts a password from before the driver; to remove it, restart its clients from "
                 + "that time and then Redis, each with conclave service update --force")
     }
 
@@ -141,7 +163,7 @@ struct RedisRotator: Driver {
         guard !flags.contains("nopass") else {
             throw Failure(
                 "the user \(user) of Redis at \(server.host) needs no password",
-                why: "its first password would lock out all of its present clients",
+                why: "its first password would lock out all of its current clients",
                 try: "name another with --driver-opt user=NAME, or give this one a password first")
         }
     }
@@ -152,7 +174,8 @@ struct RedisRotator: Driver {
 
     // MARK: - Saving
 
-    /// A task's files may go with it. The leader sees each of its restarts, and has the passwords added again.
+    /// A task's files may be lost when it ends. The leader sees each of its restarts, and has the passwords added
+    /// again.
     private func mustSave(_ server: RedisClient) -> Bool {
         run["save"].isEmpty ? !server.isTask : run["save"] != "false"
     }
@@ -162,7 +185,7 @@ struct RedisRotator: Driver {
     /// - Parameter isFirst: whether no run of this secret has rewritten the server's configuration yet.
     private func saveUsers(at server: RedisClient, isFirst: Bool = false) throws(Failure) {
         guard mustSave(server) else {
-            // An ACL file that is there must not bring a retired password back.
+            // An existing ACL file must not restore a retired password.
             if run["save"].isEmpty { _ = try? server.send("ACL", "SAVE") }
             return
         }

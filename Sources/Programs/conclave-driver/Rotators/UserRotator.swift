@@ -1,12 +1,12 @@
 import DriverContract
 
-/// A rotator that makes a user for each version. The steps that are the same for every such database are here.
+/// A rotator that creates a user for each version. The steps that are the same for every such database are here.
 protocol UserRotator: Driver {
     var run: DriverRun { get }
     var access: DatabaseAccess { get }
     var product: String { get }
 
-    /// Makes the user, or gives it its password and rights again.
+    /// Creates the user, or gives it its password and rights again.
     func makeLogin(_ login: Login) throws(Failure)
     /// - Throws: with `away` if the server does not answer; else its refusal, with advice.
     func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure)
@@ -15,7 +15,7 @@ protocol UserRotator: Driver {
 }
 
 extension UserRotator {
-    /// Tries a login that was just made. A replica or a pooler may learn of it later, so the leader asks again.
+    /// Tests a login that was just created. A replica or a pooler may learn of it later, so the leader asks again.
     func tryNewLogin(_ login: Login) throws(Failure) {
         guard run.isOn("try-login") else { return }
         do { try tryLogin(login, at: access) } catch {
@@ -25,7 +25,7 @@ extension UserRotator {
         for server in try access.servers(in: run["try-hosts"]) {
             do { try tryLogin(login, at: server) } catch {
                 throw Failure(
-                    "\(server.host) does not take the new login", why: error.why,
+                    "\(server.host) does not accept the new login", why: error.why,
                     try: "let a replica catch up; give PgBouncer an auth_user, since its auth_file lacks new logins",
                     exit: .notYet)
             }
@@ -33,13 +33,13 @@ extension UserRotator {
     }
 
     func check() throws(Failure) {
-        // The value from before the driver has no login of its making.
+        // A value from before the secret had this driver has no login that the driver created.
         guard !run.handle.isEmpty else { return }
         let login = Login(name: try Login.inventedName(in: run), password: try Login.readPassword())
         // The administrator asks first, so that a login which is gone costs no wrong attempt.
         let logins: [String]
         do { logins = try listLogins(with: login.name) } catch {
-            if error.isOfOwnLogin { try tryPresentLogin(login) }
+            if error.isOfOwnLogin { try tryCurrentLogin(login) }
             throw error
         }
         try run.report(.handles, logins.joined(separator: "\n"))
@@ -47,16 +47,16 @@ extension UserRotator {
             guard logins.contains(login.name) else {
                 throw Failure("\(product) no longer has its user, or does not let it log in", exit: .gone)
             }
-            try tryPresentLogin(login)
+            try tryCurrentLogin(login)
         } catch  where error.exit != .away && run.isOn("remake") {
             for version in try run.validVersions() where !version.handle.isEmpty {
                 try makeLogin(Login(name: Login.inventedName(in: run, handle: version.handle), password: version.value))
             }
-            try tryPresentLogin(login)
+            try tryCurrentLogin(login)
         }
     }
 
-    private func tryPresentLogin(_ login: Login) throws(Failure) {
+    private func tryCurrentLogin(_ login: Login) throws(Failure) {
         guard run.isOn("try-login") else { return }
         for server in [access] + (try access.servers(in: run["try-hosts"])) {
             do { try tryLogin(login, at: server) } catch {

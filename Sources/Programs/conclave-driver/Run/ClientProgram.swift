@@ -1,7 +1,7 @@
 import DriverContract
 import Glibc
 
-/// A server's own client, or curl. Its input and output are files in the run's memory; no argument is secret.
+/// A database's client program, or curl. Its input and output are files in the run's memory; no argument is secret.
 struct ClientProgram {
     struct Result {
         var exitCode: Int32
@@ -11,7 +11,7 @@ struct ClientProgram {
 
     /// Room for several values of the largest size, escaped in JSON.
     static let outputLimitBytes = 8 << 20
-    /// Well within the 30 seconds of a run, so that the user learns which server is silent.
+    /// Well within the 30 seconds of a run, so that the user learns which server does not answer.
     static let connectSeconds = 10
 
     private let path: String
@@ -39,7 +39,7 @@ struct ClientProgram {
         guard unsafe waitpid(child, &status, 0) == child else { throw Files.failure("\(path) was lost") }
         let output = try Files.readBytes(at: streams[1])
         guard output.count < Self.outputLimitBytes else { throw Failure("the server's answer is over 8 MiB") }
-        guard status & 0x7f == 0 else { throw Failure("\(path) was ended by signal \(status & 0x7f)") }
+        guard status & 0x7f == 0 else { throw Failure("\(path) was killed by signal \(status & 0x7f)") }
         return Result(
             exitCode: status >> 8, output: String(decoding: output, as: UTF8.self),
             errors: String(decoding: try Files.readBytes(at: streams[2]), as: UTF8.self))

@@ -1,7 +1,9 @@
-/// The steps of a driver, of which one process carries out one. `WriteSource.md` has the contract.
+/// The steps of a driver; each process carries out one step. `WriteSource.md` has the contract.
 protocol Driver: SendableMetatype {
     static var settings: [Setting] { get }
-    /// Whether options and seeds whose names have no small letters are variables for its client.
+    /// Paragraphs for the help and the manual's reference: what the secret's value is, and which further fields exist.
+    static var values: [String] { get }
+    /// Whether options and seeds with uppercase names become environment variables of its client.
     static var takesVariables: Bool { get }
 
     init(_ run: DriverRun) throws(Failure)
@@ -9,11 +11,11 @@ protocol Driver: SendableMetatype {
     func obtain() throws(Failure) -> String
     func prepare() throws(Failure)
     func retire() throws(Failure)
-    /// Tries the present credential, and lists those that the driver has made.
+    /// Tests the current credential, and lists the credentials that the driver has created.
     func check() throws(Failure)
 }
 
-/// A driver whose values need nothing made or removed at a server has only `obtain`.
+/// A driver that creates and removes nothing at a server implements only `obtain`.
 extension Driver {
     static var takesVariables: Bool { false }
 

@@ -1,7 +1,7 @@
 import Glibc
 import Text
 
-/// What the leader gives to one run, and the files in which it takes the results. All of its folders are in memory.
+/// The inputs that the leader gives to one run, and the files for its results. All of its folders are in memory.
 struct DriverRun {
     /// The files of `$CONCLAVE_OUTPUT`.
     enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew, rest, roots }
@@ -9,7 +9,7 @@ struct DriverRun {
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
     let hasSchedule = !["", "expiry"].contains(variable("CONCLAVE_SCHEDULE"))
-    /// The fields that are wanted beside the main value.
+    /// The fields that are requested in addition to the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     private var values: [String: String] = [:]
     private var seeded: Set<String> = []
@@ -76,13 +76,13 @@ extension DriverRun {
 
     func isOn(_ name: String) -> Bool { self[name] == "true" }
 
-    /// A setting as it may stand in a handle or a message; `nil`: it has come from a seed.
+    /// A setting's value for use in a handle or a message; `nil`: it came from a seed, and must not be shown.
     func quotable(_ name: String) -> String? { seeded.contains(name) ? nil : self[name] }
 
     /// The files of the client certificate and its key, if they were given.
     func clientCertificate() throws(Failure) -> (certificate: String, key: String)? {
         guard self["cert"].isEmpty == self["key"].isEmpty else {
-            throw Failure("cert and key go together", try: "--seed cert=SECRET --seed key=SECRET")
+            throw Failure("cert and key must be given together", try: "--seed cert=SECRET --seed key=SECRET")
         }
         return self["cert"].isEmpty ? nil : (self["cert"], self["key"])
     }
@@ -141,7 +141,7 @@ extension DriverRun {
     /// Whether the server is a service that starts with the first value, and so can't be asked yet.
     var precedesServer: Bool { Self.variable("CONCLAVE_SERVICES").split(separator: " ").contains { $0.hasSuffix("=") } }
 
-    /// The values that the server should take now, the newest first.
+    /// The values that the server should accept now, the newest first.
     func validVersions() throws(Failure) -> [(handle: String, value: String)] {
         try Self.variable("CONCLAVE_HANDLES").lines.reversed().map { (line) throws(Failure) in
             let number = line.prefix { $0 != " " }
@@ -154,7 +154,7 @@ extension DriverRun {
 // MARK: - Values and results
 
 extension DriverRun {
-    /// Checks the wanted fields before anything is made.
+    /// Checks the requested fields before anything is created.
     ///
     /// - Parameter needed: the field without which the main value is useless.
     func checkFields(offered: [String], needed: String? = nil) throws(Failure) {

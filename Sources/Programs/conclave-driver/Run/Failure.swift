@@ -8,7 +8,7 @@ struct Failure: Error, CustomStringConvertible {
     var advice: String
     /// `nil`: the exit code is 1.
     var exit: DriverExit?
-    /// Whether the server has refused the login with which the driver itself works.
+    /// Whether the server has refused the login that the driver itself uses.
     var isOfOwnLogin = false
 
     init(_ what: String, why: String = "", try advice: String = "", exit: DriverExit? = nil) {
@@ -18,7 +18,7 @@ struct Failure: Error, CustomStringConvertible {
         self.exit = exit
     }
 
-    /// The same failure, as one of the driver's own login.
+    /// The same failure, marked as a refusal of the driver's own login.
     var ofOwnLogin: Failure {
         var failure = self
         failure.isOfOwnLogin = true

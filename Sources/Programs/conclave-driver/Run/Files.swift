@@ -40,13 +40,13 @@ enum Files {
 
     static func writeBytes(_ bytes: [UInt8], at path: String) throws(Failure) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-        guard descriptor >= 0 else { throw failure("\(path) can't be made") }
+        guard descriptor >= 0 else { throw failure("\(path) can't be created") }
         defer { close(descriptor) }
         guard writeBytes(bytes, to: descriptor) else { throw failure("\(path) can't be written") }
     }
 
     static func makeFolder(_ path: String) throws(Failure) {
-        guard unsafe mkdir(path, 0o700) == 0 else { throw failure("\(path) can't be made") }
+        guard unsafe mkdir(path, 0o700) == 0 else { throw failure("\(path) can't be created") }
     }
 
     /// The names in a folder that do not begin with a dot, sorted.

@@ -3,7 +3,7 @@ struct Setting {
     enum Form {
         /// One line.
         case text
-        /// One line, from a seed alone.
+        /// One line, which only a seed may supply.
         case secret
         /// A seed that a client reads by its path.
         case file
@@ -12,10 +12,13 @@ struct Setting {
     }
 
     var name: String
+    /// A phrase that completes "NAME is …" in an error.
     var meaning: String
     var form: Form
     /// `nil`: the setting is required.
     var standard: String?
+    /// Further sentences for the help and the manual's reference.
+    var details = ""
 
     init(_ name: String, _ meaning: String, _ form: Form = .text, standard: String? = nil) {
         self.name = name
@@ -24,20 +27,26 @@ struct Setting {
         self.standard = standard
     }
 
+    func explained(_ details: String) -> Setting {
+        var setting = self
+        setting.details = details
+        return setting
+    }
+
     static func truth(_ name: String, _ meaning: String, standard: Bool = true) -> Setting {
         Setting(name, meaning, .choice(["true", "false"]), standard: "\(standard)")
     }
 
-    /// The driver's own certificate, for a server that demands one; see `DriverRun.clientCertificate`.
+    /// The driver's own certificate, for a server that requires one; see `DriverRun.clientCertificate`.
     static let clientCertificate = [
-        Setting("cert", "a client certificate, in PEM", .file, standard: ""),
-        Setting("key", "its private key, in PEM and without a passphrase", .file, standard: ""),
+        Setting("cert", "a client certificate for the driver's own connections, in PEM", .file, standard: ""),
+        Setting("key", "the private key of that certificate, in PEM and without a passphrase", .file, standard: ""),
     ]
 
     /// The two ways to name the authority of a server's certificate; see `DriverRun.authorityPath`.
     static let authority = [
-        Setting("ca", "the authority of the server's certificate, in PEM", .file, standard: ""),
-        Setting("ca-file", "the same, as a file on every manager", standard: ""),
+        Setting("ca", "the certificate authority to trust in place of the system's, in PEM", .file, standard: ""),
+        Setting("ca-file", "the path of that authority's certificate on every manager, instead of ca", standard: ""),
     ]
 
     var needsSeed: Bool {
@@ -51,6 +60,7 @@ struct Setting {
 
     var help: String {
         "\(usage): \(meaning)" + (standard.map { $0.isEmpty ? "" : " (default: \($0))" } ?? " (required)")
+            + (details.isEmpty ? "" : ". \(details)")
     }
 
     /// The error never quotes `value`, which may be secret.
@@ -62,7 +72,9 @@ struct Setting {
         case .port:
             guard UInt16(value) ?? 0 > 0 else { throw Failure("\(name) is not a number from 1 to 65535") }
         case .choice(let words):
-            guard words.contains(value) else { throw Failure("\(name) is none of \(words.joined(separator: ", "))") }
+            guard words.contains(value) else {
+                throw Failure("\(name) must be one of \(words.joined(separator: ", "))")
+            }
         }
     }
 }

@@ -64,7 +64,7 @@ struct VaultAnswer {
 }
 
 extension JSON {
-    /// A member that must be a text with some content.
+    /// A member that must be a non-empty string.
     func textField(_ name: String) throws(Failure) -> String {
         guard let value = self[name] else {
             throw Failure(

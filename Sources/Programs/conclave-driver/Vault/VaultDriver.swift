@@ -3,26 +3,51 @@ import Text
 
 /// Values from Vault or OpenBao: KV version 2, dynamic and static database credentials, and certificates.
 struct VaultDriver: Driver {
+    static let values = [
+        """
+        With the path MOUNT/data/NAME (KV version 2), the secret's value is the chosen field, which \
+        must be a string. Any other field can go into a further secret. The value is fetched every \
+        five minutes.
+        """,
+        """
+        With MOUNT/creds/ROLE, the value is the password of a new user, and the field username is \
+        required. It is replaced after two thirds of its lifetime.
+        """,
+        """
+        With MOUNT/static-creds/ROLE, the value is the password of a fixed user, and the field \
+        username is optional. It is fetched when the server changes it, and every five minutes.
+        """,
+        """
+        With MOUNT/issue/ROLE (PKI), the value is a certificate followed by its chain. The field key \
+        is required, and the optional field ca holds the chain alone. It is replaced after two \
+        thirds of its lifetime.
+        """,
+    ]
     static let settings =
         [
-            Setting("address", "the server's URL"), Setting("path", "a path of the API, such as secret/data/shop"),
+            Setting("address", "the server's URL").explained(
+                "With http://, the login and the values travel unencrypted. Redirects are not followed."),
+            Setting("path", "a path of the API, such as secret/data/shop").explained(
+                "This is the part of the URL after /v1/."),
             Setting("namespace", "the namespace of the login and the path", standard: ""),
-            Setting("proxy", "the URL of a proxy on the way to the server", standard: ""),
-            .truth("try-login", "whether the login, and a lease, are tried between two rotations"),
-            .truth("remake", "whether a lease that was revoked is replaced at once", standard: false),
+            Setting("proxy", "the URL of a proxy through which to reach the server", standard: ""),
+            .truth("try-login", "whether to check the login and the lease between rotations"),
+            .truth("remake", "whether to replace a lease as soon as the check finds it revoked", standard: false),
         ] + VaultSession.settings + Setting.authority + Setting.clientCertificate + keyValueSettings
         + certificateSettings
 
     private static let keyValueSettings = [
-        Setting("field", "for KV, the field that is the secret's value", standard: ""),
+        Setting("field", "for KV, the field that is the secret's value", standard: "").explained(
+            "KV requires this setting."),
         Setting("version", "for KV, a version other than the newest", standard: ""),
     ]
     private static let certificateSettings = [
         Setting("common-name", "for PKI, the certificate's name", standard: ""),
-        Setting("alt-names", "for PKI, more names, separated by commas", standard: ""),
-        Setting("ip-sans", "for PKI, addresses, separated by commas", standard: ""),
+        Setting("alt-names", "for PKI, further names, separated by commas", standard: ""),
+        Setting("ip-sans", "for PKI, IP addresses, separated by commas", standard: ""),
         Setting("uri-sans", "for PKI, URIs, separated by commas", standard: ""),
-        Setting("ttl", "for PKI, the certificate's life", standard: ""),
+        Setting("ttl", "for PKI, the certificate's lifetime", standard: "").explained(
+            "If the server shortens it, the secret gets a warning."),
     ]
     /// How often a value that may change at any time is read, unless the secret has a schedule.
     private static let pollSeconds: Int64 = 300
@@ -38,7 +63,7 @@ struct VaultDriver: Driver {
             (path.engine == .keyValue ? [] : Self.keyValueSettings)
             + (path.engine == .certificate ? [] : Self.certificateSettings)
         if let stray = foreign.first(where: { !run[$0.name].isEmpty }) {
-            throw Failure("\(stray.name) means nothing for \(path.text)", try: "leave it out")
+            throw Failure("\(stray.name) does not apply to \(path.text)", try: "leave it out")
         }
     }
 
@@ -52,7 +77,7 @@ struct VaultDriver: Driver {
     }
 
     func prepare() throws(Failure) {
-        throw Failure("Vault can't make a credential again", try: "conclave secret rotate NAME")
+        throw Failure("Vault can't re-create a credential", try: "conclave secret rotate NAME")
     }
 
     func retire() throws(Failure) {
@@ -67,7 +92,7 @@ struct VaultDriver: Driver {
         let session = try VaultSession(run)
         defer { session.logOut() }
         if let failure = session.lookupFailure, failure.isOfOwnLogin { throw failure }
-        if let end = session.comingEnd { try run.report(.warning, end) }
+        if let end = session.expiryWarning { try run.report(.warning, end) }
         guard !run.handle.isEmpty else {
             // A secret ID or a token may allow only so many uses.
             if session.ownsToken || session.hasLimitedUses { try run.report(.refresh, "86400") }
@@ -96,7 +121,7 @@ extension VaultDriver {
                     "--driver-opt path=MOUNT/data/NAME; a mount of version 1 needs vault kv enable-versioning MOUNT first"
             )
         }
-        // Even a lone field is not guessed: one day it may be another, or have a neighbour.
+        // Even a lone field is not guessed: it may later be renamed, or joined by another field.
         guard !run["field"].isEmpty else {
             throw Failure(
                 "the field of \(path.text) is not named", why: "it has: " + names.joined(separator: ", "),
@@ -143,7 +168,7 @@ extension VaultDriver {
         let body = try answer.accepted()
         let data = body["data"] ?? .null
         if !answer.warnings.isEmpty { try run.report(.warning, "Vault: " + answer.warnings.truncated(to: 300)) }
-        // A role with `generate_lease` revokes the certificate when the token ends.
+        // A role with `generate_lease` revokes the certificate when the token expires.
         isLeased = body["lease_id"]?.string?.isEmpty == false
         if isLeased {
             try reportLife(body.limitField("lease_duration"), session)
@@ -162,10 +187,10 @@ extension VaultDriver {
 // MARK: - Helpers
 
 extension VaultDriver {
-    /// Logs in for `obtain`, and says ahead if that will stop working.
+    /// Logs in for `obtain`, and warns if that login will stop working.
     private func openSession() throws(Failure) -> VaultSession {
         let session = try VaultSession(run)
-        if let end = session.comingEnd { try run.report(.warning, end) }
+        if let end = session.expiryWarning { try run.report(.warning, end) }
         return session
     }
 
@@ -182,12 +207,12 @@ extension VaultDriver {
         return try content.textField(main)
     }
 
-    /// Takes no lease whose end is unknown, or that `retire` could not revoke.
+    /// Refuses to request a lease whose expiry is unknown, or that `retire` could not revoke.
     private func checkLeasing(_ session: VaultSession) throws(Failure) {
         if let failure = session.lookupFailure { throw failure }
         guard !session.hasLimitedUses else {
             throw Failure(
-                "the token has a limited number of uses", why: "its last use would end the lease",
+                "the token has a limited number of uses", why: "its last use would revoke the lease",
                 try: "set token_num_uses=0")
         }
         let answer = try session.client.request("sys/capabilities-self", body: ["paths": [JSON(Self.revokePath)]])
@@ -199,13 +224,13 @@ extension VaultDriver {
         }
     }
 
-    /// A lease ends with the token that asked for it, whatever its own duration says.
+    /// A lease expires with the token that requested it, whatever its own duration is.
     private func reportLife(_ leaseSeconds: Int64?, _ session: VaultSession) throws(Failure) {
         guard let leaseSeconds else { throw Failure("Vault's lease has no duration") }
         let seconds = min(leaseSeconds, session.tokenSeconds ?? .max)
         try run.report(.expires, "+\(seconds)")
         guard seconds < leaseSeconds - leaseSeconds / 10 else { return }
         let cure = session.ownsToken ? "raise the AppRole's token_ttl" : "give the seed a token that lives longer"
-        try run.report(.warning, "the lease of \(leaseSeconds) s ends with its token, after \(seconds) s; \(cure)")
+        try run.report(.warning, "the lease of \(leaseSeconds) s expires with its token, after \(seconds) s; \(cure)")
     }
 }

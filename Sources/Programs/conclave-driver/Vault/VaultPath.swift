@@ -1,6 +1,6 @@
 import Text
 
-/// A path of Vault's API, whose shape tells the secrets engine.
+/// A path of Vault's API, whose form identifies the secrets engine.
 struct VaultPath {
     enum Engine { case keyValue, dynamicLogin, staticLogin, certificate }
 

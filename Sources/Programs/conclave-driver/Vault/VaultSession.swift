@@ -4,21 +4,26 @@ import Text
 /// A login to Vault, by a token or by AppRole, for one run.
 struct VaultSession {
     static let settings = [
-        Setting("token", "a token", .secret, standard: ""),
-        Setting("role-id", "the ID of an AppRole", standard: ""),
-        Setting("secret-id", "a secret ID of that role", .secret, standard: ""),
-        Setting("auth-mount", "where AppRole is enabled", standard: "approle"),
+        Setting("token", "a token to log in with", .secret, standard: "").explained(
+            """
+            Give either a token or an AppRole. Use a periodic token, which the leader renews every five \
+            minutes. Any other token will expire, so the secret has a warning from the start.
+            """),
+        Setting("role-id", "the ID of an AppRole to log in with", standard: ""),
+        Setting("secret-id", "a secret ID of that role", .secret, standard: "").explained(
+            "Every run of the driver logs in, so don't limit its number of uses."),
+        Setting("auth-mount", "the path at which AppRole is enabled", standard: "approle"),
     ]
 
     private(set) var client: VaultClient
-    /// The token's remaining life; `nil`: it has no end.
+    /// The token's remaining lifetime; `nil`: it never expires.
     private(set) var tokenSeconds: Int64?
     private(set) var hasLimitedUses = false
     /// Why a given token will stop working, in words; `nil`: renewing it keeps it alive.
-    private(set) var comingEnd: String?
-    /// Whether the token was made for this run.
+    private(set) var expiryWarning: String?
+    /// Whether the token was created for this run.
     let ownsToken: Bool
-    /// Why a given token's life is unknown.
+    /// Why the lifetime of a given token is unknown.
     private(set) var lookupFailure: Failure?
 
     init(_ run: DriverRun) throws(Failure) {
@@ -59,20 +64,20 @@ struct VaultSession {
             facts.limitField("period") != nil && facts.limitField("explicit_max_ttl") == nil
             && facts["renewable"] == true
         if let uses = facts.limitField("num_uses") {
-            comingEnd = "the token has about \(uses) uses left; \(cure)"
+            expiryWarning = "the token has about \(uses) uses left; \(cure)"
         } else if let seconds = tokenSeconds, !isPeriodic {
             let time = Moments.humanDuration(min(seconds, 9_000_000_000) * 1_000_000_000).lowercased()
-            comingEnd =
+            expiryWarning =
                 facts["renewable"] == true
-                ? "the token has no period, so it ends at its maximum life; \(cure)"
-                : "the token ends in \(time); \(cure)"
+                ? "the token has no period, so it expires at its maximum lifetime; \(cure)"
+                : "the token expires in \(time); \(cure)"
         } else if let seconds = tokenSeconds, seconds < Self.shortestPeriodSeconds {
-            comingEnd = "the token's period of \(seconds) s may pass between two renewals; \(cure)"
+            expiryWarning = "the token's period of \(seconds) s may pass between two renewals; \(cure)"
         }
     }
 
     private mutating func logIn(_ run: DriverRun) throws(Failure) {
-        guard !run["auth-mount"].pathParts.contains("..") else { throw Failure("auth-mount can't have ..") }
+        guard !run["auth-mount"].pathParts.contains("..") else { throw Failure("auth-mount can't contain ..") }
         let answer = try client.request(
             (["auth"] + run["auth-mount"].pathParts + ["login"]).joined(separator: "/"),
             body: ["role_id": JSON(run["role-id"]), "secret_id": JSON(run["secret-id"])])
@@ -92,7 +97,7 @@ struct VaultSession {
         hasLimitedUses = login.limitField("num_uses") != nil
     }
 
-    /// Revokes a token of this run, or each poll would leave one in Vault. That also ends every lease of the token.
+    /// Revokes a token of this run, or each poll would leave one in Vault. That also revokes every lease of the token.
     func logOut() {
         if ownsToken { _ = try? client.request("auth/token/revoke-self", body: [:]) }
     }
