@@ -1,66 +1,197 @@
-/// The kinds of problems. A code never changes its meaning; `Manual.docc/Users/Monitoring/Problems.md` explains each.
+/// The kinds of problems. A code never changes its meaning.
+///
+/// Each case's comment is written for users: `Manual.docc/Reference/Problems.md` is generated from it.
 package enum ProblemCode: String, CaseIterable, Sendable {
+    /// The daemon does not answer. Only the console and the metric can report this problem.
+    /// - Remedy: Start `conclaved`, and read its [journal](../Users/Monitoring/Audit.md).
     case daemonDown = "daemon-down"
+    /// The node has not joined a cluster.
+    /// - Remedy: [Join a cluster](../Users/Cluster/JoinHost.md), or run `conclave swarm init`.
     case notInCluster = "not-in-cluster"
+    /// This node was removed from its cluster.
+    /// - Remedy: Run `conclave swarm leave`. The node can then join again.
     case nodeRemoved = "node-removed"
+    /// This manager is waiting for its unlock key.
+    /// - Remedy: [Unlock it](../Users/Cluster/LockManagers.md).
     case managerLocked = "manager-locked"
+    /// This node can't reach a leader. Tasks keep running, but nothing can be changed.
+    /// - Remedy: [Bring the managers back](../Users/Failures/ManagerLost.md).
     case noLeader = "no-leader"
+    /// A daemon crashed repeatedly on one object, and now skips that object.
+    /// - Remedy: [Change or remove the object](../Users/Failures/SafeMode.md).
     case safeMode = "safe-mode"
+    /// This worker can't become a manager.
+    /// - Remedy: Fix the cause that the problem reports.
     case promotionFailed = "promotion-failed"
+    /// Removed secrets are still on this manager's disk.
+    /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
     case purgeDelayed = "purge-delayed"
+    /// A manager does not answer the leader.
+    /// - Remedy: [Bring it back, or replace it](../Users/Failures/ManagerLost.md).
     case managerUnreachable = "manager-unreachable"
+    /// A manager can't store changes.
+    /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
     case managerDiskFull = "manager-disk-full"
+    /// A manager has lost part of its log, and the leader is sending that part again.
+    /// - Remedy: Wait, and check the manager's disk.
     case managerRecovering = "manager-recovering"
+    /// A worker has no session with the leader.
+    /// - Remedy: Start the node, or [drain or remove it](../Users/Cluster/Nodes.md).
     case nodeDown = "node-down"
+    /// A host has joined with a token that requires approval.
+    /// - Remedy: [Approve or remove the node](../Users/Cluster/JoinHost.md).
     case nodeAwaitsApproval = "node-awaits-approval"
+    /// A node's certificate has not been renewed in time.
+    /// - Remedy: Check the node's [certificate and clock](../Users/Cluster/Keys.md).
     case nodeCertificateLate = "node-certificate-late"
+    /// A node's clock differs from the leader's.
+    /// - Remedy: Synchronize the clocks, preferably with NTP.
     case nodeClockWrong = "node-clock-wrong"
+    /// A node refuses a task's user ID, or that ID belongs to an account on the host.
+    /// - Remedy: Follow the advice that comes with the problem.
     case nodeUsers = "node-users"
+    /// Docker or Podman on a node does not answer, or can't start containers.
+    /// - Remedy: Start the engine. If the host needs no engine, set the daemon's `engine` to `none`.
     case engineDown = "engine-down"
+    /// A node can't write files in its state directory.
+    /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
     case nodeDiskFailed = "node-disk-failed"
+    /// A node can't set up its networks.
+    /// - Remedy: Check that `/run` has free space, and run `conclaved diagnose` on that node.
     case nodeNetworkFailed = "node-network-failed"
+    /// A node can't open a published port.
+    /// - Remedy: Free the port on that host, or publish another port.
     case nodePortRefused = "node-port-refused"
+    /// A node lacks a requirement for networks between hosts.
+    /// - Remedy: Run `conclaved diagnose` on that node, and install what is missing.
     case nodeLacksNetworks = "node-lacks-networks"
+    /// The firewall rules of Docker or Podman on a node are gone, for example after `nft flush ruleset`, or IP
+    /// forwarding was switched off.
+    /// - Remedy: Restart Docker, or run `podman network reload --all`. If forwarding is off, switch it on again.
     case engineRulesLost = "engine-rules-lost"
+    /// A node's network probes fail, either within its host or on the way to another node.
+    /// - Remedy: Follow the advice that comes with the problem, and [check the
+    ///   network](../Users/Services/CheckNetworks.md).
     case networkPathBroken = "network-path-broken"
+    /// Tasks that were started before an upgrade can reach more than their networks allow.
+    /// - Remedy: Replace those tasks with the command that the problem shows.
     case networkNotIsolated = "network-not-isolated"
+    /// One of a host's own routes overlaps the range of the nodes' addresses.
+    /// - Remedy: [Choose another range](../Users/Services/CheckNetworks.md).
     case networkRangeOverlaps = "network-range-overlaps"
+    /// A network is a separate bridge on each node, although it could span the nodes.
+    /// - Remedy: Run `conclave network move`.
     case networkLocal = "network-local"
+    /// A service runs fewer tasks than it should, for example because a task [waits for its
+    /// volume](../Users/Services/Volumes.md), or no node suits a job's task.
+    /// - Remedy: Read each task's error in `conclave service ps --no-trunc`.
     case serviceBelowReplicas = "service-below-replicas"
+    /// An update or its rollback has stopped after a failure.
+    /// - Remedy: [Correct the service, or roll it back](../Users/Services/UpdateService.md).
     case updatePaused = "update-paused"
+    /// A task of the job's latest run has failed, and no replacement has succeeded.
+    /// - Remedy: Read the job's logs, and [run it again](../Users/Services/Jobs.md).
     case jobFailed = "job-failed"
+    /// A service keeps its old version, or has not started, because one of its dependencies has failed or is taking
+    /// more than 15 minutes.
+    /// - Remedy: [Fix the dependency and deploy again, or roll back](../Users/Services/DeployOrder.md).
     case deployHeld = "deploy-held"
+    /// A service that was created before an upgrade has no volume policy, and would move to an empty volume if its node
+    /// failed.
+    /// - Remedy: [Choose a policy](../Users/Services/Volumes.md).
     case volumePolicyUnset = "volume-policy-unset"
+    /// A task has moved, and the data of its volume has stayed on the previous node.
+    /// - Remedy: [Choose the node whose data to use](../Users/Services/Volumes.md).
     case volumeLeftBehind = "volume-left-behind"
+    /// A schedule generates new values for a seed or for a secret with `x-generate`, but no server learns those values.
+    /// - Remedy: Remove the schedule, or give the secret a hook or a driver.
     case seedScheduled = "seed-scheduled"
+    /// A node can't create the folder of a [grant](../Users/Secrets/Grants.md).
+    /// - Remedy: Read the error in `conclave grant ps`.
     case grantFolderFailed = "grant-folder-failed"
+    /// Some nodes of a grant run a release that does not support grants.
+    /// - Remedy: [Upgrade those nodes](../Upgrading.md).
     case grantNeedsUpgrade = "grant-needs-upgrade"
+    /// A secret or config expires within 30 days or, if its lifetime is short, is in the last third of it.
+    /// - Remedy: [Give it a new value](../Users/Secrets/Rotation.md).
     case valueExpiring = "value-expiring"
+    /// A secret or config has expired, and is still in use.
+    /// - Remedy: [Give it a new value](../Users/Secrets/Rotation.md).
     case valueExpired = "value-expired"
+    /// A rollout is waiting for your decision.
+    /// - Remedy: [Resume or abort it](../Users/Secrets/Rotation.md).
     case rolloutPaused = "rollout-paused"
+    /// Within the last day, a task could not be rolled back to the previous version.
+    /// - Remedy: Read the cause in `conclave secret rollout inspect`.
     case rollbackFailed = "rollback-failed"
+    /// Tasks have rejected a version, or still lack it after its rollout.
+    /// - Remedy: Read the cause in `conclave secret usage`.
     case tasksBehind = "tasks-behind"
+    /// An old credential could not be removed. The leader keeps retrying.
+    /// - Remedy: Fix the hook or driver, or its server.
     case retireFailed = "retire-failed"
+    /// An old credential stays valid, because a program is not notified of changes or has not opened the new version.
+    /// - Remedy: [Restart the program, or retire the credential](../Users/Secrets/Lockouts.md).
     case credentialKept = "credential-kept"
+    /// Old versions can't be released, because a task has not confirmed the new version.
+    /// - Remedy: Fix that task or its node.
     case versionsKept = "versions-kept"
+    /// A [scheduled rotation](../Users/Secrets/Schedules.md) is failing. The leader keeps retrying.
+    /// - Remedy: Fix the cause that the problem reports.
     case rotationFailed = "rotation-failed"
+    /// A rotation is ten minutes late, or the current version has expired.
+    /// - Remedy: Fix the cause that the problem reports.
     case rotationOverdue = "rotation-overdue"
+    /// A driver has reported a warning, or the version from the last rotation is not in use.
+    /// - Remedy: Follow the advice that comes with the problem.
     case rotationRemark = "rotation-remark"
+    /// A running task holds a credential that was retired or has expired.
+    /// - Remedy: Restart the task.
     case credentialLost = "credential-lost"
+    /// A server refuses a secret's current credential, or no longer has it.
+    /// - Remedy: [Rotate the secret, or fix the server](../Users/Secrets/Lockouts.md).
     case loginRefused = "login-refused"
+    /// The server that a credential belongs to has not answered for a minute.
+    /// - Remedy: Start the server.
     case loginServerAway = "login-server-away"
+    /// The check of a credential has failed for a reason other than a refusal or an unreachable server.
+    /// - Remedy: Fix the cause that the problem reports.
     case loginUnchecked = "login-unchecked"
+    /// A server has logins that a driver created, but that belong to no secret.
+    /// - Remedy: Remove them, unless another cluster uses them.
     case loginUnknown = "login-unknown"
+    /// A server refuses the login that the driver itself uses.
+    /// - Remedy: Update the seed, or fix the server.
     case seedRefused = "seed-refused"
+    /// A service uses a rotating password without the user name that changes with it.
+    /// - Remedy: Give the service both secrets.
     case setIncomplete = "set-incomplete"
+    /// A manager lacks a driver, a hook, or the client program that a driver runs.
+    /// - Remedy: Install it on that manager.
     case driverMissing = "driver-missing"
+    /// A stack uses more than its allowances permit, so its deployers can operate it but not change it.
+    /// - Remedy: [Add the allowance, or change the service](../Users/Team/Allowances.md).
     case stackNotConfined = "stack-not-confined"
+    /// All users are suspended, because the cluster was restored or recovered.
+    /// - Remedy: [Review the users, and resume them](../Users/Team/WhoCan.md).
     case usersSuspended = "users-suspended"
+    /// The replacement of the certificate authority's root has been waiting for a service for 15 minutes.
+    /// - Remedy: [Fix the service, or continue without it](../Users/Secrets/ServiceCertificates.md).
     case authorityHeld = "authority-held"
+    /// A manager's unlock command would not unlock it after a restart.
+    /// - Remedy: [Fix the command, or set it up again](../Users/Cluster/UnlockCommand.md).
     case unlockCommandFailed = "unlock-command-failed"
+    /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
+    /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
+    /// The last backup lacks the cluster's current keys.
+    /// - Remedy: [Take a backup](../Users/Cluster/Backups.md).
     case backupOutdated = "backup-outdated"
+    /// The unlock key has changed, and nobody has read the new one.
+    /// - Remedy: Run `conclave swarm unlock-key`, and store the key.
     case unlockKeyUnseen = "unlock-key-unseen"
+    /// A node that runs another release has reported a warning for which this release has no code.
+    /// - Remedy: Read its text, and finish the upgrade.
     case unclassified
 
     package var severity: Severity {
