@@ -278,6 +278,10 @@ let targets: [Target] = [
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
+    tests(
+        "Reference", "ClientAPI", "CommandLine", "Compose", "DockerAPI", "DockerSpecs", "DriverContract", "HTTPServing",
+        "Metrics", "Model", "Planning", "Raft", "Store", "TestSupport", "Text", "Wire", "conclave", "conclave-driver",
+        "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests(
         "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Networking",

@@ -19,6 +19,11 @@ import Testing
 
     private var manual: [Markdown] { files.filter { $0.path.hasPrefix(Markdown.manual) } }
 
+    /// The reference lists every command and shows usage lines, so the rules about running commands do not apply to it.
+    private static func isHandWritten(_ file: Markdown) -> Bool {
+        !file.path.hasPrefix("\(Markdown.manual)/Reference/")
+    }
+
     @Test func `the index lists every page`() throws {
         let index = try Markdown("\(Markdown.manual)/README.md")
         let listed = index.links.map(index.file) + [index.path]
@@ -51,7 +56,7 @@ import Testing
     }
 
     @Test func `every command of Conclave that the manual mentions is run on some page`() throws {
-        let pages = try manual + [Markdown("README.md")]
+        let pages = try manual.filter(Self.isHandWritten) + [Markdown("README.md")]
         let run = try pages.flatMap { try Page($0).commands.map(\.line) }.joined(separator: "\n")
         let command =
             #/
@@ -67,7 +72,7 @@ import Testing
 
     @Test func `every other command has a reason not to be run, and its script knows its options`() throws {
         var problems: [String] = []
-        for file in files {
+        for file in files where Self.isHandWritten(file) {
             for line in Set(try Page(file).looseCommands + file.spans.filter { $0.hasPrefix("Tools/") }).sorted() {
                 problems += try UnrunCommands.problems(of: line).map { "\(file.path): \(line): \($0)" }
             }

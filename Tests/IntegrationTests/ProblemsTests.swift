@@ -1,16 +1,9 @@
 import Foundation
-import Model
 import TestSupport
 import Testing
 
 /// The list of problems on real daemons.
 @Suite(.serialized) struct ProblemsTests {
-    @Test func `the page has every code with its severity, and no other`() throws {
-        let page = try Markdown("Sources/Manual.docc/Users/Monitoring/Problems.md").text
-        let listed = page.matches(of: /\n\| `([a-z-]+)` \| (\w+) \|/).map { "\($0.1) \($0.2)" }
-        #expect(listed.sorted() == ProblemCode.allCases.map { "\($0.rawValue) \($0.severity.word)" }.sorted())
-    }
-
     @Test(.enabled(if: isRoot, "sandboxes and mounts need root"))
     func `the page on problems works`() throws {
         let hosts = try WholeHosts(1)

@@ -62,9 +62,7 @@ final class WebTests {
         ).output
     }
 
-    @Test func `Prometheus scrapes the metrics, and the page on operations explains each of them and each alert`()
-        throws
-    {
+    @Test func `Prometheus scrapes the metrics, and the alerts use only metrics that exist`() throws {
         try formCluster()
         try cluster.must("m1", "secret", "create", "--generate", "password", "--rotate-every", "30d", "monthly")
         try startWeb()
@@ -73,16 +71,9 @@ final class WebTests {
         let judged = try run("/usr/bin/promtool", ["check", "metrics"], input: Data(metrics.utf8))
         #expect(judged.code == 0, "\(judged.all)")
         #expect(try run("/usr/bin/promtool", ["check", "rules", rules]).code == 0)
-        let (page, alerts) = (
-            try Markdown("Sources/Manual.docc/Users/Monitoring/Metrics.md").text,
-            try String(contentsOfFile: rules, encoding: .utf8)
-        )
+        let alerts = try String(contentsOfFile: rules, encoding: .utf8)
         let names = metrics.matches(of: /# TYPE conclave_(\w+)/).map(\.1)
-        #expect(
-            names.count > 25
-                && (names + alerts.matches(of: /alert: Conclave(\w+)/).map(\.1)).filter { !page.contains("`\($0)`") }
-                    == []
-        )
+        #expect(names.count > 25)
         #expect(alerts.matches(of: /conclave_(\w+)/).map(\.1).filter { !names.contains($0) && $0 != "problem" } == [])
 
         let settings = """

@@ -9,8 +9,11 @@ package struct Story {
     private let file: URL
 
     /// - Parameter folder: where the file `name.txt` is, from the repository's root.
-    package init(_ name: String, in folder: String) throws {
-        file = Repository.root.appending(path: folder).appending(path: "\(name).txt")
+    package init(_ name: String, in folder: String) throws { try self.init(at: "\(folder)/\(name).txt") }
+
+    /// - Parameter path: the file, from the repository's root.
+    package init(at path: String) throws {
+        file = Repository.root.appending(path: path)
         told = try String(contentsOf: file, encoding: .utf8)
     }
 

@@ -9,9 +9,9 @@ import Text
 
 @main
 struct Main {
-    private enum Work { case serveHost, serveTask, serveUser, showDefaults, showSupportFile }
+    enum Work { case serveHost, serveTask, serveUser, showDefaults, showSupportFile }
 
-    private static let settings = Settings(
+    static let settings = Settings(
         program: "conclave-gateway", path: "/etc/conclave/conclave-gateway.conf",
         flags: [
             .text("listen", nil, "string", "Socket to serve on", standard: "unix:///run/conclave-gateway/docker.sock"),
@@ -19,7 +19,7 @@ struct Main {
             .text("user", nil, "name", "Account that root becomes once the socket is made"),
         ])
 
-    private static let declaration = Command<Work>(
+    static let declaration = Command<Work>(
         "conclave-gateway", "Serves Docker's API for a Conclave cluster",
         discussion: """
             Serves Docker's API for a Conclave cluster, so that the docker command, Ansible and other clients of Docker \

@@ -4,9 +4,9 @@ import Glibc
 
 @main
 struct Main {
-    private enum Work { case showVersion, serveNames, holdPorts, probePaths, showSupportFile }
+    enum Work { case showVersion, serveNames, holdPorts, probePaths, showSupportFile }
 
-    private static let declaration = Command<Work>(
+    static let declaration = Command<Work>(
         "conclave-net", "Answers the DNS queries of a node's tasks, and holds its published ports",
         discussion: """
             Answers the DNS queries of a node's tasks, holds its published ports, and probes its paths. conclaved starts it \

@@ -9,9 +9,9 @@ import VolumePlugin
 
 @main
 struct Main {
-    private enum Work { case serve, showSupportFile }
+    enum Work { case serve, showSupportFile }
 
-    private static let declaration = Command<Work>(
+    static let declaration = Command<Work>(
         "conclave-volumes", "Gives the containers of Docker and Podman a grant's folder as a volume",
         discussion: """
             Gives the containers of Docker and Podman a grant's folder as a volume of the driver "conclave". A volume stands \

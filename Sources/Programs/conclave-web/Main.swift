@@ -9,9 +9,9 @@ import Platform
 
 @main
 struct Main {
-    private enum Work { case serve, serveConsole, showDefaults, showSupportFile }
+    enum Work { case serve, serveConsole, showDefaults, showSupportFile }
 
-    private static let settings = Settings(
+    static let settings = Settings(
         program: "conclave-web", path: "/etc/conclave/conclave-web.conf",
         flags: [
             .text(
@@ -22,7 +22,7 @@ struct Main {
                 standard: "unix:///run/conclave/monitor.sock"),
         ])
 
-    private static let declaration = Command<Work>(
+    static let declaration = Command<Work>(
         "conclave-web", "Serves a node's metrics, its health, and a page that shows its cluster",
         discussion: """
             Serves a node's metrics at /metrics, its health at /healthz and /readyz, and a page that shows its cluster at /. \

@@ -122,7 +122,7 @@ struct Site {
     }
 
     /// A standby serves every request, so it is ready; its code is its own all the same.
-    private static func readiness(_ state: DaemonState) -> UInt32 {
+    static func readiness(_ state: DaemonState) -> UInt32 {
         switch state {
         case .leader, .worker: 200
         case .standby: 202

@@ -16,6 +16,7 @@ enum UnrunCommands {
         "Tools/package": "It makes a release build. Packages runs it with --debug.",
         "Tools/freeze": "It writes a release's records into the repository.",
         "Tools/wire": "It builds first, and `accept` rewrites the repository. Tools/test runs `wire check`.",
+        "Tools/reference": "It builds first, and `--accept` rewrites the repository. Tools/test runs the same tests.",
         "Tools/scripts": "Tools/test runs it as a step of its own.",
         "Tools/hosts": "Pages only name it. BootedHosts runs it.",
         "Tools/rig": "Pages only name it. Rig runs it.",
