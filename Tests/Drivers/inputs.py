@@ -80,13 +80,13 @@ class Inputs(Case):
         self.refused(
             "auth-mount can't", role_id="id", auth_mount="../../x", seeds={"token": None, "secret-id": "hunter2"}
         )
-        self.refused("ttl means nothing", ttl="1h")
+        self.refused("ttl does not apply", ttl="1h")
         self.refused("can't read /run/absent", ca_file="/run/absent")
         self.refused("apt install curl", variables={"PATH": "/run/absent"})
         self.assertEqual(self.server.requests, [])
         self.driver, self.options, self.seeds = "redis", {"host": "127.0.0.1"}, {}
         self.refused("1 to 65535", port=65536)
         self.refused("not HOST or HOST:PORT", host="127.0.0.1:0")
-        self.refused("none of true, false", save="perhaps")
+        self.refused("must be one of true, false", save="perhaps")
         self.driver, self.options = "postgres", {"database": "shop", "role": "app"}
         self.refused("host has a port", host="127.0.0.1:5432")
