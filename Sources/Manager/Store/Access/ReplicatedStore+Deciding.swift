@@ -6,39 +6,45 @@ import Wire
 
 extension ReplicatedStore {
     mutating func executeIfPermitted(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
-        let confined: [String]?
-        do throws(Failure) { confined = try checkRights(for: command, at) } catch {
-            throw dropPieces(of: command, at, after: error)
-        }
-        if command.keepsConfinement {
-            if let confined, !confined.isEmpty { confinedStacks.formUnion(confined) }
-        } else if !confinedStacks.isEmpty {
-            confinedStacks = []
-        }
-        guard confined != nil, command.mayEndConfinement else { return try executeCommand(command, at) }
-        var trial = self
         do throws(Failure) {
-            let outcome = try trial.executeCommand(command, at)
-            let rights = try Rights.of(at.actor, in: self, at: at.time)
-            trial.confinedStacks = try rights?.checkResult(trial, knowing: confined ?? []) ?? []
-            self = trial
-            return outcome
+            if command.mayEndConfinement, let rights = try Rights.of(at.actor, in: self, at: at.time) {
+                return try executeOnCopy(command, at, checkedBy: rights)
+            }
+            let confined = try checkRights(for: command, at)
+            if command.keepsConfinement {
+                if !confined.isEmpty { confinedStacks.formUnion(confined) }
+            } else if !confinedStacks.isEmpty {
+                confinedStacks = []
+            }
         } catch {
             throw dropPieces(of: command, at, after: hidingOthers(error, at))
         }
+        return try executeCommand(command, at)
+    }
+
+    /// Executes a command whose result must be checked too, and keeps that result only if it passes.
+    private mutating func executeOnCopy(_ command: Command, _ at: ApplyContext, checkedBy rights: Rights)
+        throws(Failure) -> Outcome
+    {
+        try rights.check(command, hasValue: !at.sealed.isEmpty)
+        var copy = self
+        let outcome = try copy.executeCommand(command, at)
+        copy.confinedStacks = try rights.checkResult(copy)
+        self = copy
+        return outcome
     }
 
     /// The rights hold a copy of the store, and must be gone before it is changed.
     ///
-    /// - Returns: the stacks that were found confined on the way; `nil`: the actor is an administrator.
+    /// - Returns: the stacks that were newly found to be confined.
     @inline(never)
-    private func checkRights(for command: Command, _ at: ApplyContext) throws(Failure) -> [String]? {
-        // The record of a refusal is made also for a user who is gone by now.
-        if case .recordAccess = command { return nil }
-        if case .recordExec = command { return nil }
-        guard let rights = try Rights.of(at.actor, in: self, at: at.time) else { return nil }
+    private func checkRights(for command: Command, _ at: ApplyContext) throws(Failure) -> [String] {
+        // A refusal is recorded even if its user has been removed since.
+        if case .recordAccess = command { return [] }
+        if case .recordExec = command { return [] }
+        guard let rights = try Rights.of(at.actor, in: self, at: at.time) else { return [] }
         try rights.check(command, hasValue: !at.sealed.isEmpty)
-        return rights.trespasses.filter { $0.value == nil }.map(\.key)
+        return rights.trespasses.isEmpty ? [] : rights.trespasses.filter { $0.value == nil }.map(\.key)
     }
 
     /// A deployment that is refused loses its pieces, whatever the cause.
@@ -64,9 +70,8 @@ extension Rights {
     /// Checks the store that a command would leave. That covers what no request names: a network that turns out local, an
     /// earlier spec that comes back, or a neighbour whose volume is now shared.
     ///
-    /// - Parameter confined: stacks that were confined before the command.
     /// - Returns: stacks that are confined after it.
-    fileprivate func checkResult(_ after: ReplicatedStore, knowing confined: [String]) throws(Failure) -> Set<String> {
+    fileprivate func checkResult(_ after: ReplicatedStore) throws(Failure) -> Set<String> {
         var services: [String: [Service]] = [:]
         let hasNetworks = after.changes.contains { $0.object.kind == .network }
         for change in after.changes where change.action != .removed {
@@ -83,7 +88,7 @@ extension Rights {
                 bounds.trespass("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
         }
         // An operator's change of a stack that is not confined passes.
-        let stacks = services.keys.sorted().filter { confined.contains($0) || trespass(of: $0) == nil }
+        let stacks = services.keys.sorted().filter { trespass(of: $0) == nil }
         for stack in stacks {
             // Only a network changes what the stack's other services need.
             let (bounds, changed) = (

@@ -17,7 +17,7 @@ extension Rights {
             let stack = try stack(ofNew: "secret", spec.name, spec.labels)
             try refuse(try trespass(of: spec, in: stack), in: stack)
         case .updateSecret(let update):
-            if let secret = store.secrets[update.id] { try check(update, of: secret, hasValue) }
+            if let secret = store.secrets.shared(update.id) { try check(update, of: secret.value, hasValue) }
         case .removeSecret(let remove): if let secret = store.secrets[remove.id] { try checkRemoval(of: secret) }
         case .createConfig(let create):
             _ = try stack(ofNew: "config", create.spec?.name ?? "", create.spec?.labels ?? [:])
@@ -28,7 +28,8 @@ extension Rights {
             guard spec.kind != .grant else { throw needsAdmin(to: "create a grant") }
             let stack = try stack(ofNew: "service", spec.name, spec.labels)
             try refuse(StackBounds(of: stack, in: store).trespass(of: spec), in: stack)
-        case .updateService(let update): if let service = store.services[update.id] { try check(update, of: service) }
+        case .updateService(let update):
+            if let service = store.services.shared(update.id) { try check(update, of: service.value) }
         case .removeService(let remove):
             if let service = store.services[remove.id] {
                 try require(.deploy, on: service.stack, to: "remove \(service.workload)")

@@ -6,11 +6,11 @@ import Wire
 extension Rights {
     func check(_ update: UpdateSecret, of secret: Secret, _ hasValue: Bool) throws(Failure) {
         let change = update.change ?? VersionChange()
-        if !hasValue, update.spec == nil, change.onlyRotates, store.head(of: secret).rotatesByItself {
+        let isByHand = !hasValue && update.spec == nil && change.onlyRotates
+        if isByHand, store.head(of: secret).rotatesByItself {
             try require(.operate, on: secret.stack, to: "rotate secret \(secret.name)")
             return try checkTakeover(of: store.head(of: secret))
         }
-        let isByHand = change.onlyRotates && update.spec == nil && !hasValue
         try require(
             .deploy, on: secret.stack,
             to: isByHand
@@ -46,7 +46,7 @@ extension Rights {
 
     func checkContentChange(of source: Source) throws(Failure) {
         switch source {
-        case .secret(let id): if let secret = store.secrets[id] { try checkContentChange(of: secret) }
+        case .secret(let id): if let secret = store.secrets.shared(id) { try checkContentChange(of: secret.value) }
         case .config(let id): if let config = store.configs[id] { try checkUsers(of: config) }
         }
     }
@@ -54,8 +54,9 @@ extension Rights {
     func checkContentChange(of secret: Secret) throws(Failure) {
         try checkUsers(of: secret)
         // A set changes as a whole, whichever member is named.
+        let isPlain = secret.head.isEmpty && !secret.mayRotate && !secret.hasPrograms
+        guard !isPlain || !store.indexes.secrets.bySeed.isEmpty else { return }
         let head = store.head(of: secret)
-        guard head.mayRotate || head.hasPrograms || !store.indexes.secrets.bySeed.isEmpty else { return }
         try checkNotGuarded(secret, to: "change")
         for member in [head] + store.members(of: head) { try checkUsers(of: member) }
     }
@@ -123,12 +124,16 @@ extension ReplicatedStore {
     /// The stacks that use a secret or config, also as a seed, sorted; the empty name for grants and all else outside stacks.
     package func stacks(using object: some Versioned) -> [String] {
         let source = object.source
-        let users = serviceIDs(using: source) + (indexes.tasks.servicesBySource[source].map { Array($0.keys) } ?? [])
-        var stacks = Set(users.compactMap { id in services.read(id) { $0.stack } })
-        if !indexes.secrets.bySeed.isEmpty, let secret = object as? Secret {
-            stacks.formUnion(rotationRules.seededSecrets(of: secret).map(\.stack))
+        var stacks = indexes.services.stacksBySource.secondKeys(of: source, from: "")
+        if let running = indexes.tasks.servicesBySource[source] {
+            // A task may still use what its service no longer names.
+            let others = Set(running.keys).subtracting(serviceIDs(using: source))
+            stacks += others.compactMap { id in services.read(id) { $0.stack } }
         }
-        return stacks.sorted()
+        if !indexes.secrets.bySeed.isEmpty, let secret = object as? Secret {
+            stacks += rotationRules.seededSecrets(of: secret).map(\.stack)
+        }
+        return stacks.count > 1 ? Set(stacks).sorted() : stacks
     }
 }
 

@@ -11,16 +11,17 @@ package final class Rights {
     package let name: String
     package let permits: [Permit]
     let actor: Actor
+    /// Covers the stacks that were examined, since the store did not know them to be confined.
     private(set) var trespasses: [String: Trespass?] = [:]
 
     /// - Returns: `nil` for an administrator, who may do everything.
     /// - Throws: `denied` if the user or its key is no longer valid.
     package static func of(_ actor: Actor?, in store: ReplicatedStore, at time: Timestamp) throws(Failure) -> Rights? {
         guard let actor, actor.userID != .none else { return nil }
-        guard let user = store.user(of: actor, at: time) else { throw .keyUnknown }
-        try user.checkNotSuspended()
-        let permits = user.permits(at: time)
-        return permits.contains { $0.role == .admin } ? nil : Rights(actor, user.name, permits, store)
+        guard let user = store.sharedUser(of: actor, at: time) else { throw .keyUnknown }
+        try user.value.checkNotSuspended()
+        let permits = user.value.permits(at: time)
+        return permits.contains { $0.role == .admin } ? nil : Rights(actor, user.value.name, permits, store)
     }
 
     private init(_ actor: Actor, _ name: String, _ permits: [Permit], _ store: ReplicatedStore) {
@@ -42,8 +43,9 @@ package final class Rights {
     }
 
     func trespass(of stack: String) -> Trespass? {
+        if store.confinedStacks.contains(stack) { return nil }
         if let known = trespasses[stack] { return known }
-        let found = store.confinedStacks.contains(stack) ? nil : StackBounds(of: stack, in: store).trespass
+        let found = StackBounds(of: stack, in: store).trespass
         trespasses[stack] = .some(found)
         return found
     }

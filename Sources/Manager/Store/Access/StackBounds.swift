@@ -45,7 +45,8 @@ package struct StackBounds {
     func missing(for task: TaskSpec, of service: String, declaring declared: Set<String> = []) -> [Allowance] {
         guard !has(.root) else { return [] }
         let mounts = (task.program?.mounts ?? []).filter { !$0.isEngineSocket || task.dockerAPI != .discover }
-        var found = Optional(task).references.flatMap(missing)
+        var found: [Allowance] = []
+        Optional(task).forEachReference { source, _, name in found += missing(for: source, named: name) }
         found += missingNetworks(of: task, declared) + mounts.compactMap { missing(for: $0, of: service) }
         found += task.ports.compactMap(missing)
         if task.container == nil, !has(.hostPrograms) { found.append(Allowance(.hostPrograms)) }
@@ -95,16 +96,21 @@ package struct StackBounds {
 
     // MARK: - Objects
 
-    private func missing(for reference: SourceReference) -> [Allowance] {
-        let name = reference.name
-        switch reference.source {
+    private func missing(for source: Source, named name: String) -> [Allowance] {
+        switch source {
         case .secret(let id):
-            let secret =
-                id != .none ? store.secrets[id] : SecretID(name).flatMap(store.secret) ?? store.secret(named: name)
-            if let lacking = missing(.secret, secret, named: name) { return [lacking] }
-            // Whoever enters the task gets each renewed key, also after a name was withdrawn or has become another's.
-            guard let secret, secret.isCertificate, secret.stack == stack else { return [] }
-            return missingNames(in: secret.spec?.driver?.options ?? StringMap())
+            let secrets = store.secrets
+            let found =
+                id != .none
+                ? secrets.shared(id)
+                : SecretID(name).flatMap(secrets.shared)
+                    ?? store.indexes.secrets.byName[name.folded].flatMap(secrets.shared)
+            guard let secret = found else { return owns(name: name) ? [] : [Allowance(.secret, name)] }
+            guard secret.value.stack == stack else {
+                return allows(secret.value.source) ? [] : [Allowance(.secret, name)]
+            }
+            // A user who enters the task gets each renewed key, also after a name was withdrawn or given to another stack.
+            return secret.value.isCertificate ? missingNames(in: secret.value.spec?.driver?.options ?? StringMap()) : []
         case .config(let id):
             let config =
                 id != .none ? store.configs[id] : ConfigID(name).flatMap(store.config) ?? store.config(named: name)

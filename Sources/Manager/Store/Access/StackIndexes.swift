@@ -37,7 +37,12 @@ extension Service {
     var runnableSpecs: [ServiceSpec] { [spec, hold?.spec, isBeingUpdated ? previousSpec : nil].compactMap(\.self) }
 
     var volumePatterns: [Wildcard] {
-        runnableSpecs.flatMap { $0.task?.program?.mounts ?? [] }.compactMap { Wildcard($0, of: name) }
+        // Most services have no mounts, and a copy of a spec is costly.
+        let hasMounts =
+            spec?.task?.program?.mounts.isEmpty == false || previousSpec?.task?.program?.mounts.isEmpty == false
+            || hold?.spec?.task?.program?.mounts.isEmpty == false
+        guard hasMounts else { return [] }
+        return runnableSpecs.flatMap { $0.task?.program?.mounts ?? [] }.compactMap { Wildcard($0, of: name) }
     }
 }
 

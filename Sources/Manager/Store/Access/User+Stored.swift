@@ -53,10 +53,13 @@ extension ReplicatedStore {
     }
 
     /// `nil`: the actor's user was removed, or its key is no longer valid.
-    package func user(of actor: Actor, at time: Timestamp) -> User? {
-        guard let user = users[actor.userID], user.removed == .zero else { return nil }
-        guard actor.keyID != 0 else { return user.serviceID == .none ? nil : user }
-        return user.keys.contains { $0.shortID == actor.keyID && !$0.expires.hasPassed(at: time) } ? user : nil
+    package func user(of actor: Actor, at time: Timestamp) -> User? { sharedUser(of: actor, at: time)?.value }
+
+    /// The same without a copy.
+    func sharedUser(of actor: Actor, at time: Timestamp) -> Shared<User>? {
+        guard let user = users.shared(actor.userID), user.value.removed == .zero else { return nil }
+        guard actor.keyID != 0 else { return user.value.serviceID == .none ? nil : user }
+        return user.value.keys.contains { $0.shortID == actor.keyID && !$0.expires.hasPassed(at: time) } ? user : nil
     }
 
     package func findUser(_ name: String) throws(Failure) -> User {

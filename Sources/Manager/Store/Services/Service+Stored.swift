@@ -48,53 +48,59 @@ struct ServiceIndexes: Sendable {
     /// Covers current specs, and those that a running update may roll back to, and those that run while a deploy is held.
     var bySecret = OrderedMap<CompositeKey<SecretID, ServiceID>, Present>()
     var byConfig = OrderedMap<CompositeKey<ConfigID, ServiceID>, Present>()
+    /// The same references, counted for each stack.
+    var stacksBySource = OrderedMap<CompositeKey<Source, String>, Int>()
 }
 
 extension Indexes {
     fileprivate mutating func replace(_ old: Service?, _ new: Service?) {
         footprint.replace(old, new)
+        let (before, after) = (old.map(IndexedService.init), new.map(IndexedService.init))
         // A change that is tried on a copy of the store would otherwise copy the indexes.
-        guard old?.indexed != new?.indexed else { return }
-        if let old {
-            services.byName[old.name.folded] = nil
-            if old.kind == .grant { services.grants[old.id] = nil }
-            for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
-            for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
-            services.global[old.id] = nil
-            services.held[old.id] = nil
-            for source in old.previousSources { services.byPreviousSource[CompositeKey(source, old.id)] = nil }
-            ordinals.addCount(-1, of: old.userOrdinal)
+        guard before != after else { return }
+        if let before { list(before, isPresent: false) }
+        if let after { list(after, isPresent: true) }
+    }
+
+    private mutating func list(_ service: IndexedService, isPresent: Bool) {
+        let (id, mark, change) = (service.id, isPresent ? Present() : nil, isPresent ? 1 : -1)
+        services.byName[service.name.folded] = isPresent ? id : nil
+        if service.isGrant { services.grants[id] = mark }
+        if service.isGlobal { services.global[id] = mark }
+        if service.isHeld { services.held[id] = mark }
+        for secret in service.secrets { services.bySecret[CompositeKey(secret, id)] = mark }
+        for config in service.configs { services.byConfig[CompositeKey(config, id)] = mark }
+        for source in service.previousSources { services.byPreviousSource[CompositeKey(source, id)] = mark }
+        for source in service.secrets.map(Source.secret) + service.configs.map(Source.config) {
+            let key = CompositeKey(source, service.stack)
+            let count = (services.stacksBySource[key] ?? 0) + change
+            services.stacksBySource[key] = count > 0 ? count : nil
         }
-        if let new {
-            services.byName[new.name.folded] = new.id
-            if new.kind == .grant { services.grants[new.id] = Present() }
-            for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
-            for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
-            if new.spec?.global != nil { services.global[new.id] = Present() }
-            if new.hold != nil { services.held[new.id] = Present() }
-            for source in new.previousSources { services.byPreviousSource[CompositeKey(source, new.id)] = Present() }
-            ordinals.addCount(1, of: new.userOrdinal)
-        }
+        ordinals.addCount(change, of: service.ordinal)
+    }
+}
+
+/// All that `ServiceIndexes` and the ordinals know of a service.
+private struct IndexedService: Equatable {
+    var id: ServiceID
+    var name: String
+    var stack: String
+    var isGrant: Bool
+    var isGlobal: Bool
+    var isHeld: Bool
+    var secrets: [SecretID]
+    var configs: [ConfigID]
+    var previousSources: [Source]
+    var ordinal: UInt32
+
+    init(_ service: Service) {
+        (id, name, stack, ordinal) = (service.id, service.name, service.stack, service.userOrdinal)
+        (isGrant, isGlobal, isHeld) = (service.kind == .grant, service.spec?.global != nil, service.hold != nil)
+        (secrets, configs, previousSources) = (service.namedSecrets, service.namedConfigs, service.previousSources)
     }
 }
 
 extension Service {
-    /// What `ServiceIndexes` and the ordinals say of a service.
-    fileprivate struct Indexed: Equatable {
-        var name: String
-        var marks: [Bool]
-        var secrets: [SecretID]
-        var configs: [ConfigID]
-        var previous: [Source]
-        var ordinal: UInt32
-    }
-
-    fileprivate var indexed: Indexed {
-        Indexed(
-            name: name, marks: [kind == .grant, spec?.global != nil, hold != nil], secrets: Array(namedSecrets),
-            configs: Array(namedConfigs), previous: previousSources, ordinal: userOrdinal)
-    }
-
     fileprivate var previousSources: [Source] {
         guard let previousSpec else { return [] }
         return previousSpec.task.secretIDs.map(Source.secret) + previousSpec.task.configIDs.map(Source.config)

@@ -1,14 +1,10 @@
 import Bytes
 import Wire
 
-extension Message {
-    /// Whether the message, at any depth, has a field or an enum's value that this version does not know. Nobody has
+extension Request {
+    /// Whether the request, at any depth, has a field or an enum's value that this version does not know. Nobody has
     /// decided who may use those, and a later version would obey them.
-    package var hasUnknownParts: Bool {
-        var (message, finder) = (self, UnknownFinder())
-        try? message.fields(&finder)
-        return finder.isFound
-    }
+    package var hasUnknownParts: Bool { UnknownFinder.findsSomething(in: self) }
 }
 
 private protocol MayBeUnknown {
@@ -16,7 +12,9 @@ private protocol MayBeUnknown {
 }
 
 extension MessageKind: MayBeUnknown {
-    fileprivate static func isUnknown(_ value: some Any) -> Bool { (value as? M)?.hasUnknownParts == true }
+    fileprivate static func isUnknown(_ value: some Any) -> Bool {
+        (value as? M).map(UnknownFinder.findsSomething) == true
+    }
 }
 
 extension EnumKind: MayBeUnknown {
@@ -26,7 +24,13 @@ extension EnumKind: MayBeUnknown {
 }
 
 private struct UnknownFinder: Coder, OneOfCoder {
-    private(set) var isFound = false
+    private var isFound = false
+
+    static func findsSomething(in message: some Message) -> Bool {
+        var (message, finder) = (message, UnknownFinder())
+        try? message.fields(&finder)
+        return finder.isFound
+    }
 
     private mutating func examine<K: Kind>(_: K.Type, _ value: K.Value) {
         if (K.self as? any MayBeUnknown.Type)?.isUnknown(value) == true { isFound = true }
