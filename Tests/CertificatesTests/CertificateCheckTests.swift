@@ -59,7 +59,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("garbage", "holds no certificate"), ("site.csr", "it is a request"), ("site.der garbage", "cut short"),
+        ("garbage", "holds no certificate"), ("site.csr", "it is a certificate signing request"),
+        ("site.der garbage", "cut short"),
         ("site.encrypted", "openssl pkey"), ("rsa.encrypted", "openssl pkey"), ("site.pointless", "openssl ec"),
         ("ed448.key", "not RSA, EC or Ed25519"), ("site.crt next.key", "in the same file"),
         ("site.crt middle.crt middle.key", "in the same file"), ("site.p12", "openssl pkcs12"),
@@ -73,7 +74,7 @@ import Testing
         let chain = file("c", "> site.crt middle.crt")
         #expect(reason(chain, after: -20) == nil && reason(chain, after: 199 * 86_400) == nil)
         #expect(reason(chain, after: -600)?.hasPrefix("c has a certificate that is not valid before 20") == true)
-        #expect(reason(chain, after: 200 * 86_400)?.hasPrefix("c has a certificate that ended at 20") == true)
+        #expect(reason(chain, after: 200 * 86_400)?.hasPrefix("c has a certificate that expired at 20") == true)
         #expect(reason(file("c", "> other.crt root.crt"), after: 200 * 86_400) == nil)
     }
 

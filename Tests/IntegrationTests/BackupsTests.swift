@@ -98,7 +98,8 @@ struct BackupsTests {
         try cluster.waitUntil("the backup is replaced") {
             try stored().count == 2 && !cluster.must("m1", "status").contains(warning)
         }
-        #expect(try rehearsal(stored()[0]).contains(warning) && !rehearsal(stored()[1]).contains(warning))
+        let refusal = "could not reconnect"
+        #expect(try rehearsal(stored()[0]).contains(refusal) && !rehearsal(stored()[1]).contains(refusal))
         try cluster.waitKeysSettled("m1")
 
         cluster.signal("w1", SIGSTOP)

@@ -109,7 +109,7 @@ struct BuiltinCheckTests {
         try site.start("web", "--secret source=crt,verify=builtin:certificate --secret key --secret password")
         try site.update("crt ./garbage", code: 11, "crt holds no certificate")
         try site.update("crt ./cut.crt", code: 11, "is cut short")
-        try site.update("--force crt ./ended.crt", code: 11, "crt has a certificate that ended")
+        try site.update("--force crt ./ended.crt", code: 11, "crt has a certificate that expired")
         try site.update("key ./two.key", code: 11, "the certificate in crt does not match the private key in key")
         try site.update("password ./cut.crt")
         try site.update("crt ./renewed.crt")

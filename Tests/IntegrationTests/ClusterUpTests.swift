@@ -151,7 +151,7 @@ struct ClusterUpTests {
         let failed = try hosts.run(0, "\(up) --upgrade")
         #expect(
             failed.code == 1 && failed.lines.count { $0.contains("replacing") } == 1
-                && failed.output.contains("To go back"), "\(failed.all)")
+                && failed.output.contains("To roll back"), "\(failed.all)")
         try describe(hosts)
         #expect(try hosts.must(0, "\(up) --upgrade").contains("The cluster is healthy"))
     }

@@ -20,7 +20,7 @@ struct GrantCommandsTests {
         func exists(_ node: String, _ file: String) -> Bool { FileManager.default.fileExists(atPath: path(node, file)) }
         for name in ["db", "api"] { try cluster.must("m1", "secret", "create", name, "-", input: "granted-canary") }
 
-        try expect("grant create --secret db shop", 2, "must say which nodes")
+        try expect("grant create --secret db shop", 2, "must specify which nodes")
         try expect("grant create --node w1 --secret db --owner redis shop", 2, "give numbers")
         try expect("grant create --node w1 --secret source=db,on-change=reload --owner 7:8 --mode 0440 shop", 0, "")
         #expect(

@@ -148,7 +148,7 @@ struct RotationTests {
             "m1", "service", "create", "--name=web", "--secret=source=db,on-change=signal:HUP", "--process", "--",
             "/bin/sh", "-c", "trap 'exit 129' HUP; while :; do sleep 0.05; done")
         let failed = try cluster.ask("secret update --wait db", input: "another-one")
-        #expect(failed.code == 11 && failed.errors.contains("if it has no handler"), "\(failed.all)")
+        #expect(failed.code == 11 && failed.errors.contains("without a handler for HUP"), "\(failed.all)")
         #expect(try cluster.ask("secret update --keep 0 db").errors.contains("give 1 or more"))
         #expect(try cluster.ask("secret update --expires 2001-01-01 db").errors.contains("not in the future"))
     }

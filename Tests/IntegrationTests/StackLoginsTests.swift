@@ -90,6 +90,6 @@ struct StackLoginsTests {
         #expect(try rig.run(on: "m1", "docker -H unix:///run/api.sock stack rm shop").output.contains("generated once"))
         #expect(try rig.must(on: "m1", "conclave secret ls -q -f name=shop_db_password | wc -l") == "1")
         let generation = try rig.run(on: "m1", "conclave secret update --dry-run --generate password shop_db_password")
-        #expect(generation.output.contains("no server learns a generated value"))
+        #expect(generation.output.contains("its server would not know a generated value"))
     }
 }

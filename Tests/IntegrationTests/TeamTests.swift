@@ -88,7 +88,7 @@ struct TeamTests {
         // Until then the buttons belong to the earlier rollout.
         try waitShown("v3")
         try act("Pause", until: "The rollout is paused.")
-        try act("Resume", until: "The rollout goes on.")
+        try act("Resume", until: "The rollout continues.")
         try act("Abort", until: "is being rolled back")
         try browser.photograph("console-secret")
 

@@ -32,7 +32,7 @@ private func settledStatus() -> ClusterStatus {
     status.keys?.behind = ["m3"]
     step = progress.step(status)
     #expect(step.isDone)
-    #expect(progress.absences(status) == ["nodes that are away are rotated when they return: m3"])
+    #expect(progress.absences(status) == ["nodes that are offline are rotated when they return: m3"])
 }
 
 @Test func `a key rotation waits for the purge that it caused, and not for later ones`() throws {

@@ -18,7 +18,7 @@ import Wire
     @Test func `an older node is no fault, and a node's words reach no terminal as control codes`() {
         var matrix = PathMatrix(["m1", "w1"].enumerated().map { PathMatrix.Member(id: Self.node($0), name: $1) })
         matrix.addReport(PathReport(failure: Failure(.unimplemented, "it is older")), of: Self.node(1))
-        #expect(matrix.isSound && matrix.causeLines == "node w1: its paths were not tried: it is older\n")
+        #expect(matrix.isSound && matrix.causeLines == "node w1: its paths were not tested: it is older\n")
         var report = PathReport { $0.faults = [Fault(.firewallDrops, text: "cut\u{1b}[2J", advice: "run: a\nb")] }
         report.paths = [TriedPath { ($0.nodeID, $0.brokenStep) = (Self.node(1), "ports") }]
         matrix.addReport(report, of: Self.node(0))

@@ -2,7 +2,7 @@ import Text
 
 /// The verification `builtin:certificate`: new certificates parse, are valid now, and match their keys.
 ///
-/// It checks only what a change does, so files that were wrong before keep no good value out.
+/// It checks only the effects of a change, so files that were already wrong do not block a good value.
 package struct CertificateCheck {
     /// Where a file's check comes from.
     package enum Scope: Sendable {
@@ -154,12 +154,13 @@ package struct CertificateCheck {
 // MARK: - One file
 
 extension CertificateCheck.File {
-    /// A service's check covers a file that has or had PEM. Where the old content is not known, the name tells.
+    /// A service's check covers a file that has or had PEM. Where the old content is not known, the file's name
+    /// decides.
     fileprivate var isChecked: Bool {
         scope == .own || scope == .inherited && (new.hasBlocks || old?.hasBlocks ?? FileName(name).promisesMaterial)
     }
 
-    /// What is wrong with the new content by itself, as the rest of a sentence about the file.
+    /// The fault of the new content on its own, as the rest of a sentence about the file.
     fileprivate func fault(at now: Int64) -> String? {
         if let fault = new.damage ?? new.keyFault { return fault }
         // A service's check covers other PEM too, such as parameters for Diffie-Hellman.
@@ -168,7 +169,7 @@ extension CertificateCheck.File {
             let advice = new.unreadForm.map { ": \($0.advice)" } ?? ""
             return mayBeOther ? nil : "holds no certificate and no private key, in PEM or DER\(advice)"
         }
-        // Two swapped files still make a pair. The old content can't tell, since it may be the swapped one.
+        // Two swapped files still make a pair. The old content is no guide, since it may have been swapped too.
         if new.certificates.isEmpty, FileName(name).suggestsCertificate {
             return "holds a private key, but no certificate"
         }
@@ -176,7 +177,7 @@ extension CertificateCheck.File {
         guard let end = chains.score(by: { $0.start - CertificateCheck.skew > now ? .min : $0.end }), end < now else {
             return nil
         }
-        guard end == .min else { return "has a certificate that ended at \(Moments.timestamp(end))" }
+        guard end == .min else { return "has a certificate that expired at \(Moments.timestamp(end))" }
         let start = -(chains.score { -$0.start } ?? 0)
         return "has a certificate that is not valid before \(Moments.timestamp(start))"
     }
@@ -193,14 +194,14 @@ extension KeyMaterial {
         return Set((leaves.isEmpty ? certificates : leaves).compactMap(\.publicHalf))
     }
 
-    /// Why a key can't be compared with a certificate, and what mends that.
+    /// Why a key can't be compared with a certificate, and how to fix that.
     fileprivate var keyFault: String? {
         switch keys.first(where: { $0.publicHalf == nil }) {
         case nil, .known: nil
         case .encrypted: "has an encrypted private key; decrypt it: openssl pkey -in OLD -out NEW"
         case .withoutPoint: "has an EC key without its public point; add that: openssl ec -in OLD -out NEW"
         case .otherAlgorithm:
-            "has a private key that is not RSA, EC or Ed25519; verify it with a program, or make another: "
+            "has a private key that is not RSA, EC or Ed25519; verify it with a program, or generate another: "
                 + "openssl genpkey -algorithm RSA"
         }
     }

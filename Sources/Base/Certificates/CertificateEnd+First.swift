@@ -7,7 +7,8 @@ extension CertificateEnd {
     /// The validity follows the issuer's name, well within this many bytes.
     private static let maxBytes = 8192
 
-    /// The end of the first certificate in PEM text, or of one in DER, in nanoseconds since 1970; `nil`: there is none.
+    /// The expiry of the first certificate in PEM text, or of one in DER, in nanoseconds since 1970; `nil`: there is
+    /// none.
     package static func findFirst(in content: Bytes) -> Int64? {
         if let end = read(der: content) { return end }
         let first = opening[0]

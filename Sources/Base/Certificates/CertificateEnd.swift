@@ -1,17 +1,17 @@
 import Bytes
 
-/// Finds when a value stops working because a certificate in it ends; `Chains` says which certificates count.
+/// Finds when a value stops working because a certificate in it expires; `Chains` says which certificates count.
 ///
 /// Apply stores the result for a config, so a change of the result needs a new feature level (S1).
 package enum CertificateEnd {
-    /// The end in nanoseconds since 1970; `nil`: the value has no certificate, or never ends.
+    /// The expiry in nanoseconds since 1970; `nil`: the value has no certificate, or never expires.
     package static func find(in content: UnsafeRawBufferPointer) -> Int64? {
         end(of: KeyMaterial(unsafe ByteWindow(content)))
     }
 
     package static func find(in content: Bytes) -> Int64? { end(of: KeyMaterial(content)) }
 
-    /// From when the end is warned of: 30 days before a certificate ends, or for the last third of a shorter life.
+    /// When warnings of the expiry start: 30 days before it, or for the last third of a shorter lifetime.
     package static func findWarning(in content: UnsafeRawBufferPointer) -> Int64? {
         warning(of: KeyMaterial(unsafe ByteWindow(content)))
     }

@@ -6,7 +6,7 @@ package struct KeyMaterial {
     private(set) var keys: [PrivateKey] = []
     /// Whether the value has a certificate, a key, or any other block of PEM; a text that only mentions one has none.
     private(set) var hasBlocks = false
-    /// What is wrong with the first block that can't be read; it quotes nothing of the value.
+    /// The fault of the first block that can't be read; it quotes nothing of the value.
     private(set) var damage: String?
     /// What a value without certificates and keys seems to be instead.
     private(set) var unreadForm: UnreadForm?

@@ -1,4 +1,4 @@
-/// What can be known of a private key without keeping any of it.
+/// The facts about a private key that can be kept without keeping any of the key.
 enum PrivateKey: Equatable {
     case known(PublicHalf)
     case encrypted
@@ -8,7 +8,7 @@ enum PrivateKey: Equatable {
 
     /// Reads the fields of a key in PKCS #8 (RFC 5958), PKCS #1 (RFC 8017 §A.1.2) or SEC 1 (RFC 5915).
     ///
-    /// The form is told by the fields, since DER has no label. `nil`: they are those of no key.
+    /// DER has no label, so the form is inferred from the fields. `nil`: they are not the fields of a key.
     init?(fields: DERReader) {
         guard
             let key = Self.readEncrypted(fields) ?? Self.readPKCS8(fields) ?? Self.readRSA(fields)

@@ -1,7 +1,7 @@
 import Bytes
 import Cryptography
 
-/// What a certificate and its private key have in common.
+/// The public key, which a certificate and its private key have in common.
 enum PublicHalf: Hashable {
     case rsa(modulus: [UInt8])
     /// A point of an elliptic curve, in the form that a compressed point has too (SEC 1 §2.3.3).

@@ -31,7 +31,7 @@ enum UnreadForm {
         case .base64: "it is PEM that was encoded in base64 again; decode it: base64 -d"
         case .pkcs12: "it is PKCS #12; unpack it: openssl pkcs12 -noenc -in OLD -out NEW"
         case .openSSH: "it is a key in OpenSSH's own format"
-        case .request: "it is a request for a certificate"
+        case .request: "it is a certificate signing request"
         }
     }
 }

@@ -13,13 +13,13 @@ struct X509Certificate {
     let publicHalf: PublicHalf?
     private(set) var keyID: [UInt8]?
     private(set) var issuerKeyID: [UInt8]?
-    /// `nil`: the certificate does not say, as none of version 1 does.
+    /// `nil`: the certificate does not state it; no version 1 certificate does.
     private(set) var isAuthority: Bool?
     private var namesHosts = false
     /// Whether the key's stated uses include signing certificates.
     private var signsCertificates = false
 
-    /// Reads the fields of a `Certificate`; `nil`: they are those of none.
+    /// Reads the fields of a `Certificate`; `nil`: they are not the fields of a certificate.
     init?(fields: DERReader) {
         var fields = fields
         guard var body = fields.enter(.sequence), fields.take(.sequence) != nil, fields.take(.bits) != nil else {

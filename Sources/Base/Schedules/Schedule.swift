@@ -67,7 +67,7 @@ package struct Schedule: Equatable, Sendable {
         }
         guard let fields = shorthands[word] else {
             throw .invalid(
-                "\(String(first).printable) is none of @hourly, @daily, @weekly, @monthly, @yearly and @every")
+                "\(String(first).printable) is not one of @hourly, @daily, @weekly, @monthly, @yearly or @every")
         }
         guard words.count == 1 else { throw .invalid("nothing may follow \(word)") }
         return .cron(try CronExpression(fields.split(separator: " ")))

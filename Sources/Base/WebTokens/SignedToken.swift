@@ -2,7 +2,7 @@ import Text
 
 /// A JSON Web Token in its compact form (RFC 7519), signed with RS256. Nothing in it is trusted before that is verified.
 package struct SignedToken {
-    /// Why a text is no such token.
+    /// Why a text is not such a token.
     package struct Fault: Error { package let why: String }
 
     package let keyID: String

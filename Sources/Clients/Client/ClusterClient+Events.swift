@@ -12,7 +12,7 @@ extension ClusterClient {
         try followStream { heard throws(Failure) in
             let present = try localStatus().clusterID
             if cluster == .none { cluster = present }
-            // Another cluster's indexes would pass for known ones.
+            // Another cluster's indexes would be mistaken for those of events that were already seen.
             guard present == cluster || present == .none else {
                 throw Failure(.conflict, "the daemon belongs to another cluster now", try: "conclave events")
             }

@@ -19,7 +19,7 @@ extension ClusterClient {
             connection.sendFrame(.checkPaths, stream: stream, check.encoded())
             return stream
         }
-        // A node takes its time before it gives a path up.
+        // A node waits a while before it reports a path as broken.
         let deadline = loop.now + timeout + .seconds(20)
         var reports: [PathReport] = []
         for stream in streams { reports.append(try awaitReport(stream, until: deadline)) }

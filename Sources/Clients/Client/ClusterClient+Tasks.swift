@@ -44,7 +44,7 @@ extension ClusterClient {
         connection.sendFrame(.logsStart, stream: stream, start.encoded())
         while true {
             let message = try nextMessage(stream, until: nil)
-            if let news = try LogMessage(message) { try body(news) }
+            if let logMessage = try LogMessage(message) { try body(logMessage) }
             if message.type == .logsChunk { connection.returnCredit(message.body.count, of: stream) }
             if message.isLast { return }
         }
@@ -52,7 +52,7 @@ extension ClusterClient {
 }
 
 extension ClusterClient.LogMessage {
-    /// What a frame of a stream of logs says; `nil`: nothing, as at the stream's clean end.
+    /// Decodes a frame of a stream of logs; `nil`: it carries no message, as at the stream's clean end.
     package init?(_ message: FramedMessage) throws(Failure) {
         switch message.type {
         case .logsSource:
@@ -102,7 +102,7 @@ extension ClusterClient {
         var usage = TaskUsage()
         do throws(Failure) {
             let message = try nextMessage(stream, until: deadline)
-            if message.type == .taskUsage, let told = try? TaskUsage.decode(message.body) { return told }
+            if message.type == .taskUsage, let reported = try? TaskUsage.decode(message.body) { return reported }
             usage.failure = (try? Failure.decode(message.body)) ?? .unexpected
         } catch  where error.code == .timedOut {
             usage.failure = error

@@ -215,7 +215,8 @@ extension ClusterClient {
                 return try read { isHeard = true }
             } catch {
                 guard [.unavailable, .notLeader, .locked].contains(error.code) else { throw error }
-                // A stream with nothing to say yet has begun too, if it lasted as long as its daemon.
+                // A stream that delivered no message also counts as started, if it stayed open until its daemon went
+                // away.
                 if isHeard || wasOpen && !connection.isOpen && connection.receivedBytes > 0 {
                     deadline = .now + timeout
                     try interrupted(error)

@@ -41,7 +41,7 @@ package enum ControlHost: Equatable {
 
     /// Whether a daemon here began to stop less than `limit` ago.
     package func hasStopped(within limit: Duration) -> Bool {
-        // Nobody sees a manager stop from afar, so one that has answered before is taken to be restarting.
+        // A remote client can't see a manager stop, so a manager that has answered before is assumed to be restarting.
         if case .user(let source) = self { return source.lastAddress != nil }
         guard case .socket(let text) = self, case .unix(let path)? = SocketAddress(text) else { return false }
         return StopMark.age(of: path).map { $0 < limit } ?? false

@@ -17,20 +17,20 @@ package struct EventsCursor {
 
     package init(_ watch: WatchEvents) { self.watch = watch }
 
-    /// The news in a reply that has this index.
+    /// The events in a reply with this index that were not seen yet.
     package mutating func advance(over list: EventList, at index: Index) -> EventList {
-        var news = EventList()
-        news.missed = list.missed && shown.map { index > $0.index } ?? true
+        var unseen = EventList()
+        unseen.missed = list.missed && shown.map { index > $0.index } ?? true
         var known = shown ?? (.zero, 0)
         for event in list.events {
             streamed = (event.index, event.index == streamed.index ? streamed.events + 1 : 1)
             guard streamed > known else { continue }
             known = streamed
-            news.events.append(event)
+            unseen.events.append(event)
         }
         if list.events.isEmpty, index >= known.index { known = (index, .max) }
         shown = known
-        return news
+        return unseen
     }
 
     package mutating func resumeStream() {

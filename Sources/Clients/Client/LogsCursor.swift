@@ -15,7 +15,7 @@ package struct LogsCursor {
 
     package init(_ start: LogsStart) { self.start = start }
 
-    /// Returns whether the message is news.
+    /// Returns whether the message was not seen yet.
     package mutating func advance(over message: ClusterClient.LogMessage) -> Bool {
         switch message {
         case .chunk(let chunk):

@@ -72,7 +72,7 @@ extension APICall {
 }
 
 extension StringMap {
-    /// What makes these labels into `wanted`.
+    /// The changes that turn these labels into `wanted`.
     func changes(to wanted: StringMap) -> (added: StringMap, removed: [String]) {
         var added = StringMap()
         for pair in wanted.pairs where self[pair.key] != pair.value { added[pair.key] = pair.value }

@@ -92,7 +92,7 @@ extension APICall {
         return .empty(status)
     }
 
-    /// The managers decide what a task gets. This only says why, in Docker's terms.
+    /// The managers decide what a task may access. This only explains a refusal, in Docker's terms.
     private func checkTaskMayAsk(_ kind: String, _ verb: String) throws(APIError) {
         guard !request.isReading || verb == "logs" || kind == "distribution" || request.path == "/swarm/unlockkey"
         else {

@@ -56,9 +56,10 @@ package final class APICall {
     let host: HostInfo
     /// The deploy of a stack that the request is a part of.
     package var deploy: StackDeploys.Deploy?
-    /// The time that has gone in pauses.
+    /// The total time spent in pauses.
     private(set) var waited = Duration.zero
-    /// Found by its name after a pause, since an ID takes a list of all tasks.
+    /// The container that the request waits for. After a pause it is looked up by name, since a lookup by ID lists all
+    /// tasks.
     var awaitedContainer: String?
     private var findings: [Result<Finding, Failure>] = []
     private var used = 0
@@ -83,7 +84,7 @@ package final class APICall {
         }
     }
 
-    /// Whether the status is 200 whatever comes, and the client wants that before it waits.
+    /// Whether the status is 200 whatever the outcome, and the client expects it before the wait.
     package var hasEarlyHead: Bool { awaitedContainer != nil }
 
     /// The index at which the last finding was read, if it came from the daemon.
@@ -108,7 +109,7 @@ package final class APICall {
         return reply
     }
 
-    /// `nil`: the lookup failed with this code, or without one, in any way.
+    /// Runs `lookup`, and returns `nil` if it fails with `code`; without a code, if it fails in any way.
     func tolerating<Found>(_ code: FailureCode? = nil, _ lookup: () throws -> Found?) throws -> Found? {
         do { return try lookup() } catch let failure as Failure where code == nil || failure.code == code { return nil }
     }

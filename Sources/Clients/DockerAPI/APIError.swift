@@ -87,7 +87,7 @@ extension APIError {
 }
 
 extension Failure {
-    /// What, why and what to do, on one line.
+    /// The message, reason and advice, on one line.
     package var explanation: String {
         message + (why.isEmpty ? "" : ": \(why)") + (advice.isEmpty ? "" : "; try: \(advice)")
     }

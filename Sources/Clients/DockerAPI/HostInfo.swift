@@ -1,7 +1,7 @@
 import DockerJSON
 import Text
 
-/// What a gateway knows of its own host and program.
+/// The facts about a gateway's own host and program.
 package struct HostInfo: Sendable {
     package var version = ""
     package var kernel = ""

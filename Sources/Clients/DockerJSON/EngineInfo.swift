@@ -15,7 +15,7 @@ package struct EngineInfo: Sendable {
         isRootless = options.contains("name=rootless") || answer["Rootless"]?.bool == true
         logDriver = answer["LoggingDriver"]?.string ?? ""
         imagesFolder = "\(root)/\(answer["Driver"]?.string ?? "")-images"
-        // Docker tells its map only in the name of its folder: /var/lib/docker/165536.165536.
+        // Docker reveals its ID mapping only in the name of its folder: /var/lib/docker/165536.165536.
         let numbers = (root.split(separator: "/").last ?? "").split(separator: ".").compactMap { UInt32($0) }
         if options.contains("name=userns"), numbers.count == 2 { rootOwner = (numbers[0], numbers[1]) }
     }

@@ -1,6 +1,6 @@
 /// A registry's response as `curl --include` prints it; the heads of proxies and redirections before it are skipped.
 package struct RegistryResponse: Equatable, Sendable {
-    /// 0: the text is no response.
+    /// 0: the text is not a response.
     package private(set) var status = 0
     /// By their names in lowercase.
     package private(set) var headers: [String: String] = [:]

@@ -14,7 +14,7 @@ extension ShownService {
 }
 
 extension Service {
-    /// The service in detail, as far as its own row tells.
+    /// The service in detail, from its own record alone.
     package var dockerJSON: JSON { dockerJSON(in: [], nextRun: .zero, nil) }
 
     fileprivate func dockerJSON(in networks: [Network], nextRun: Timestamp, _ reason: HoldReason?) -> JSON {

@@ -7,12 +7,12 @@ extension TaskUsage {
     /// A running container uses some of each resource, so zero means that the engine can't measure it.
     package init(dockerJSON answer: JSON) {
         self.init()
-        func told(_ number: JSON?) -> UInt64? { number?.integer.flatMap { $0 > 0 ? UInt64($0) : nil } }
-        processorNanoseconds = told(answer["cpu_stats"]?["cpu_usage"]?["total_usage"])
-        processes = told(answer["pids_stats"]?["current"])
+        func measured(_ number: JSON?) -> UInt64? { number?.integer.flatMap { $0 > 0 ? UInt64($0) : nil } }
+        processorNanoseconds = measured(answer["cpu_stats"]?["cpu_usage"]?["total_usage"])
+        processes = measured(answer["pids_stats"]?["current"])
         let stats = answer["memory_stats"]?["stats"]
         // Excludes the inactive file cache, which has different names in the two cgroup versions.
-        let cache = told(stats?["total_inactive_file"]) ?? told(stats?["inactive_file"]) ?? 0
-        memoryBytes = told(answer["memory_stats"]?["usage"]).map { $0 - min($0, cache) }
+        let cache = measured(stats?["total_inactive_file"]) ?? measured(stats?["inactive_file"]) ?? 0
+        memoryBytes = measured(answer["memory_stats"]?["usage"]).map { $0 - min($0, cache) }
     }
 }

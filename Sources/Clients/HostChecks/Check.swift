@@ -8,7 +8,7 @@ package struct Check: Equatable, Sendable {
 
     /// One word, such as `kernel`.
     package let name: String
-    /// What was found, short enough for a table.
+    /// The finding, short enough for a table.
     package let result: String
     package let verdict: Verdict
     /// Unless all is well: what is wrong, and what to do.

@@ -46,7 +46,7 @@ extension Checks {
             old.map(\.advice).joined(separator: "; ") + "; install newer packages")
     }
 
-    /// What the daemon's own probes have found; only `conclaved diagnose` has these facts.
+    /// The findings of the daemon's own probes; only `conclaved diagnose` has these facts.
     package var paths: [Check] {
         let faults = facts["path-faults"].split(separator: "\t")
         guard faults.isEmpty else { return faults.map { Check("paths", "broken", .warning, String($0)) } }
@@ -94,8 +94,8 @@ extension Checks {
         guard silent.isEmpty else {
             return Check(
                 "udp", "silent", .warning,
-                "UDP datagrams \(silent.joined(separator: ", ")) got no answer: either WireGuard runs there, or a firewall "
-                    + "drops them and \(loss) those hosts; conclave cluster up --check tells which")
+                "UDP datagrams \(silent.joined(separator: ", ")) got no answer: either WireGuard runs there, "
+                    + "or a firewall drops them and \(loss) those hosts; conclave cluster up --check shows which")
         }
         return Check("udp", !datagrams.isEmpty ? "open" : hasTunnel ? "listening" : "free")
     }

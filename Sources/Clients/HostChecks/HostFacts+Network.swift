@@ -38,7 +38,8 @@ extension HostFacts {
             """#
     }
 
-    /// A script that has the daemon at `socket` try its paths. It says nothing if the daemon is away or in no cluster.
+    /// A script that has the daemon at `socket` test its paths. It prints nothing if the daemon is down or in no
+    /// cluster.
     ///
     /// - Parameter client: the path of `conclave`.
     package static func pathsScript(client: String, socket: String) -> String {

@@ -1,6 +1,6 @@
 import Text
 
-/// What a host says about itself: lines `name=value`, printed by a shell script.
+/// The facts that a host reports about itself: lines `name=value`, printed by a shell script.
 ///
 /// A script, since a host is checked before Conclave is installed on it. It needs only what every Debian has.
 package struct HostFacts: Equatable, Sendable {
@@ -13,7 +13,7 @@ package struct HostFacts: Equatable, Sendable {
         }
     }
 
-    /// Empty: the host did not say.
+    /// Empty: the host did not report it.
     package subscript(name: String) -> String {
         get { values[name] ?? "" }
         set { values[name] = newValue }

@@ -81,7 +81,7 @@ package struct Plan {
         }
     }
 
-    /// The hosts that are not what the file takes them for, each with the rest of a sentence.
+    /// The hosts that do not match the file's description of them, each with the rest of a sentence that says why.
     package var strangers: [(host: Host, why: String)] {
         let first = known.first { !$0.state.cluster.isEmpty }
         return known.compactMap { host, state in
@@ -110,7 +110,8 @@ package struct Plan {
     /// The hosts that are managers, and that the file wants to be.
     private var managers: [(host: Host, state: HostState)] { known.filter { $0.host.isManager && $0.state.isManager } }
 
-    /// A host's row in a manager's node table, by the name in the file; the host itself only tells namesakes apart.
+    /// A host's record in a manager's node table, found by the name in the file. The ID that the host reports is used
+    /// only to distinguish nodes of the same name.
     private func row(of host: Host, in view: HostState) -> HostState.Row? {
         view.rows.first { $0.name == host.name && $0.id == states[host]?.text("Node") }
     }
@@ -140,10 +141,10 @@ extension Plan {
         guard !managers.isEmpty else {
             return .refuse(
                 "none of the file's managers is a manager of the hosts' cluster",
-                advice: "list a present manager under managers, or restore a backup on one host")
+                advice: "list a current manager under managers, or restore a backup on one host")
         }
         guard let (manager, view) = manager() else { return Self.awaitLeader }
-        return addNodes(manager, view) ?? changeRoles(manager, view) ?? ailment(view).map(Step.wait)
+        return addNodes(manager, view) ?? changeRoles(manager, view) ?? healthObstacle(view).map(Step.wait)
     }
 
     private func lockManagers() -> Step? {
@@ -176,10 +177,10 @@ extension Plan {
     }
 
     /// What keeps the cluster from being healthy; `nil`: nothing.
-    private func ailment(_ view: HostState) -> String? {
+    private func healthObstacle(_ view: HostState) -> String? {
         for (host, state) in known {
             guard state.hasSession, row(of: host, in: view)?.isReady == true else {
-                return "\(host.name) to be ready; it says: \(state.text("State"))"
+                return "\(host.name) to be ready; it reports: \(state.text("State"))"
             }
             guard host.isManager else { continue }
             guard let member = view.members.first(where: { $0["Node"]?.string == state.text("Node") }),
@@ -197,7 +198,7 @@ extension Plan {
 
 extension Plan {
     private func upgradeHosts(isForced: Bool) -> Step {
-        // Replacing a daemon that does not run costs the cluster nothing, and is the way back from a bad package.
+        // Replacing a daemon that is not running costs the cluster nothing, and is how a bad package is rolled back.
         if let host = outdated.first(where: { states[$0]?.status == nil && states[$0]?.package != "" }) {
             return .upgrade(host)
         }
@@ -208,7 +209,7 @@ extension Plan {
         guard let next = outdated.first(where: { states[$0]?.text("Node") != leader }) ?? outdated.first else {
             return .done
         }
-        // Asked before the first host, since a cluster that is left half upgraded helps nobody.
+        // Checked before the first host is upgraded, so that the cluster is not left half upgraded.
         guard
             isForced || !outdated.contains(where: \.isManager)
                 || view?.leaderStatus?["SurvivableFailures"]?.integer ?? 0 > 0

@@ -6,7 +6,7 @@ import Text
 package struct Preflight {
     package typealias Host = HostsFile.Host
 
-    /// What one host has said, and when it was asked and had answered, in nanoseconds since 1970 on this machine.
+    /// One host's facts, and when it was asked and had answered, in nanoseconds since 1970 on this machine.
     package struct Survey {
         package var facts: HostFacts
         package var asked: Int64

@@ -22,7 +22,7 @@ package final class HTTPStream {
 
     package init() {}
 
-    /// What was written, and the kernel has not taken yet. The writer keeps it bounded.
+    /// The bytes that were written and that the kernel has not accepted yet. The writer keeps it bounded.
     package var pendingBytes: Int { connection?.pendingBytes ?? queuedBytes }
 
     /// Sends one chunk: some clients take each for one event or line.

@@ -9,8 +9,8 @@ extension Loop: Signals {
     }
 }
 
-/// Those of `numbers` that this process does not ignore. `nohup`, and a script's `&`, have a signal ignored so that it
-/// won't end the program; a handler would undo that.
+/// The signals among `numbers` that this process does not ignore. `nohup`, and a script's `&`, have a signal ignored so
+/// that it won't end the program; a handler would undo that.
 package func heededSignals(_ numbers: Int32...) -> [Int32] {
     numbers.filter { number in
         var action = sigaction()

@@ -23,7 +23,7 @@ extension Daemon {
             } catch  where error.code == .denied {
                 logger.warning(
                     "\(settings.unlockFile) does not unlock this manager",
-                    ["why": "a new or changed file gets its slot once the manager has been unlocked in another way"])
+                    ["why": "a new or changed file works only after the manager has been unlocked once in another way"])
             }
         }
         logger.warning("this manager is locked", ["try": "conclave swarm unlock"])
@@ -57,7 +57,7 @@ extension Daemon {
             switch found {
             case .failure(let failure):
                 logger.warning("a wrong key was tried on this locked manager")
-                // Guessing is slow, whoever may use the socket.
+                // Slows down guessing for everyone who can use the socket.
                 environment.time.after(.seconds(1)) {
                     locked.isTrying = false
                     done(.failure(failure))
@@ -66,7 +66,7 @@ extension Daemon {
                 locked.isTrying = false
                 do throws(Failure) { try openKeyring(of: locked, with: key, by: "an operator") } catch {
                     done(.failure(error))
-                    // As at any start; the answer leaves first.
+                    // A fatal error stops the daemon, as at any start; the delay lets the answer be sent first.
                     environment.time.after(.milliseconds(100)) { [fatal] in fatal(error) }
                     return
                 }
@@ -113,7 +113,7 @@ extension Daemon {
             failure.advice += "; without the key, \"conclave swarm leave --force\" erases this manager's state"
             return done(.failure(failure))
         }
-        // Only an agent can stop and wipe the tasks that ran on. This one knows no manager, and dials none.
+        // Only an agent can stop and wipe the tasks that kept running. This agent knows no manager, so it dials none.
         var identity = locked.identity
         identity.member = .none
         identity.managers = []
@@ -146,7 +146,7 @@ extension Daemon {
         guard let content = readUnlockContent() else { return nil }
         let key = KeySlot.fileKey(of: content)
         if key == nil {
-            logger.warning("the unlock file gets no slot: it needs at least \(KeySlot.leastFileBytes) bytes")
+            logger.warning("the unlock file can't be used: it needs at least \(KeySlot.leastFileBytes) bytes")
         }
         return key
     }

@@ -230,7 +230,7 @@ extension Daemon {
         }
     }
 
-    /// A user who was told of a failure must not find the node in a cluster after its next start.
+    /// A user who has seen the command fail must not find the node in a cluster after its next start.
     private func stayOutside(_ failure: Failure, _ done: (Result<Reply, Failure>) -> Void) {
         phase = .outside
         try? state.discardNode()
@@ -257,7 +257,7 @@ extension Daemon {
             let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
             let name = try nodeName(wish.name)
             let parts = makeParts()
-            // If the join failed for lack of space, its unused row would block this name for the next attempt.
+            // If the join failed for lack of space, its unused record would block this name for the next attempt.
             try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
             let seed = try state.joinSeed.loadOrDrawSeed()
             phase = .entering
@@ -270,7 +270,7 @@ extension Daemon {
                 files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
             var generator = environment.makeGenerator()
             let joiner = Joiner(enrol, token: token, seed: seed, from: &generator)
-            // The user of a node that waits for approval is answered early; then only the log tells the outcome.
+            // The user of a node that waits for approval is answered early; then only the log shows the outcome.
             var answer = done
             let joining = Joining(joiner, managers: wish.managers, environment: environment) { [weak self] outcome in
                 self?.joinEnded(outcome, within: timeout, answer)

@@ -17,7 +17,7 @@ extension Daemon {
         forgetUnusedCommand()
     }
 
-    /// A slot must not outlive its setting.
+    /// Removes the command's key slot when the setting is removed.
     func forgetUnusedCommand() {
         if unlockCommand.line.isEmpty { node?.writer.changeKeyring({ $0.commandKey = Bytes() }, done: { _ in }) }
     }
@@ -47,7 +47,7 @@ extension Daemon {
 
     /// Gives the command's output a slot, and opens the keyring on the disk with a further run.
     ///
-    /// Only an operator asks for that: a command whose server is down may print a text that anybody knows.
+    /// This happens only on an operator's request, because a command whose server is down may print a predictable text.
     func addUnlockCommand(_ done: @escaping (Result<Reply, Failure>) -> Void) {
         let command = unlockCommand
         if let obstacle = commandObstacle { return done(.failure(obstacle)) }
@@ -92,7 +92,7 @@ extension Daemon {
             : Failure(.conflict, "this manager's keyring is not locked", try: "conclave swarm update --autolock=true")
     }
 
-    /// What opens a keyring of this daemon.
+    /// The ways in which a keyring of this daemon can be unlocked.
     func describeLock(of keyring: Keyring) -> NodeLock {
         let kinds = keyring.wantedSlots.map(\.kind)
         var lock = NodeLock { $0.isLocked = !kinds.isEmpty }

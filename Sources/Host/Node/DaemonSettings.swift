@@ -13,7 +13,7 @@ package struct DaemonSettings: Sendable {
     package var peers: [(manager: String, address: String)] = []
     /// A file whose content unlocks this manager; empty: none.
     package var unlockFile = ""
-    /// What is known of where that file is kept.
+    /// The known facts about where that file is kept.
     package var unlockFileIsBesideState = false
     package var unlockFileIsCredential = false
     /// A second socket, which serves only what `Origin.authorize` allows a monitor; empty: none.

@@ -78,7 +78,8 @@ struct FrameRouter {
         }
     }
 
-    /// A client is told that its frame is not understood. A node's frame is ignored: the node may run a newer version.
+    /// A client gets an error for a frame that is not understood. A node's frame is ignored: the node may run a newer
+    /// version.
     private func refuseFrame(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
         frame.wipeSecret()
         guard channelEnd.sender == .client else { return }

@@ -3,10 +3,11 @@ import Cryptography
 import Model
 import Platform
 
-/// The file `joining`: the secret from which a joiner's key derives, from before its first request until its node starts.
+/// The file `joining`: the secret from which a joiner's key derives, from before its first request until its node
+/// starts.
 ///
-/// The leader commits a row before the joiner stores anything else. With the seed, a host whose join was cut short has
-/// that row's key again, and no other host can take its name.
+/// The leader commits the node's record before the joiner stores anything else. With the seed, a host whose join was
+/// cut short has that record's key again, and no other host can take its name.
 struct JoinSeed {
     let folder: String
     let environment: any Environment

@@ -40,7 +40,7 @@ final class Joining {
         stepAttempt(.wake)
     }
 
-    /// The row that waits for approval; none: the node has no such row.
+    /// The node record that waits for approval; none: the node has no such record.
     var awaitedRow: NodeID { joiner.enrol.awaited }
 
     func cancelJoining() { stepAttempt(.cancelled(Failure(.unavailable, "the join was cancelled"))) }

@@ -27,7 +27,7 @@ final class LevelInquiry {
         self.environment = environment
     }
 
-    /// - Parameter done: gets the names of those that answered with level 1, sorted.
+    /// - Parameter done: gets the names of the managers that answered with level 1, sorted.
     func askManagers(_ managers: [(name: String, address: SocketAddress)], done: @escaping ([String]) -> Void) {
         guard !managers.isEmpty else { return done([]) }
         pending = managers.count

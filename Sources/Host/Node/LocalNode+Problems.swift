@@ -3,7 +3,7 @@ import Model
 import NodeAgent
 
 extension LocalNode {
-    /// What this node knows to be wrong with itself, for a status that does not come from the leader.
+    /// This node's own problems, for a status that does not come from the leader.
     var problems: [Problem] {
         let node = ProblemObject.node(identity.name, identity.nodeID)
         let renewal =

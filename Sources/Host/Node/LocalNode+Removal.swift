@@ -7,8 +7,8 @@ import Transport
 
 // MARK: - A node that was removed
 
-// One manager's word erases nothing: the node refuses its clients, keeps dialling, and is a member again as soon as a
-// leader answers its heartbeat.
+// A single manager's report that the node was removed erases nothing. The node refuses its clients and keeps dialling,
+// and is a member again as soon as a leader answers its heartbeat.
 extension LocalNode {
     func noteGoodbye(of peer: Peer) {
         guard peer.role == .manager, peer.access == .full, peer.goodbye?.reason == .nodeRemoved else {

@@ -28,7 +28,7 @@ extension LocalNode {
         stepRenewal(.answered(renewed))
     }
 
-    /// Asks for a certificate in place of a session, which a manager whose own certificate has ended does not get.
+    /// Asks for a certificate in place of a session, which a manager whose own certificate has expired does not get.
     func offerRenewal(over channel: ChannelEnd) {
         renewalChannel = channel
         stepRenewal(.due(RenewalDue { $0.due = true }))
@@ -54,7 +54,7 @@ extension LocalNode {
         }
     }
 
-    /// That this node's certificate is overdue, and why; `nil`: it is not.
+    /// A message that this node's certificate is overdue, with the reason; `nil`: it is not overdue.
     var overdueCertificate: String? {
         let body = identity.certificateBody
         guard

@@ -67,7 +67,7 @@ final class LocalNode {
     private var awaited: NodeID?
     private var leaderWatch = LeaderWatch()
     private var nextHookSearch = Moment.zero
-    /// Says what opens a keyring; the daemon knows its settings.
+    /// Describes what unlocks a keyring; the daemon knows its settings.
     var describeLock: ((Keyring) -> NodeLock)?
     private var onFatal: (Failure) -> Void
     private(set) var isStopped = false
@@ -168,7 +168,7 @@ final class LocalNode {
         parts.hooks?.findSupport { [weak self] in self?.agent?.describeHooks($0) }
     }
 
-    /// Once a second: says what is missing, and goes on with a change of role that could not finish.
+    /// Once a second: logs what is missing, and continues a change of role that could not finish.
     private func tickNode() {
         guard !isStopped else { return }
         switch leaderWatch.observeSession(hasSession: hasSession, at: parts.environment.time.now) {
@@ -283,7 +283,7 @@ extension LocalNode: LinksEvents {
     }
 
     func frameReceived(_ message: FramedMessage, from peer: Peer) {
-        // A manager whose certificate has ended may not tell this node who the managers are.
+        // A manager whose certificate has expired is not trusted to redirect this node to other managers.
         if peer.role == .manager, peer.access != .full, message.type == .redirect { return peer.closeChannel() }
         guard peer.role == .worker else { return router.routeFrame(message, from: peer) }
         let (quarantine, workItem) = (parts.environment.quarantine, WorkItem(.listening, peer.node))
@@ -344,7 +344,8 @@ extension LocalNode: ManagerHost {
     }
 
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void) {
-        // A manager's change that waits behind its demotion would bring keys back.
+        // A manager's change that is queued behind its demotion is dropped, since it would bring the manager's keys
+        // back.
         let member = identity.member
         writer.changeKeyring(
             change,

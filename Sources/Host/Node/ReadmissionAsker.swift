@@ -17,7 +17,7 @@ final class ReadmissionAsker {
     private let identity: NodeIdentity
     private let file: SealedKeyring
     private let environment: any Environment
-    /// The next address is the first.
+    /// The addresses to ask, starting with the next one.
     private var addresses: [String]
     private var admitted: ((Keyring) -> Void)?
     private var peer: Peer?

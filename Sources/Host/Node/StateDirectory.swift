@@ -109,7 +109,7 @@ final class StateDirectory {
             let keyring = try readKeyring(slotKey)
             identity.adoptCertificate(of: keyring)
             if identity.isRoleOutdated(by: keyring) {
-                // The keyring may exist only in the page cache, and the one before it needs the log.
+                // The new keyring may exist only in the page cache, and the previous keyring needs the log.
                 try Self.synchronise(in: path, files)
                 try Self.discardLog(files, path)
                 identity.adoptRole(of: keyring)

@@ -57,7 +57,7 @@ final class UnlockCommand {
         readOutput { [self] first in
             if case .failure(let why) = first {
                 fault = why
-                // The regular check ends the problem once the command works again.
+                // The regular check clears the problem once the command works again.
                 checkSoon()
             }
             guard case .text(let text) = first else { return done(.failure(Self.failure(first))) }
@@ -81,7 +81,7 @@ final class UnlockCommand {
     static func failure(_ output: UnlockOutput) -> Failure {
         let why = if case .failure(let fault) = output { fault.revealed } else { "" }
         return Failure(
-            .invalid, "the unlock command was not set up", why: why,
+            .invalid, "the unlock command failed its test, and any earlier setup stays in force", why: why,
             try: "a command that prints the same 32 random bytes each time, such as clevis decrypt <FILE")
     }
 }

@@ -18,7 +18,7 @@ package protocol GrantHolder: Runner {
     func stopHolding()
 }
 
-/// What a `GrantHolder` tells the agent, and asks of it.
+/// The events that a `GrantHolder` reports to the agent, and the questions that it asks.
 package protocol GrantHolderEvents: AnyObject {
     func foldersDemanded(_ positions: [GrantPosition], hasPlugin: Bool)
     func consumersChanged(_ consumers: [Consumer], of task: TaskID)

@@ -12,13 +12,13 @@ package struct HookLaunch: Sendable {
     package var environment: [String]
     /// The program's standard input.
     package var value: SecretBox?
-    /// What the program finds in a folder in memory, below `secrets/`, `values/` and `valid/`.
+    /// The files that the program finds in a folder in memory, below `secrets/`, `values/` and `valid/`.
     package var files: [(path: String, content: SecretBox)] = []
     /// The files that are read from that folder at the end; standard output goes to the first.
     package var collected: [String] = []
     /// The names that mean services for this program, each with its tasks' addresses.
     package var hosts: [(name: String, addresses: [String])] = []
-    /// Those of the addresses that are in networks of the cluster.
+    /// The subset of the addresses that are in networks of the cluster.
     package var reached: [String] = []
 
     package init(hook: String, program: String, environment: [String], value: SecretBox?) {

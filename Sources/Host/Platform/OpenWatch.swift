@@ -1,6 +1,6 @@
 import Model
 
-/// Tells when tasks' files are opened. No process ever waits for it. On the loop's thread.
+/// Reports when tasks' files are opened. No process ever waits for it. On the loop's thread.
 package protocol OpenWatch: AnyObject {
     var events: (any OpenEvents)? { get set }
 

@@ -160,7 +160,8 @@ package protocol Runner: AnyObject {
     /// Kills the task with all its processes.
     func killTask(_ task: TaskID)
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution
-    /// Tells whether a program runs in the task that was put there past this daemon; may answer inside the call.
+    /// Reports whether the task contains a program that was not started through this daemon; may answer inside the
+    /// call.
     func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void)
     /// Reads the output of a task, even one that has ended and was cleaned up, for which `launch` may hold only the ID
     /// and the log path. `nil`: this runner keeps no output.

@@ -13,7 +13,7 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     package var code: Int32
     /// The reason in words.
     package var detail: String
-    /// The cause, where `code` does not tell it.
+    /// The cause, where `code` does not identify it.
     package var reason: FaultReason?
 
     package init(

@@ -56,7 +56,7 @@ package struct TaskFolders: Equatable, Sendable {
 package protocol TaskFiles: AnyObject {
     /// The best protection that this host offers; determined once, at the start. Unspecified: nothing can be mounted.
     var protection: Protection { get }
-    /// Tells of opens of the files that are `watched`; `nil`: this host can't.
+    /// Reports opens of the files that are `watched`; `nil`: this host can't.
     var opens: (any OpenWatch)? { get }
     /// Mounts the task's file system and writes `files` as its first generation. After a failure, `wipeFiles` removes any
     /// leftovers.

@@ -38,7 +38,7 @@ package class ChannelEnd {
     package var socket = ClientSocket.control
     /// The account of the host's gateway, which may name its callers.
     package var gatewayUser: UInt32?
-    /// Who asks over a user's connection or a task's socket.
+    /// The caller on a user's connection or a task's socket.
     package var visitor: Origin?
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
@@ -71,7 +71,7 @@ package class ChannelEnd {
 /// The sockets on which a daemon serves the clients of its host.
 package enum ClientSocket: Sendable {
     case control, monitor, plugin, discovery
-    /// That of one task which acts as a user.
+    /// The socket of one task that acts as a user.
     case task
 }
 
@@ -79,7 +79,7 @@ extension ChannelEnd {
     /// The kind of peer, for `FrameType.senders`.
     package var sender: FrameType.Senders { node == .none ? .client : role == .manager ? .managers : .workers }
 
-    /// Who asks over this channel.
+    /// The caller on this channel.
     package var origin: Origin {
         guard node == .none else { return role == .manager ? .manager(node) : .worker(node) }
         if let visitor { return visitor }

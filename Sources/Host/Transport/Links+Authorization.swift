@@ -91,7 +91,7 @@ extension Links {
             return peer.enrol = try PeerAuthorizer.authorizeJoiner(payload, key: key, at: environment.time.wallClock)
         // The pre-shared key has proved all that a locked manager can prove.
         case .unlock, .readmit: return
-        // The store says whose key it is.
+        // The store looks up the key's user later.
         case .user: return
         case .locate: throw .refused
         case .node: break
@@ -133,7 +133,8 @@ extension Links {
 // MARK: - Changes of the table
 
 extension Links {
-    /// Applies a change of a node's row to its channel: its rights end now, not at some expiry.
+    /// Applies a change of a node's record to its channel, so that it loses its rights now, and not when a certificate
+    /// expires.
     package func recheck(_ node: NodeID) {
         guard let events, let peer = peers[node], peer.isOpen, let certified = peer.certified else { return }
         let admission = PeerAuthorizer.Admission(peer.role, peer.access, isProvisional: peer.isProvisional)

@@ -5,7 +5,7 @@ import Platform
 /// The connections of users. They are counted apart from the nodes', so that no flood of them keeps a node out.
 struct Callers {
     fileprivate(set) var all: [UInt64: Peer] = [:]
-    /// Those whose keys no user is known to have yet, oldest first.
+    /// The connections whose keys have not been matched to a user yet, oldest first.
     fileprivate var unknown: [Peer] = []
     fileprivate var limiter = ConnectionLimiter()
 
@@ -13,7 +13,7 @@ struct Callers {
     /// CI jobs may share an address.
     fileprivate static let mostFromOneAddress = 32
 
-    /// The one that gives way to a newcomer: the oldest from the address that has the most.
+    /// The connection to evict for a new one: the oldest from the address that has the most.
     fileprivate var surplus: Peer? {
         let counts = Dictionary(unknown.map { ($0.host, 1) }, uniquingKeysWith: +)
         guard let most = counts.values.max(), unknown.count > Self.mostUnknown || most > Self.mostFromOneAddress else {
@@ -24,7 +24,7 @@ struct Callers {
 }
 
 extension Links {
-    /// Moves a user's connection out of the nodes' places.
+    /// Checks a user's connection, and moves it out of the nodes' connection limits.
     package func admitsHello(of peer: Peer) -> Bool {
         guard let hello = peer.hello, hello.purpose == .user else { return true }
         guard events?.hasUsers == true, hello.epoch == 0, hello.handle == .none else { return false }
@@ -48,7 +48,7 @@ extension Links {
         return true
     }
 
-    /// A user has the connection's key, so it no longer takes a stranger's place.
+    /// The connection's key belongs to a user, so it no longer counts towards the limit for unknown callers.
     package func callerIsKnown(_ peer: Peer) { forgetUnknown(peer, isKnown: true) }
 
     private func forgetUnknown(_ peer: Peer, isKnown: Bool) {

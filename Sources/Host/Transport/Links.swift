@@ -19,7 +19,7 @@ package protocol LinksEvents: AnyObject, NodeTable {
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer)
     /// A locked manager asks whether it was demoted; it gets one answer.
     func readmissionAsked(with ticket: Handle, peer: Peer)
-    /// A manager without a row in the node table was refused.
+    /// A manager without a record in the node table was refused.
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
     func linkClosed(_ peer: Peer)
@@ -70,7 +70,7 @@ package final class Links: LinkAuthority {
     package private(set) var failedAddresses: [String: Moment] = [:]
     /// The wall clock that each admitted node last reported, and when.
     var clocks: [NodeID: (time: Timestamp, at: Moment)] = [:]
-    /// The managers that are dialled with this node's own ticket, whichever link key their rows name.
+    /// The managers that are dialled with this node's own ticket, whichever link key their records name.
     private var dialledWithOwnTicket: Set<NodeID> = []
     private var diallingBulk: Set<NodeID> = []
     var limiter = ConnectionLimiter()
@@ -214,9 +214,9 @@ package final class Links: LinkAuthority {
         }
     }
 
-    /// This node's ticket for dialling `node`. A manager that was away lacks the link keys since, and may know none of
-    /// the present managers; so it is dialled under the link key that its own row names. But this table may be the
-    /// outdated one, and that key retired; so after each failed handshake the other ticket is tried.
+    /// This node's ticket for dialling `node`. A manager that was offline lacks the link keys created since, and may
+    /// know none of the current managers, so it is dialled with the link key in its own record. But this node's table
+    /// may be the outdated one, and that key retired, so each failed handshake switches to the other ticket.
     private func ticket(for node: NodeID) -> (epoch: UInt32, key: SecretBox) {
         let keyring = holder.keyring
         if let epoch = events?.row(of: node)?.confirmedCredential.ticketEpoch, epoch < identity.ticketEpoch,

@@ -79,7 +79,7 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     var certified: CertifiedNode?
     /// The dialler's chain, checked off the loop together with the handshake's last message.
     var checkedChain: PeerAuthorizer.Chain?
-    /// Whether the peer has not been compared with its row yet.
+    /// Whether the peer has not been compared with its record yet.
     package internal(set) var isProvisional = false
     /// A joiner's enrolment request, from its handshake.
     var enrol: Enrol?
@@ -324,7 +324,7 @@ extension Peer {
     func failChannel(_ error: LinkError) {
         guard !isClosed else { return }
         failure = error
-        // An unauthenticated peer learns nothing; an admitted one may be told that it broke the framing.
+        // An unauthenticated peer learns nothing; an admitted one may be notified that it broke the framing.
         if isOpen {
             switch error {
             case .malformed, .tooLarge:

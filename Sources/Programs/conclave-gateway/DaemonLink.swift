@@ -4,7 +4,7 @@ import Model
 import Platform
 import Wire
 
-/// The way to the daemon, which may restart at any time.
+/// The connection to the daemon, which may restart at any time.
 final class DaemonLink {
     let loop: Loop
     /// None in a host's gateway.
@@ -46,7 +46,7 @@ final class DaemonLink {
     func listNetworks(at index: Index?, done: @escaping (Result<Reply, Failure>) -> Void) {
         if let (reply, expiry) = networks, reply.index == index, loop.now < expiry { return done(.success(reply)) }
         askDaemon(.listNetworks(ListObjects())) { [self] result in
-            // The daemon may enter another cluster, whose indexes begin anew.
+            // The daemon may enter another cluster, whose indexes start again.
             networks = (try? result.get()).map { ($0, loop.now + .seconds(1)) }
             done(result)
         }

@@ -14,17 +14,20 @@ struct Main {
     private static let settings = Settings(
         program: "conclave-gateway", path: "/etc/conclave/conclave-gateway.conf",
         flags: [
-            .text("listen", nil, "string", "Socket to serve on", standard: "unix:///run/conclave-gateway/docker.sock"),
+            .text(
+                "listen", nil, "string", "Unix socket to serve on, as unix:///path",
+                standard: "unix:///run/conclave-gateway/docker.sock"),
             .text("host", "H", "string", "Control socket of the daemon", standard: "unix:///run/conclave/control.sock"),
-            .text("user", nil, "name", "Account that root becomes once the socket is made"),
+            .text("user", nil, "name", "User to switch to from root after the socket is created"),
         ])
 
     private static let declaration = Command<Work>(
         "conclave-gateway", "Serves Docker's API for a Conclave cluster",
         discussion: """
-            Serves Docker's API for a Conclave cluster, so that the docker command, Ansible and other clients of Docker \
-            Swarm work unchanged. Its socket lets in those whom the control socket lets in. It has no key, and no answer \
-            holds a secret's value. Under systemd, "docker-gateway = on" in conclaved.conf turns it on.
+            Serves Docker's API for a Conclave cluster, so that the docker command, Ansible and other clients of \
+            Docker Swarm work unchanged. Its socket has the same access permissions as the control socket. The gateway \
+            holds no keys, and no response contains a secret's value. Under systemd, "docker-gateway = on" in \
+            conclaved.conf turns it on.
 
             \(settings.discussion)
             """,
@@ -36,16 +39,18 @@ struct Main {
         Command(
             "task", "Serve one task; the daemon starts this itself",
             flags: [
-                .text("listen", nil, "string", "Socket to serve on, in place of descriptor 3"),
+                .text("listen", nil, "string", "Socket to serve on, instead of descriptor 3"),
                 .text("host", "H", "string", "Discovery socket of the daemon"),
-                .text("engine", nil, "string", "Socket of the engine that answers all else"),
-                .truth("as-user", nil, "The daemon's socket gives the task a user's role"),
+                .text(
+                    "engine", nil, "string", "Socket of the container engine, to which all other requests are forwarded"
+                ),
+                .truth("as-user", nil, "Give the task the role of the user that the daemon's socket acts as"),
             ], arguments: [Argument("TASK")], action: .serveTask),
         Command(
             "user", "Serve one user; conclave proxy starts this itself",
             flags: [
                 .text("listen", nil, "string", "Socket to serve on"),
-                .text("host", "H", "string", "Context, or control socket"),
+                .text("host", "H", "string", "Context or control socket to connect to"),
                 .truth("announce", nil, "Print the value for DOCKER_HOST"),
             ], action: .serveUser),
     ])
@@ -149,7 +154,8 @@ struct Main {
         let text = parsed.text(option) ?? ""
         guard case .unix(let path)? = SocketAddress(text) else {
             throw parsed.failure(
-                text, of: option, "must be a unix socket, such as unix:///path: only that tells who calls")
+                text, of: option,
+                "must be a unix socket, such as unix:///path: only a unix socket identifies the caller")
         }
         return path
     }

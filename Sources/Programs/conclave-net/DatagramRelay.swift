@@ -3,7 +3,7 @@ import NameService
 
 /// Carries the datagrams of IPv6 clients on over IPv4, and the replies back.
 ///
-/// Each client has a session with a socket of its own, by which its replies are told from those of others.
+/// Each client has a session with a socket of its own, which keeps its replies apart from those of other clients.
 final class DatagramRelay {
     private struct Session {
         let path: ReturnPath
@@ -15,7 +15,7 @@ final class DatagramRelay {
     private static let mostSessions = 4096
     /// As long as connection tracking remembers a flow of UDP.
     private static let idleMilliseconds: Int64 = 120_000
-    /// What one socket gets of a turn.
+    /// The maximum number of datagrams that are read from one socket in a turn.
     private static let datagramsPerTurn = 16
 
     private let loop: EventLoop

@@ -9,11 +9,12 @@ struct Main {
     private static let declaration = Command<Work>(
         "conclave-net", "Answers the DNS queries of a node's tasks, and holds its published ports",
         discussion: """
-            Answers the DNS queries of a node's tasks, holds its published ports, and probes its paths. conclaved starts it \
-            when a service needs it; there is no need to run it by hand.
+            Answers the DNS queries of a node's tasks, holds its published ports, and probes its network paths. \
+            conclaved starts it when a service needs it; you do not need to run it by hand.
 
-            It starts as root, and becomes the user conclave-net, or else nobody, before it reads from the network. It never \
-            sees a secret. It outlives the daemon, follows a file in its FOLDER, and ends when that folder is removed.
+            It starts as root, and switches to the user conclave-net (or "nobody", if that user does not exist) before \
+            it reads from the network. It never sees a secret. It keeps running when the daemon stops, reads its \
+            instructions from a file in FOLDER, and exits when that folder is removed.
             """,
         flags: [.truth("version", nil, "Show the version")], action: .showVersion
     ).with(commands: [
@@ -21,16 +22,17 @@ struct Main {
         Command(
             "names", "Answer DNS queries from the file FOLDER/names",
             discussion: """
-                Answer DNS queries over UDP and TCP from the file FOLDER/names. A query's source address selects the networks \
-                whose names it sees. Other names go on to the task's own resolvers, or to those in /etc/resolv.conf.
+                Answer DNS queries over UDP and TCP from the file FOLDER/names. A query's source address selects the \
+                networks whose names it sees. Queries for other names are forwarded to the task's own resolvers, or to \
+                those in /etc/resolv.conf.
                 """,
             arguments: [Argument("FOLDER"), Argument("ADDRESS:PORT")], action: .serveNames),
         Command(
             "ports", "Hold the ports in the file FOLDER/ports",
             discussion: """
-                Keep the ports in the file FOLDER/ports from other programs, and relay their IPv6 clients to the same port of \
-                the IPv4 address RELAY_ADDRESS. Ports that are in use are listed in FOLDER/status/held, and tried again \
-                every two seconds.
+                Bind the ports in the file FOLDER/ports so that no other program can use them, and relay their IPv6 \
+                clients to the same port of the IPv4 address RELAY_ADDRESS. Ports that are in use are listed in \
+                FOLDER/status/held, and tried again every two seconds.
                 """,
             arguments: [Argument("FOLDER"), Argument("RELAY_ADDRESS")], action: .holdPorts),
         Command(

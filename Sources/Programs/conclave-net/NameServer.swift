@@ -6,7 +6,7 @@ final class NameServer {
     /// Datagrams wait in so many sockets, chosen by their source, so a flood overflows only its own queue. A prime, since
     /// addresses of different networks often end alike.
     private static let queues = 61
-    /// What one queue gets of a turn.
+    /// The maximum number of datagrams that are read from one queue in a turn.
     private static let datagramsPerTurn = 16
     /// TCP is for the rare long answer, and a connection may hold 64 KiB of one.
     private static let mostConnections = 64

@@ -16,7 +16,7 @@ final class PortHolder {
     private let datagrams: DatagramRelay
     private var request: PortRequest?
     private var held: [HeldPort: [Socket]] = [:]
-    /// What the status file says; `nil`: it must be written.
+    /// The content of the status file; `nil`: it must be written.
     private var written: PortStatus?
     private var hasLoggedFailure = false
 
@@ -87,7 +87,7 @@ extension PortHolder {
         }
     }
 
-    /// A TCP socket does not listen, so a client is refused while nftables leads nowhere.
+    /// A TCP socket is bound but does not listen, so a client is refused while nftables has no task to send it to.
     private func reserveIPv4(_ local: Endpoint, isUDP: Bool) throws(SystemError) -> Socket {
         let socket = try Socket(loop, isIPv6: false, isUDP: isUDP)
         if isUDP {

@@ -87,7 +87,7 @@ extension Socket {
 // MARK: - Connections
 
 extension Socket {
-    /// Reads into the loop's `scratch`. What is only peeked at stays in the socket until it is skipped.
+    /// Reads into the loop's `scratch`. Bytes that are only peeked at stay in the socket until they are skipped.
     func read(atMost count: Int = .max, peeking: Bool = false) -> Transfer {
         let size = min(count, loop.scratch.count)
         return Transfer(unsafe recv(descriptor, &loop.scratch, size, peeking ? Int32(MSG_PEEK) : 0))

@@ -2,7 +2,7 @@ import Glibc
 
 /// A system call that failed.
 struct SystemError: Error, CustomStringConvertible {
-    /// What could not be done: `open /run/x`.
+    /// The operation that failed: `open /run/x`.
     let action: String
     let code: Int32
 
@@ -22,7 +22,7 @@ struct SystemError: Error, CustomStringConvertible {
     }
 }
 
-/// Writes all of `text`, and tells whether that succeeded.
+/// Writes all of `text`, and returns whether that succeeded.
 @discardableResult
 func writeText(_ text: String, to descriptor: Int32) -> Bool {
     var rest = Array(text.utf8)

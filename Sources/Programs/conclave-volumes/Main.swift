@@ -12,19 +12,23 @@ struct Main {
     private enum Work { case serve, showSupportFile }
 
     private static let declaration = Command<Work>(
-        "conclave-volumes", "Gives the containers of Docker and Podman a grant's folder as a volume",
+        "conclave-volumes", "Provides a grant's folder to Docker and Podman containers as a volume",
         discussion: """
-            Gives the containers of Docker and Podman a grant's folder as a volume of the driver "conclave". A volume stands \
-            for the grant in its option "grant", or else for the grant of its own name.
+            Provides a grant's folder to Docker and Podman containers, as a volume with the volume driver "conclave". \
+            A volume uses the grant in its "grant" option or, without that option, the grant with the same name as the \
+            volume.
 
-            It asks the daemon where the folder is, and tells the engine. It has no key and never sees a value. Under \
-            systemd, "volume-plugin = on" in conclaved.conf turns it on. Otherwise start it before the engine.
+            The plugin asks the daemon where the folder is, and passes the path to the engine. It holds no keys and \
+            never sees a value. Under systemd, "volume-plugin = on" in conclaved.conf turns it on. Otherwise start it \
+            before the engine.
             """,
         flags: [
             .text(
                 "listen", nil, "string", "Socket to serve on, unless systemd passes one",
                 standard: "unix:///run/docker/plugins/\(GrantedFolder.driver).sock"),
-            .text("state-dir", nil, "path", "Folder for the volumes' names", standard: "/var/lib/conclave-volumes"),
+            .text(
+                "state-dir", nil, "path", "Folder in which the plugin records the names of its volumes",
+                standard: "/var/lib/conclave-volumes"),
             .number("wait", nil, "Seconds that a mount waits for its values, from 1 to 60", standard: "3"),
             .text(
                 "host", "H", "string", "The daemon's socket for grants",

@@ -32,9 +32,9 @@ struct Action: Equatable {
         switch verb {
         case .scale: "\(name) is being scaled to \(replicas)."
         case .restart: "The tasks of \(name) are being replaced."
-        case .rotate: "A new version of \(name) was asked for."
+        case .rotate: "A new version of \(name) was requested."
         case .pause: "The rollout is paused."
-        case .resume: "The rollout goes on."
+        case .resume: "The rollout continues."
         case .abort: "The rollout is being rolled back."
         }
     }

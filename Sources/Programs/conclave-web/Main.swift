@@ -16,7 +16,7 @@ struct Main {
         flags: [
             .text(
                 "listen", nil, "string", "Address and port, or unix:///path, to serve on", standard: "127.0.0.1:9377"),
-            .text("token-file", nil, "path", "File with the token that clients must show; created if it is missing"),
+            .text("token-file", nil, "path", "File with the token that clients must send; created if it is missing"),
             .text(
                 "host", "H", "string", "Monitor socket, or control socket, of the daemon",
                 standard: "unix:///run/conclave/monitor.sock"),
@@ -25,12 +25,12 @@ struct Main {
     private static let declaration = Command<Work>(
         "conclave-web", "Serves a node's metrics, its health, and a page that shows its cluster",
         discussion: """
-            Serves a node's metrics at /metrics, its health at /healthz and /readyz, and a page that shows its cluster at /. \
-            It changes nothing, and never sees a value.
+            Serves a node's metrics at /metrics, its health at /healthz and /readyz, and a page that shows its cluster \
+            at /. It changes nothing, and never sees a value.
 
-            With --token-file, /metrics needs the token as "Authorization: Bearer TOKEN", and the page asks for it, or is \
-            opened as /#token=TOKEN. Without it, a unix socket serves everything to its group, a loopback port serves no \
-            metrics, and no other port is allowed.
+            With --token-file, /metrics needs the token as "Authorization: Bearer TOKEN", and the page prompts for the \
+            token unless you open it as /#token=TOKEN. Without --token-file, a unix socket serves everything to the \
+            members of its group, a loopback port serves everything except metrics, and other addresses are refused.
 
             \(settings.discussion)
             """,
@@ -42,7 +42,8 @@ struct Main {
         Command(
             "console", "Serve one user's own console; conclave console starts this itself",
             flags: [
-                .number("port", nil, "Port on 127.0.0.1"), .text("host", "H", "string", "Context, or control socket"),
+                .number("port", nil, "Port to serve on, at 127.0.0.1"),
+                .text("host", "H", "string", "Context or control socket to connect to"),
             ],
             action: .serveConsole),
     ])
@@ -108,7 +109,7 @@ struct Main {
             let site = Site(.token(token), observer, controls: observer)
             try HTTPServer(loop, socket: socket.descriptor, bodyBytes: 0, handler: site.serve)
             write("http://\(socket.address)/#token=\(token)\n", to: STDOUT_FILENO)
-            write("Open this address in a browser on this machine. Ctrl-C ends the console.\n", to: STDERR_FILENO)
+            write("Open this address in a browser on this machine. Ctrl-C stops the console.\n", to: STDERR_FILENO)
             while true { loop.run() }
         } catch {
             write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)

@@ -2,7 +2,7 @@ import Metrics
 import Model
 import Text
 
-/// What a user's own console offers for an object. The managers decide all the same.
+/// The actions that a user's own console offers for an object. The managers still authorize each one.
 extension Overview {
     private func has(_ role: UserRole, on stack: String) -> Bool {
         isOwn && isLed && (sample.own?.limitingPermits?.contains { $0.role >= role && $0.covers(stack) } ?? true)

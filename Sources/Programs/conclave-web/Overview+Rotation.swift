@@ -3,7 +3,7 @@ import Model
 import Text
 import Wire
 
-/// What the page says of a secret's schedule and driver. A driver's own words are left out.
+/// The page's lines about a secret's schedule and driver. A driver's own output is left out.
 extension Overview {
     static let rotationHeadings = ["Last rotation", "Next rotation"]
 

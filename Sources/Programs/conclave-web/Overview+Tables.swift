@@ -108,7 +108,7 @@ extension Overview {
 
     var taskTable: PageTable { taskTable(of: tasks) }
 
-    /// What an empty table of tasks says.
+    /// The text for an empty table of tasks.
     func withoutTasks(_ text: String) -> String {
         isLed && sample.failure == nil ? text : "Only a leader knows the tasks."
     }

@@ -4,14 +4,14 @@ import Metrics
 import Model
 import Text
 
-/// What the site shows; `Observer` gets it from a daemon.
+/// The source of the site's data; `Observer` gets it from a daemon.
 protocol SiteSource {
     func readState() -> DaemonState
     func readCluster() -> ClusterSample
     func readOverview() -> Overview
 }
 
-/// What a user's own console can do beyond the shared one.
+/// The features that a user's own console has beyond the shared one.
 protocol SiteControls {
     func perform(_ action: Action) throws(Failure)
     func readLogs(of subject: Subject) throws(Failure) -> [ShownLine]
@@ -121,7 +121,7 @@ struct Site {
         }
     }
 
-    /// A standby serves every request, so it is ready; its code is its own all the same.
+    /// A standby serves every request, so it is ready, but it has a status code of its own.
     private static func readiness(_ state: DaemonState) -> UInt32 {
         switch state {
         case .leader, .worker: 200
@@ -143,7 +143,7 @@ struct Site {
             }
             return Answer(403, "beyond loopback a token is needed: conclave-web --token-file PATH")
         case .token(let token):
-            // Digests are compared, so the time that this takes tells nothing about the token.
+            // Digests are compared, so the time that this takes reveals nothing about the token.
             let (shown, wanted) = (Bytes(utf8: request.authorization), Bytes(utf8: "Bearer " + token))
             return BLAKE2b.digest(shown).bytes == BLAKE2b.digest(wanted).bytes
                 ? nil : Answer(401, "the token is missing or wrong")

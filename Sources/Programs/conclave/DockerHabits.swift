@@ -5,16 +5,19 @@ import Text
 
 /// Commands that Docker users type by habit: some work here too, and the others say what to type instead.
 ///
-/// No advice here leads from a harmless word to a command that removes something.
+/// The advice for a harmless command never suggests a command that removes something.
 enum DockerHabits {
     static let commands = [ps, LogsCommand.command, inspect, StatsCommand.command]
 
     private static let ps: Verb = Verb(
         "ps", "List the tasks of all services",
         discussion:
-            "List the tasks of all services, on all nodes. Without --all, a task that has ended is listed only while its replacement waits to start.",
+            """
+            List the tasks of all services, on all nodes. Without --all, a task that has stopped is listed only \
+            while its replacement waits to start.
+            """,
         flags: [
-            .truth("all", "a", "Also list tasks that have ended"), TaskListing.filter, Flags.listFormat, Flags.full,
+            .truth("all", "a", "Also list tasks that have stopped"), TaskListing.filter, Flags.listFormat, Flags.full,
             Flags.quiet,
         ]
     ) { session throws(Failure) in
@@ -35,7 +38,9 @@ enum DockerHabits {
             If objects of several types have the same name, the first type in that order is shown; --type chooses \
             another. A secret's value is never shown.
             """,
-        flags: [Flags.inspectFormat, .choice("type", nil, inspected.map(\.rawValue), "Look for this type only")],
+        flags: [
+            Flags.inspectFormat, .choice("type", nil, inspected.map(\.rawValue), "Look only for objects of this type"),
+        ],
         arguments: [Argument("NAME|ID", .several, offering: inspected.map { .names($0.rawValue) })]
     ) { session throws(Failure) in
         let kinds = inspected.filter { (session.parsed.text("type") ?? $0.rawValue) == $0.rawValue }
@@ -64,7 +69,7 @@ enum DockerHabits {
         case .node: try NodeCommands.findNode(reference, session).dockerJSON
         case .network: try NetworkCommands.findNetwork(reference, session).dockerJSON
         case .grant: try GrantCommands.grantJSON(reference, session)
-        case .stack, .volume, .user, .context: preconditionFailure("a \(kind) is not an object that is inspected")
+        case .stack, .volume, .user, .context: preconditionFailure("objects of type \(kind) can't be inspected")
         }
     }
 
@@ -100,7 +105,7 @@ enum DockerHabits {
     static let swarm = table([(["status", "info"], "use conclave status")])
 
     static let volume = table([
-        (["create"], "each node creates the volumes that its tasks name: conclave service create --mount"),
+        (["create"], "each node creates the volumes that its tasks mount: conclave service create --mount"),
         (["rm"], "Conclave removes no data: run docker volume rm or podman volume rm on the node"),
         (["prune"], "Conclave removes no data: run docker volume prune or podman volume prune on the node"),
         (["inspect"], "conclave volume ls --filter name=NAME --format json"),

@@ -7,11 +7,14 @@ enum Tree {
         flags: [
             .text(
                 "host", "H", "string",
-                "Control socket of the daemon, or ssh://HOST; several managers are tried in turn",
+                """
+                Daemon to connect to: the path of its control socket, or ssh://HOST; several managers, separated \
+                by commas, are tried in turn
+                """,
                 standard: "unix:///run/conclave/control.sock", variable: "CONCLAVE_HOST"
             ).offering([.absolutePaths]),
             .text(
-                "context", nil, "name", "Act as the user of this context of conclave login",
+                "context", nil, "name", "Name of the context to use, as saved by \"conclave login\"",
                 variable: "CONCLAVE_CONTEXT"
             ).offering([.contexts]),
             .text("timeout", nil, "duration", "How long to wait for an answer", standard: "30s"),
@@ -39,8 +42,10 @@ enum Flags {
     static let quiet = Flag.truth("quiet", "q", "Show IDs only")
     static let full = Flag.truth("no-trunc", nil, "Do not truncate the output")
     static let detach = Flag.truth("detach", "d", "Do not wait until the tasks run")
-    static let revision = Flag.number("revision", nil, "Make the change only if the object is still at this revision")
-    static let dryRun = Flag.truth("dry-run", nil, "Only show what would change; exit with code 10 if anything would")
+    static let revision = Flag.number(
+        "revision", nil, "Make the change only if the object is still at this revision, which inspect shows")
+    static let dryRun = Flag.truth(
+        "dry-run", nil, "Only show what would change; exit with code 10 if anything would change")
     static let label = Flag.list("label", "l", "list", "Label, as key or key=value")
 
     static let labelChanges: [Flag] = [
@@ -48,10 +53,11 @@ enum Flags {
         .list("label-rm", nil, "list", "Remove a label by its key"),
     ]
     static let listFormat = Flag.text(
-        "format", nil, "string", "\"table\", \"json\", or a template for each line, such as '{{.Name}}'"
+        "format", nil, "string",
+        "Output format: \"table\", \"json\", or a Go template for each line, such as '{{.Name}}'"
     ).offering([.words(["table", "json"])])
     static let inspectFormat = Flag.text(
-        "format", "f", "string", "\"json\", or a template for each object, such as '{{.ID}}'"
+        "format", "f", "string", "Output format: \"json\", or a Go template for each object, such as '{{.ID}}'"
     ).offering([.words(["json"])])
     static let pretty = Flag.truth("pretty", nil, "Show readable text instead of JSON")
 
@@ -59,7 +65,7 @@ enum Flags {
     ///
     /// - Parameter keys: each key, with the completions for its value.
     static func filter(_ keys: [String: [Offer]]) -> Flag {
-        let help = "Show only matches of KEY=VALUE; keys: \(keys.keys.sorted().joined(separator: ", "))"
+        let help = "Show only objects that match KEY=VALUE; keys: \(keys.keys.sorted().joined(separator: ", "))"
         return Flag.list("filter", "f", "filter", help).offering([.fields(keys)])
     }
 }

@@ -9,13 +9,15 @@ enum VersionCommand {
     static let command: Verb = Verb(
         "version", "Show the versions of this program and of the daemon",
         discussion: """
-            Show the versions of this program and of the daemon, and the skew between them. On a manager the skew includes \
-            the nodes that run another version than the daemon. A version works together with the one before it.
+            Show the versions of this program and of the daemon, and whether they differ. On a manager, the command \
+            also lists the nodes that run a different version from the daemon. Each version is compatible with the \
+            previous one.
             """,
         flags: [
-            .text("format", "f", "string", "\"json\", or a template, such as '{{.Client.Version}}'").offering([
-                .words(["json"])
-            ])
+            .text("format", "f", "string", "Output format: \"json\", or a Go template, such as '{{.Client.Version}}'")
+                .offering([
+                    .words(["json"])
+                ])
         ]
     ) { session throws(Failure) in
         session.awaitsRestart = false

@@ -110,9 +110,14 @@ extension DaemonOptions {
     static let settings = Settings(
         program: "conclaved", path: "/etc/conclave/conclaved.conf",
         flags: [
-            .text("listen", nil, "string", "Address and port for cluster traffic", standard: standard.listen),
+            .text("listen", nil, "string", "Listen address and port for cluster traffic", standard: standard.listen),
             .text("advertise", nil, "string", "Address (and optional port) at which other nodes reach this node"),
-            .list("peer", nil, "name=address", "New address of a manager, for when all managers have moved"),
+            .list(
+                "peer", nil, "name=address",
+                """
+                New address of a manager, for a node that can no longer reach any manager at the addresses that it \
+                knows
+                """),
             .text(
                 "unlock-file", nil, "path",
                 "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
@@ -120,49 +125,68 @@ extension DaemonOptions {
                 "unlock-command", nil, "command",
                 "Command whose output unlocks this manager; see conclave swarm unlock-command"),
             .text(
-                "socket", nil, "path", "Control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
-            .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
-            .text("gateway-user", nil, "user", "Account that may name its callers (default conclave-gateway)"),
+                "socket", nil, "path", "Path of the control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
             .text(
-                "monitor-socket", nil, "path", "Second socket, which only shows the cluster's state; for conclave-web"),
+                "socket-group", nil, "group",
+                "Group whose members may use the control socket, which makes them cluster administrators"),
+            .text(
+                "gateway-user", nil, "user",
+                """
+                Account of conclave-gateway, which is trusted to report who made each request (default \
+                conclave-gateway)
+                """),
+            .text(
+                "monitor-socket", nil, "path",
+                "Path of a second, read-only socket that shows the cluster's state, for conclave-web"),
             .text("monitor-group", nil, "group", "Group that may use the monitor socket"),
             .text("state-dir", nil, "path", "Directory for the node's state", standard: standard.stateDirectory),
             .text("run-dir", nil, "path", "Directory for sockets and task files", standard: standard.runDirectory),
             .text("name", nil, "string", "Name of the node (default the host name)"),
             .text(
-                "task-uids", nil, "range", "User IDs for services that specify no user",
+                "task-uids", nil, "range", "Range of user IDs, as FIRST-LAST, for services that specify no user",
                 standard: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
             .truth("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
-            .list("allow-task-group", nil, "group", "Let services run with this host group"),
-            .text("hook-dir", nil, "path", "Directory of a manager's hooks", standard: standard.hooks.folder),
-            .text("hook-user", nil, "user", "User that runs hooks (default the ID after --task-uids)"),
+            .list("allow-task-group", nil, "group", "Host group that services may run with"),
+            .text(
+                "hook-dir", nil, "path", "Directory that contains a manager's hooks and drivers",
+                standard: standard.hooks.folder),
+            .text("hook-user", nil, "user", "User that runs hooks (default the first ID after the --task-uids range)"),
             .text("hook-timeout", nil, "duration", "Time after which a hook is killed", standard: "30s"),
             .text(
-                "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
+                "engine", nil, "address",
+                """
+                Socket of the container engine, as unix:///path, or none (default Docker's or Podman's usual \
+                socket)
+                """),
             .choice(
                 "networking", nil, ["on", "off"],
-                "Networks between hosts and published ports; off leaves the firewall alone",
+                "Provide networks between hosts and published ports; with off, the daemon does not touch the firewall",
                 standard: "on"),
             .choice(
                 "docker-gateway", nil, ["on", "off"],
-                "In the settings file: have systemd run conclave-gateway for Docker's clients", standard: "off"),
+                "Have systemd run conclave-gateway for Docker's clients; works only in the settings file",
+                standard: "off"),
             .choice(
                 "volume-plugin", nil, ["on", "off"],
-                "Hand granted folders to Docker and Podman through conclave-volumes",
+                "Provide grants as Docker and Podman volumes, through conclave-volumes",
                 standard: "off"),
-            .text("plugin-group", nil, "group", "Group that may use the plugin's socket (default conclave-volumes)"),
             .text(
-                "grant-grace", nil, "duration", "Time for which a granted folder outlives its last consumer",
+                "plugin-group", nil, "group", "Group that may use the volume plugin's socket (default conclave-volumes)"
+            ),
+            .text(
+                "grant-grace", nil, "duration", "How long a grant's folder is kept after its last consumer stops",
                 standard: "5m"),
             .choice(
                 "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
                 standard: standard.logLevel.rawValue),
             .choice(
                 "log-format", nil, LogFormat.allCases.map(\.rawValue),
-                "Form of log lines; journal under systemd, else text"),
+                "Format of log lines; by default journal under systemd, otherwise text"),
             .text("backup-dir", nil, "path", "Directory for a manager's scheduled backups"),
             .text("backup-every", nil, "duration", "Time between scheduled backups", standard: "24h"),
-            .text("backup-key", nil, "key", "Public key to seal backups to; see conclave backup keygen"),
+            .text(
+                "backup-key", nil, "key",
+                "Public key with which scheduled backups are encrypted; see conclave backup keygen"),
             .number("backup-keep", nil, "Number of scheduled backups to keep", standard: "7"),
             .number("hold-level", nil, "Keep the cluster at this feature level, so that an upgrade can be undone"),
         ])
@@ -177,13 +201,13 @@ extension DaemonOptions {
         discussion: """
             Runs a node of a Conclave cluster, as a manager or a worker.
 
-            It starts without a cluster and listens on its control socket; conclave swarm init and conclave swarm join \
-            do the rest. It needs root to mount memory for secrets and to run tasks as other users. Several daemons \
-            can share a host if their ports, directories and sockets differ.
+            A new daemon is not part of a cluster: it waits on its control socket for "conclave swarm init" or \
+            "conclave swarm join". It needs root to mount memory for secrets and to run tasks as other users. Several \
+            daemons can share a host if their ports, directories and sockets differ.
 
-            \(settings.discussion) SIGHUP reads the file again: --unlock-command and the --log and --backup options take effect at once, and \
-            the log names the changed options that need a restart. SIGTERM stops the daemon and leaves its tasks running; \
-            SIGUSR1 stops the tasks too.
+            \(settings.discussion) SIGHUP reloads the file: --unlock-command and the --log and --backup options take \
+            effect at once, and the log lists the changed options that need a restart. SIGTERM stops the daemon and \
+            leaves its tasks running; SIGUSR1 stops the tasks too.
             """,
         examples: [
             Example("conclaved", "Run a node with the default settings"),

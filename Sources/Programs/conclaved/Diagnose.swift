@@ -17,13 +17,15 @@ enum Diagnose {
         "diagnose", "Check whether this host can be a node",
         discussion: """
             Check whether this host can be a node: its kernel, memory that can't be swapped, bubblewrap, clock, ports, \
-            the disk's sync time and space, swap, container engines, and the programs and kernel features for networks. \
-            It mounts a task's files, and runs a task in the sandbox and one in the engine, as the daemon would. \
-            With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. \
-            If the daemon is running, it tries its network paths, as "conclave network check --local" does. The exit code is 1 \
-            if a check has failed.
+            the disk's sync time and space, swap, container engines, and the programs and kernel features for \
+            networks. It mounts a task's files, and runs a task in the sandbox and one in the engine, as the daemon \
+            would. With the addresses of managers, it also checks that this host reaches them, over TCP and UDP. If \
+            the daemon is running, the command also tests its network paths, as "conclave network check --local" does. \
+            The exit code is 1 if a check has failed.
             """,
-        examples: [Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its way to two managers")],
+        examples: [
+            Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its connection to two managers")
+        ],
         flags: DaemonOptions.settings.flags.filter { settingNames.contains($0.name) }
             + [DaemonOptions.settings.fileFlag],
         arguments: [Argument("MANAGER", .any)], action: .tool(diagnose))
@@ -48,7 +50,7 @@ enum Diagnose {
         }
         guard loop.run(until: { shell.isDone }, limit: .seconds(120)) else {
             throw Failure(
-                .timedOut, "the checks did not end within two minutes",
+                .timedOut, "the checks did not finish within two minutes",
                 try: "check the disk of \(options.stateDirectory)")
         }
         var facts = HostFacts(shell.output)

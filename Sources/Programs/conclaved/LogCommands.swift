@@ -20,7 +20,7 @@ enum LogCommands {
                     Check that the log and snapshots are intact, and report any damage.
 
                     DIR is a state directory, or its log folder. If the keyring and unlock key are present, everything \
-                    is opened; otherwise only checksums, sizes and order are checked. Nothing is changed. The exit \
+                    is decrypted; otherwise only checksums, sizes and order are checked. Nothing is changed. The exit \
                     code is 9 if something is damaged.
                     """,
                 examples: [Example("conclaved log verify /var/lib/conclave", "Check the log of this host's manager")],

@@ -19,14 +19,16 @@ enum Recover {
             gone. Workers reconnect automatically; other managers must join again. Choose the manager with the most \
             recent log.
 
-            With --accept-data-loss, when the log of a cluster's only manager is damaged, it keeps all that can still \
-            be read.
+            With --accept-data-loss, when the log of a cluster's only manager is damaged, the manager keeps everything \
+            that can still be read.
 
             Both show what they will do and ask for confirmation.
             """,
         examples: [
             Example("conclaved recover --force-new-cluster", "Recover from the default state directory"),
-            Example("conclaved recover --accept-data-loss --state-dir /b/s --yes", "From a script"),
+            Example(
+                "conclaved recover --accept-data-loss --state-dir /b/s --yes",
+                "Recover from a script, without confirmation"),
         ],
         flags: [
             .truth("force-new-cluster", nil, "Continue without the other managers, permanently"),

@@ -70,8 +70,9 @@ final class Running {
         engineFinder.startPolling()
         daemon.checkOtherManagers { [self] refusal in
             if let refusal { Main.exitWithFailure(refusal, logger) }
-            // The node's first description is then true. The wait is short, since running tasks need their lease renewed.
-            // The user is one that every host has: a service may name its own where `--task-uids` can't be used.
+            // Testing the sandbox first makes the node's first description accurate. The wait is short, since running
+            // tasks need their lease renewed. The test runs as a user that every host has, because a service may
+            // specify its own user where `--task-uids` can't be used.
             sandboxSupport.beginTrials(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(1)) {
                 [self] in
                 awaitEngineSearch { [self] in
@@ -134,7 +135,8 @@ final class Running {
         }
     }
 
-    /// systemd hears of the stop only after the tasks' grace periods, so that its watchdog applies and no time limit.
+    /// systemd is notified of the stop only after the tasks' grace periods, so that its watchdog applies until then,
+    /// and not its stop timeout.
     private func stopWithHost() {
         guard !isStopping, !isHostStopping else { return }
         isHostStopping = true

@@ -21,7 +21,7 @@ package struct PayloadTemplate: Sendable {
         static let operandCost = 64
     }
 
-    /// What a template can name. The functions throw `invalid`, with a sentence that may be shown.
+    /// The values that a template can refer to. The functions throw `invalid`, with a sentence that may be shown.
     package struct Inputs {
         let context: JSON
         let content: (Kind, String) throws(TextError) -> SecretBox
@@ -110,7 +110,7 @@ extension TextError {
         let reason =
             switch self {
             case TemplateEvaluation.overBudget: "the result is too large, or takes too many steps"
-            case .template where isSecret: "the action is invalid; the same text as a config would be told why"
+            case .template where isSecret: "the action is invalid; to see why, create a config with the same text"
             case .template(let reason): reason.truncated(to: 400).printable
             case .invalid, .json: description
             }

@@ -1,6 +1,6 @@
 /// The template function `printf`, after the documentation of Go's package `fmt`.
 ///
-/// As in Go, a verb that does not suit its argument is no error: the output says `%!d(string=web)`.
+/// As in Go, a verb that does not suit its argument is not an error: the output says `%!d(string=web)`.
 struct Printf {
     enum Purpose {
         case exact, printed

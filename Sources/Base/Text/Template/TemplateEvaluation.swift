@@ -2,7 +2,7 @@ import Bytes
 
 /// A value on its way through a template.
 struct TemplateValue {
-    /// What conditions, lengths and `json` see.
+    /// The value as conditions, lengths and `json` see it.
     var exact: JSON
     /// The printed form, if the value has control characters of the template itself, which are not escaped.
     var composed: JSON?
@@ -185,7 +185,7 @@ struct TemplateEvaluation {
     }
 
     private mutating func callFunction(_ name: String, _ arguments: [JSON]) throws(TextError) -> JSON {
-        // A width that comes from a field is no number in a heading.
+        // In a heading, a width that comes from a field is not a number.
         if isHeading, name == "pad", arguments.dropFirst().contains(where: { $0.integer == nil }) {
             return arguments[0]
         }

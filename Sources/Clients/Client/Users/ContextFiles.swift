@@ -26,7 +26,7 @@ package struct ContextFiles {
         ((try? files.list(folder)) ?? []).filter { (try? Self.checkName($0)) != nil }.sorted()
     }
 
-    /// The context that commands use unless they are told otherwise; `nil`: the control socket.
+    /// The context that commands use by default; `nil`: the control socket.
     package var selected: String? {
         let text = (try? files.read(choicePath, limit: 256)).map { String(decoding: $0, as: UTF8.self) }
         return text?.split(whereSeparator: \.isWhitespace).first.map(String.init)

@@ -48,7 +48,7 @@ package final class ContextSource: Equatable {
         var new = old
         new.rootDigest = root
         let addresses = managers.filter(UserContext.isAddress).prefix(StoreLimits.managers)
-        // One that does not answer is tried last, so that the next command does not wait for it.
+        // The address that answered last goes first, so that the next command does not wait for a manager that is down.
         if !old.hasFixedAddresses, !addresses.isEmpty { new.addresses = addresses.sorted() }
         new.addresses = new.addresses.filter { $0 == lastAddress } + new.addresses.filter { $0 != lastAddress }
         if new.addresses != old.addresses || new.rootDigest != old.rootDigest {

@@ -80,7 +80,8 @@ final class ManagerSearch {
         let advice =
             failures.contains { $0.hasSuffix(UserConnection.turnedAway.message) }
             ? "ask an administrator whether the managers are locked (conclave status), and whether you are still a user (conclave user ls)"
-            : "check the way to that port; if the managers have other addresses: conclave context update --address HOST"
+            : "check that you can reach that port; if the managers have other addresses: conclave context "
+                + "update --address HOST"
         finish(.failure(Failure(.unavailable, "no manager of the cluster can be reached", why: why, try: advice)))
     }
 

@@ -8,7 +8,7 @@ import Wire
 
 /// A user's connection to a manager: the handshake, and then the sealed records that carry a control socket's frames.
 final class UserConnection {
-    /// What the handshake has shown.
+    /// The facts that the handshake established.
     struct Greeting {
         var isLeaderless: Bool
         /// The digest of the root above the manager's certificate.
@@ -22,12 +22,12 @@ final class UserConnection {
     private var records: Records?
     private var opened: ((Result<Greeting, Failure>) -> Void)?
     private weak var events: (any ConnectionEvents)?
-    /// What has happened between the handshake's end and `startEvents`.
+    /// The bytes that arrived between the end of the handshake and `startEvents`.
     private var early: [Bytes] = []
     private var end: CloseReason?
 
     static let turnedAway = Failure(
-        .unavailable, "it closed the connection: it is locked, is no manager of this cluster, or has no users")
+        .unavailable, "it closed the connection: it is locked, is not a manager of this cluster, or has no users")
 
     /// - Parameter opened: called once, never inside this call.
     init(

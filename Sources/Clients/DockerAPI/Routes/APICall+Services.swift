@@ -69,7 +69,8 @@ extension APICall {
         return .json(200, ["Warnings": warnings.isEmpty ? .null : warnings.dockerJSON])
     }
 
-    /// Scaling would run nothing: the labels of swarm-cronjob make a job of the service again.
+    /// Refuses to scale such a job: that would run nothing, since the labels of swarm-cronjob turn the service into a
+    /// job again.
     private func checkNoJobIsScaled(_ held: Service, to spec: ServiceSpec) throws {
         guard deploy == nil, let old = held.spec, old.job?.isFromLabels == true, spec.job == nil, spec.task == old.task,
             spec.replicated?.replicas ?? 0 > 0,

@@ -19,7 +19,7 @@ extension APICall {
 
     func showUnlockKey() throws -> Answer {
         let reply = try tolerating(.notFound) { try askDaemon(.getUnlockKey(GetUnlockKey())) } ?? Reply()
-        // The previous key ends once the cluster hears that this one was shown.
+        // The previous key is revoked once the cluster is notified that this one was shown.
         if reply.tokenJSON != "" {
             let seen = ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) }
             if waited == .zero { try askDaemon(.changeCluster(seen)) }
@@ -81,7 +81,7 @@ extension APICall {
         if let meta = status.meta, meta.specRevision != revision { throw APIError.outOfSequence }
         var wish = try Self.readSettings(bodyFields(), held: status)
         if request.isSet("rotateManagerUnlockKey") { wish.rotate = [.unlock] }
-        // A daemon that is no manager refuses even an empty change.
+        // A daemon that is not a manager refuses even an empty change.
         if wish != ChangeCluster() || status.meta == nil { try askDaemon(.changeCluster(wish)) }
         for (flag, role) in [("rotateWorkerToken", Role.worker), ("rotateManagerToken", .manager)]
         where request.isSet(flag) {

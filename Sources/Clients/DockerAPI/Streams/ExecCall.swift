@@ -13,7 +13,7 @@ package enum ExecCall {
     case inspect(id: String)
 }
 
-/// What a gateway remembers of such a program.
+/// A gateway's record of such a program.
 package struct ExecRecord {
     package var start = ExecStart()
     var containerID = ""

@@ -7,7 +7,7 @@ import Wire
 /// A proxy asks once for each service and task, so its round must cost the leader one reading. And an empty list would
 /// take all its routes away, so a part is only ever replaced by a whole newer one.
 package struct ClusterView {
-    /// What is read together.
+    /// A group of objects that are read together.
     package enum Part: CaseIterable {
         case status, routes, secrets, configs
 

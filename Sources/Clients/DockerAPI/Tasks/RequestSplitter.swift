@@ -1,8 +1,8 @@
 /// Divides the requests of one connection between the gateway and the node's engine.
 ///
 /// It reads only heads. A request for the engine, or one with a body, is made the connection's last, and all bytes
-/// behind it pass unread: so builds, uploads and terminals work as on the engine's own socket. This is no guard, since
-/// the task may ask both sides anything.
+/// behind it pass unread: so builds, uploads and terminals work as on the engine's own socket. This is not a security
+/// boundary, since the task may ask both sides anything.
 package struct RequestSplitter {
     package enum Side { case gateway, engine }
 

@@ -1,7 +1,7 @@
 import Model
 
 extension ImageName {
-    /// The image that stands for a program of the host, since Docker's clients need one. No registry has this name.
+    /// The image that stands for a host program, since Docker's clients need one. No registry has this name.
     package static let hostProgram = "conclave.invalid/host-program:latest"
 
     /// The name without its digest, as the docker command rewrites it before every update.
@@ -11,7 +11,7 @@ extension ImageName {
             name.repository.removeFirst(usual.count)
         }
         if name.repository.hasPrefix("library/") { name.repository.removeFirst("library/".count) }
-        // In docker.io/example.com/app, example.com is no registry.
+        // In docker.io/example.com/app, example.com is not a registry.
         if name.registry != Self.usualRegistry { name.repository = repository }
         name.tag = tag ?? "latest"
         name.digest = nil

@@ -9,7 +9,7 @@ extension SpecWriter {
     }
 
     func addTask(_ task: TaskSpec, isFromStackFile: Bool, to members: inout SpecMembers) {
-        // Docker's clients crash without a `ContainerSpec`, so the API has one for a program of the host too.
+        // Docker's clients crash without a `ContainerSpec`, so the API has one for a host program too.
         members.add(
             dialect == .inspect && task.container == nil ? "ProgramSpec" : "ContainerSpec",
             containerJSON(task.program ?? ProgramSpec(), in: task.container, isFromStackFile: isFromStackFile))

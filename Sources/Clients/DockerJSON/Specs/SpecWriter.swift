@@ -11,14 +11,14 @@ package struct SpecWriter {
         /// For `conclave inspect` and its templates. Defaults are filled in and empty members are shown, so that a
         /// template finds them. Conclave's own options are included.
         case inspect
-        /// What Swarm's API answers: only Swarm's members, without the empty ones, spelled as the client wrote them.
+        /// The form of Swarm's API: only Swarm's members, without the empty ones, spelled as the client wrote them.
         case api
     }
 
     let dialect: Dialect
     private(set) var insertsDefaults = true
     private(set) var spellings = Spellings()
-    /// What the spec's image tag has resolved to; empty: the image is shown as it is stored.
+    /// The digest to which the spec's image tag was resolved; empty: the image is shown as it is stored.
     private(set) var digest = ""
     /// The `Target` of an attachment to the network with the given name.
     private(set) var networkTarget: (String) -> String = { $0 }

@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-/// What a client wrote where the stored spec says the same in other words, such as `/run/secrets/db` for `db`.
+/// A client's own spellings of values that the stored spec has in another form, such as `/run/secrets/db` for `db`.
 ///
 /// Ansible and Terraform compare texts, and would update such a service in every run. Spellings are labels of the
 /// service, so they follow a rollback and restart no task. One is shown only while it still means what the spec says.

@@ -20,7 +20,7 @@ extension SpecReader {
             if program.usesInit == false { program.usesInit = nil }
             guard container.labels.allSatisfy({ $0.key == StackLabel.dockerNamespace }) else {
                 throw fields.unsupported(
-                    "Labels", why: "a program of the host has no container", try: "labels of the service")
+                    "Labels", why: "a host program has no container", try: "labels of the service")
             }
         }
         task.program = program

@@ -100,7 +100,7 @@ struct SpecReader {
 
     private mutating func readTask(_ fields: consuming JSONFields) throws(Failure) -> TaskSpec {
         isReadBack = try fields.word("Runtime", of: "container") != nil
-        try fields.refuse("PluginSpec", "NetworkAttachmentSpec", why: "a task is a container or a program of the host")
+        try fields.refuse("PluginSpec", "NetworkAttachmentSpec", why: "a task is a container or a host program")
         var task = try readContainer(fields.object("ContainerSpec"))
         var resources = try fields.object("Resources")
         task.limits = try Self.readResources(resources.object("Limits"), hasPids: true)
@@ -126,7 +126,7 @@ struct SpecReader {
         var resources = Resources()
         resources.cpuNano = try fields.integer("NanoCPUs")
         resources.memoryBytes = try fields.integer("MemoryBytes")
-        // -1 is no limit.
+        // -1 means no limit.
         if hasPids { resources.pids = UInt64(clamping: try fields.integer("Pids") as Int64) }
         try fields.refuse(
             "GenericResources", why: "nodes do not count devices", try: "a constraint, and the label conclave.device")

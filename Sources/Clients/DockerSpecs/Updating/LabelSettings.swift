@@ -60,7 +60,8 @@ struct LabelSettings {
         // Variables come first, so that the other labels reach them.
         for isVariable in [true, false] {
             for label in kept where label.addsVariable == isVariable {
-                // A spec has these two only beside another part of a reaction, which may just have come.
+                // A spec stores these two settings only together with another part of a reaction, which this update may
+                // have just added.
                 let mayBeDropped =
                     label.reactionPart == .timeout || label.reactionPart == .onChange && label.text == "none"
                 try? perform(changesReactions && mayBeDropped ? .set : .extend, label, on: &spec)

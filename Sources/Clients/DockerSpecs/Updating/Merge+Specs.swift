@@ -3,7 +3,7 @@ import Model
 import Registries
 import Wire
 
-// The fields that Docker's JSON can say. An update keeps every field that is not named here.
+// The fields that Docker's JSON can express. An update keeps every field that is not named here.
 
 extension Merge<ServiceSpec> {
     /// Merges all but the labels.

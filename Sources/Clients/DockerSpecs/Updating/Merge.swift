@@ -6,9 +6,9 @@ import Wire
 struct Merge<Value: Message> {
     /// At first the held message.
     var result: Value
-    /// What a client can know of the held message.
+    /// The held message as a client sees it.
     let shown: Value
-    /// What the client sent.
+    /// The message that the client sent.
     let given: Value
 
     mutating func take<Field: Equatable>(_ fields: WritableKeyPath<Value, Field>...) {

@@ -1,7 +1,7 @@
 import Model
 import Text
 
-/// A label `conclave.…` of a service, which says what Docker's JSON can't.
+/// A label `conclave.…` of a service, for a setting that Docker's JSON can't express.
 struct SettingLabel {
     /// Named as the options of `conclave service create`.
     enum OfService: String, CaseIterable {
@@ -84,7 +84,7 @@ struct SettingLabel {
         let nearest = NearestName.find(typed.lowercased(), in: names) ?? names.first { $0.hasSuffix("-" + typed) }
         return Failure(
             .invalid, "unknown label \(key.excerpt)",
-            why: "a label that begins with \(prefix) is a setting of the service",
+            why: "a label that starts with \(prefix) is a setting of the service",
             try: stem + (nearest ?? "{\(names.joined(separator: ","))}"))
     }
 

@@ -20,7 +20,7 @@ final class EventFeed {
     private var connection: ControlConnection?
     private var query: EngineQuery?
     private var isAnswered = false
-    /// Of cluster and engine, those that have not ended.
+    /// How many of the two event sources, cluster and engine, are still open.
     private var openSources = 0
     private var pause = DaemonLink.retryPause
 

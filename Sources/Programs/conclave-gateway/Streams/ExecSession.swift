@@ -56,7 +56,8 @@ final class ExecSession {
         exchange.respond(type: OutputChannel.contentType, stream: stream, upgrades: upgrades)
     }
 
-    /// As in Docker, the program runs on; but not one that would wait at a terminal, or take half its input for all.
+    /// As in Docker, the program keeps running, unless it would wait at a terminal or mistake partial input for all of
+    /// it.
     private func clientLeft() {
         if connection != nil, !record.start.terminal, stream.hasAllInput || !record.start.input {
             return returnCredit()

@@ -52,9 +52,9 @@ final class LogFeed {
     }
 
     private func passOn(_ message: FramedMessage) throws(Failure) {
-        if let news = try ClusterClient.LogMessage(message), cursor.advance(over: news) {
+        if let logMessage = try ClusterClient.LogMessage(message), cursor.advance(over: logMessage) {
             hasBegun = true
-            switch news {
+            switch logMessage {
             case .source(let source): format.addSource(source)
             case .chunk(let chunk): format.pieces(of: chunk).forEach(stream.write)
             case .end(let end): format.pieces(ending: end, at: link.loop.wallClock).forEach(stream.write)

@@ -11,7 +11,8 @@ final class ViewKeeper {
         var waiters: [(Operation, Done)] = []
         /// The last copy answers meanwhile.
         var isLate = false
-        /// The number of waiters when the cluster changed under the reading: later ones need the next.
+        /// The number of waiters at the moment when the cluster changed during the reading; later waiters need the next
+        /// reading.
         var overtakenAt: Int?
     }
 

@@ -22,7 +22,7 @@ enum BackupCommands {
         commands: [create, keygen, verify, rehearse, restore, take])
 
     private static let passphraseFile = Flag.text(
-        "passphrase-file", nil, "path", "File with the passphrase; without this option the command prompts for it"
+        "passphrase-file", nil, "path", "File with the passphrase; without this option, the command prompts for it"
     )
     private static let keyFile = Flag.text(
         "key", nil, "path", "File with the private key from \"conclave backup keygen\""
@@ -35,10 +35,10 @@ enum BackupCommands {
         discussion: """
             Store the cluster's state in a file, or write it to standard output.
 
-            The cluster keeps running, and the backup holds its state at one moment. Any manager can create a backup; with \
-            --stale, even a manager without a leader can. The file gets its name only once it is complete. "conclave \
-            status" does not count a backup that was written to standard output, since it can't know whether that backup \
-            was kept.
+            The cluster keeps running, and the backup holds its state at one moment. Any manager can create a backup; \
+            with --stale, even a manager without a leader can. FILE appears only when the backup is complete. \
+            "conclave status" does not count a backup that was written to standard output, since it can't know whether \
+            that backup was kept.
             """,
         examples: [
             Example("conclave backup create cluster.backup", "Prompt for a passphrase"),
@@ -47,7 +47,10 @@ enum BackupCommands {
                 "Encrypt with a public key, and store the backup on another host"),
         ],
         flags: [
-            .text("to", nil, "key", "Encrypt the backup with this public key instead of a passphrase"), passphraseFile,
+            .text(
+                "to", nil, "key",
+                "Encrypt the backup with this public key from \"conclave backup keygen\" instead of a passphrase"),
+            passphraseFile,
             .truth("force", "f", "Overwrite FILE if it exists"),
         ],
         arguments: [Argument("FILE|-", offering: [.files])]
@@ -114,10 +117,11 @@ enum BackupCommands {
         discussion: """
             Test a restore in memory, and record the success in the cluster.
 
-            Without FILE the command creates a new backup and tests that one; nothing is written to disk. The test does \
+            Without FILE the command creates a new backup and tests it; nothing is written to disk. The test does \
             everything that a restore does: it starts a cluster from the backup, reads that cluster's log back, checks \
             every invariant and decrypts every value. "conclave status" shows when a backup was last tested. The \
-            command warns if the running cluster has newer keys than FILE, which then can't take the workers back.
+            command warns if the running cluster has newer keys than FILE, because workers could not reconnect to a \
+            cluster restored from it.
             """,
         flags: [keyFile, passphraseFile], arguments: [Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
@@ -128,8 +132,8 @@ enum BackupCommands {
         var generator = SecureGenerator()
         try backup.rehearseRestore(random: &generator)
         session.print("restorable as of \(moment(head.taken)), entry \(head.index): \(values) values open")
-        let news = NoteBackup(.rehearsed, index: head.index, taken: head.taken)
-        let isRecorded = recordBackup(news, session, of: head.clusterID)
+        let backupNote = NoteBackup(.rehearsed, index: head.index, taken: head.taken)
+        let isRecorded = recordBackup(backupNote, session, of: head.clusterID)
         if path != nil, isRecorded { warnOfNewerKeys(than: cluster, session) }
         return 0
     }
@@ -141,8 +145,9 @@ enum BackupCommands {
         }
         guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else { return }
         session.printWarning(
-            "this backup can't take the workers back, since keys were rotated or a manager left after it; "
-                + "they would have to leave and join again. Create a new one: conclave backup create")
+            "workers could not reconnect to a cluster restored from this backup, since keys were rotated or a "
+                + "manager left after it; they would have to leave and join again. Create a new one: conclave backup "
+                + "create")
     }
 
     /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
@@ -195,7 +200,8 @@ enum BackupCommands {
             Workers reconnect by themselves if this node has the address of one of the old managers,
             or once they are restarted with: conclaved --peer OLD-MANAGER=\(joined.workerToken?.address ?? "")
             "conclave node ls" shows a worker as Unknown until it is back, and as Down after a minute.
-            Workers can't return if the link key or the root was rotated, or a manager left, after the backup was taken.
+            Workers can't return if the link key or the root was rotated, or a manager left, after the backup was \
+            taken.
             Remove such a worker here with "conclave node rm". On it, and on each further manager, leave the old
             cluster and join this one:
 
@@ -204,8 +210,8 @@ enum BackupCommands {
 
             "conclave swarm join-token worker" or "conclave swarm join-token manager" shows the token.
 
-            Tasks go back to the backup's values. A login that a driver has rotated since then no longer works:
-            "conclave status" names it within moments, and "conclave secret rotate NAME" makes a new one.
+            Tasks return to the backup's values. A login that a driver has rotated since then no longer works:
+            "conclave status" reports it within moments, and "conclave secret rotate NAME" creates a new one.
             """)
         // The key is the one from the time of the backup; the operator may only have a later one.
         if let key = joined.unlockKey {
@@ -227,7 +233,7 @@ enum BackupCommands {
             Example(
                 "conclave backup take cluster.backup db-password@3", "Copy version 3; without @3, the newest version")
         ],
-        flags: [keyFile, passphraseFile, .text("as", nil, "string", "Name of a new secret that gets the value")],
+        flags: [keyFile, passphraseFile, .text("as", nil, "string", "Store the value as a new secret with this name")],
         arguments: [Argument("FILE|-", offering: [.files]), Argument("SECRET[@VERSION]", offering: [.secrets])]
     ) { session throws(Failure) in
         let reference = try VersionReference(session.parsed.arguments[1])
@@ -324,7 +330,8 @@ extension BackupCommands {
 
     /// Records the backup in the cluster, for `status`. The backup is still good if this fails.
     @discardableResult
-    private static func recordBackup(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) -> Bool {
+    private static func recordBackup(_ backupNote: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) -> Bool
+    {
         do throws(Failure) {
             if let cluster {
                 var status = GetStatus()
@@ -337,7 +344,7 @@ extension BackupCommands {
                     return false
                 }
             }
-            _ = try session.askDaemon(.noteBackup(news))
+            _ = try session.askDaemon(.noteBackup(backupNote))
             return true
         } catch {
             session.printNote("the cluster's status does not record this backup: \(error.message)")

@@ -82,7 +82,7 @@ final class BackupInput {
                 unsafe read.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<count])) })
         }
         let first = try promptForPassphrase("Passphrase: ", advice)
-        if isNew, try promptForPassphrase("Once more: ", advice) != first {
+        if isNew, try promptForPassphrase("Repeat the passphrase: ", advice) != first {
             throw Failure(.invalid, "the two passphrases differ", try: "again")
         }
         return first

@@ -10,53 +10,59 @@ import Wire
 /// `conclave authority`.
 enum AuthorityCommands {
     static let group: Verb = Verb(
-        "authority", "Manage the authority that signs the services' certificates",
+        "authority", "Manage the certificate authority that signs the services' certificates",
         discussion: """
             Manage the certificate authority of the cluster's services.
 
-            With "x-certificate: true" in a stack file, a service gets the files tls.key, tls.crt and ca.crt, which are renewed \
-            by themselves. The nodes' own keys are another matter: see "conclave swarm ca".
+            With "x-certificate: true" in a stack file, a service gets the files tls.key, tls.crt and ca.crt, which \
+            are renewed automatically. The nodes' own certificates are separate: see "conclave swarm ca".
             """,
         commands: [create, rotate, resume, status, bundle])
 
     private static let name = CertificateContract.authority
 
     private static let create: Verb = Verb(
-        "create", aliases: ["init"], "Make the authority, or take an intermediate of another",
+        "create", aliases: ["init"], "Create the certificate authority, or import an intermediate CA",
         discussion: """
-            Make the authority. The leader makes a root that lasts ten years, and its key never leaves the managers.
+            Create the certificate authority. The leader generates a root that is valid for ten years, and its key \
+            never leaves the managers.
 
-            With --cert and --key, take an intermediate of your own authority instead. The services then trust that root.
+            With --cert and --key, import an intermediate of your own CA instead. The services then trust your root.
             """,
         flags: AuthoritySource.flags
     ) { session throws(Failure) in
         guard try session.hasLevel(FeatureLevel.certificates) else {
             throw Failure(
                 .conflict, "the cluster can't be an authority yet", why: "that needs version 0.9.0 on every manager",
-                try: "upgrade them; conclave status shows for which the feature level waits")
+                try: "upgrade them; conclave status shows which managers are not upgraded yet")
         }
         guard try session.leaderStatus().authority == nil else {
             throw Failure(
-                .conflict, "the cluster has a certificate authority",
+                .conflict, "the cluster already has a certificate authority",
                 try: "to replace its root: conclave authority rotate")
         }
         // An interrupted creation may have left the secret without a key.
         if (try? SecretCommands.findSecret(name, session)) != nil { try SecretRemoval.discardSecret(name, session) }
         try AuthoritySource(session).makeVersion(after: nil)
-        session.print("The authority is ready, and ends on \(try read(session).expires.wholeSecondsText).")
+        session.print("The authority is ready, and expires on \(try read(session).expires.wholeSecondsText).")
         return 0
     }
 
     private static let rotate: Verb = Verb(
         "rotate", "Replace the authority's root without an outage",
         discussion: """
-            Replace the authority's root, or its intermediate, in three rollouts: all services trust both roots, they get \
-            certificates of the new one, and they drop the old one. Each begins when no task uses the files from before it.
+            Replace the authority's root or intermediate in three rollouts: first all services trust both roots, then \
+            they get certificates from the new root, and finally they drop the old root. Each rollout starts when no \
+            task uses the previous files any more.
 
-            The cluster goes on by itself; the command shows who holds it back. If clients outside the cluster have the \
-            bundle, give --pause, hand them the new bundle, and run "conclave authority continue".
+            The cluster carries out these stages by itself, and the command shows what it is waiting for. If clients \
+            outside the cluster use the CA bundle, pass --pause, give them the new bundle, and then run "conclave \
+            authority continue".
             """,
-        flags: AuthoritySource.flags + [.truth("pause", nil, "Wait once all services trust both roots"), detach]
+        flags: AuthoritySource.flags + [
+            .truth("pause", nil, "Pause once all services trust both roots, until \"conclave authority continue\""),
+            detach,
+        ]
     ) { session throws(Failure) in
         guard try read(session).state?.stage == .unspecified else {
             throw Failure(.conflict, "the authority's root is being replaced", try: "conclave authority continue")
@@ -70,25 +76,25 @@ enum AuthorityCommands {
     }
 
     private static let resume: Verb = Verb(
-        "continue", aliases: ["resume"], "Go on with the replacement of the root",
+        "continue", aliases: ["resume"], "Continue replacing the root",
         discussion: """
-            Go on with the replacement of the root after a pause, or follow it again.
+            Continue replacing the root after a pause, or watch a replacement that is in progress.
 
-            A service that is named by --without is not waited for in any later stage. Its connections fail until it has read \
-            its new files.
+            The remaining stages do not wait for a service that you list with --without. That service's connections \
+            fail until it has read its new files.
             """,
         flags: [.list("without", nil, "service", "Do not wait for this service").offering([.services]), detach]
     ) { session throws(Failure) in
         let shown = try read(session)
         guard shown.state?.stage != .unspecified else { throw Failure(.conflict, "no root is being replaced") }
-        // A pause that is still ahead stays.
+        // Keeps a requested pause that has not been reached yet.
         let pauses = shown.state?.wishes?.pauses == true && shown.behind > 0
         try steer(AuthorityStep { ($0.pauses, $0.skipped) = (pauses, session.parsed.list("without")) }, session)
         return try AuthorityWatch(session: session).followReplacement()
     }
 
     private static let status: Verb = Verb(
-        "status", "Show the authority, and who holds a replacement back", flags: [Flags.inspectFormat]
+        "status", "Show the authority, and what a replacement of its root is waiting for", flags: [Flags.inspectFormat]
     ) {
         session throws(Failure) in
         let shown = try read(session)
@@ -113,7 +119,9 @@ enum AuthorityCommands {
         return 0
     }
 
-    private static let bundle: Verb = Verb("bundle", "Print the roots that services trust, for clients outside") {
+    private static let bundle: Verb = Verb(
+        "bundle", "Print the root certificates that services trust, for clients outside the cluster"
+    ) {
         session throws(Failure) in
         session.print(try read(session).bundle.trimmingLineEnd)
         return 0

@@ -4,14 +4,21 @@ import DriverContract
 import Model
 import Wire
 
-/// Where the authority's next version comes from: the leader makes a root, or an administrator gives an intermediate.
+/// Where the authority's next version comes from: the leader generates a root, or an administrator supplies an
+/// intermediate.
 struct AuthoritySource {
     static let flags: [Flag] = [
-        .text("cert", nil, "file", "Intermediate certificate with its chain up to the root, in PEM").offering([.files]),
-        .text("key", nil, "file", "Its private key, in PEM and without a passphrase; - for standard input").offering([
+        .text("cert", nil, "file", "File with the intermediate certificate and its chain up to the root, in PEM")
+            .offering([.files]),
+        .text(
+            "key", nil, "file",
+            "File with the intermediate's private key, in PEM and without a passphrase; - for standard input"
+        ).offering([
             .files
         ]),
-        .choice("key-type", nil, ["ec", "rsa"], "Let the leader make a root with a key of P-256 (the default) or RSA"),
+        .choice(
+            "key-type", nil, ["ec", "rsa"],
+            "Key type of the root that the leader generates; ec means P-256, and is the default"),
     ]
 
     private let session: Session
@@ -37,7 +44,7 @@ struct AuthoritySource {
             })
     }
 
-    /// Has the leader make or check the version. If that fails, the authority is as it was.
+    /// Asks the leader to create or check the version. If that fails, the authority is unchanged.
     ///
     /// - Parameter old: `nil`: there is no authority yet.
     func makeVersion(after old: Secret?) throws(Failure) {
@@ -45,7 +52,7 @@ struct AuthoritySource {
         let wasImported = last?.seedNames.isEmpty == false
         guard given != nil || !wasImported || session.parsed.isGiven("key-type") else {
             throw Failure(
-                .invalid, "the authority is an intermediate of another",
+                .invalid, "the authority is an intermediate of another CA",
                 try: "--cert and --key with the next one; or --key-type ec for a root of the cluster's own")
         }
         var (driver, rotation) = (
@@ -82,7 +89,7 @@ struct AuthoritySource {
         }
         if given == nil { removeImport() }
         guard new.completed != old?.completed else {
-            throw Failure(.conflict, "the authority has that intermediate already")
+            throw Failure(.conflict, "the authority already uses that intermediate")
         }
     }
 

@@ -6,15 +6,15 @@ import Text
 struct AuthorityWatch {
     let session: Session
 
-    /// A stage that is quicker than this has nobody worth naming.
+    /// The services that a stage waits for are listed only once it has lasted this long.
     private static let quietTime = Duration.seconds(15)
 
     /// - Returns: the exit code.
     func followReplacement() throws(Failure) -> Int32 {
         guard !session.parsed.has("detach") else { return 0 }
-        var (display, shown, told) = (ProgressLine.standard(isQuiet: false), ShownAuthority(), Set<String>())
+        var (display, shown, printed) = (ProgressLine.standard(isQuiet: false), ShownAuthority(), Set<String>())
         var since = ContinuousClock.now
-        Output.leaveOnInterrupt(saying: "\nThe replacement goes on; see \"conclave authority status\".\n")
+        Output.leaveOnInterrupt(saying: "\nThe replacement continues; see \"conclave authority status\".\n")
         let missing = try session.poll(for: session.parsed.isGiven("timeout") ? nil : .seconds(900)) {
             (ask) throws(Failure) in
             let before = shown
@@ -22,7 +22,7 @@ struct AuthorityWatch {
             guard shown.state?.stage ?? .unspecified != .unspecified, !shown.isPaused else { return nil }
             if shown.state?.stage != before.state?.stage || shown.behind != before.behind { since = .now }
             display.showLine(shown.progressText)
-            for reason in shown.reasons where .now - since > Self.quietTime && told.insert(reason).inserted {
+            for reason in shown.reasons where .now - since > Self.quietTime && printed.insert(reason).inserted {
                 session.printNote("waiting for \(reason.printable)")
                 display = .standard(isQuiet: false)
             }
@@ -31,7 +31,7 @@ struct AuthorityWatch {
         if let missing {
             throw Failure(
                 .timedOut, "the root is not replaced yet, and the cluster keeps waiting", why: missing,
-                try: "mend that, or conclave authority continue --without SERVICE")
+                try: "fix that, or run conclave authority continue --without SERVICE")
         }
         session.print(
             shown.isPaused

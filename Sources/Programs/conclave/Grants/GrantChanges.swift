@@ -8,18 +8,20 @@ enum GrantChanges {
     static let create: Verb = Verb(
         "create", "Create a grant",
         discussion: """
-            Create a grant.
+            Create a grant, which provides secrets and configs as files on the nodes that you choose.
 
-            Whoever is root on one of its nodes, or may use that node's container engine, can read the files. A node \
-            with the volume plugin holds them only while it has a consumer; any other holds them always, in \
-            /run/conclave/grants/GRANT. When a secret or config changes, --verify runs in each consumer with the new \
-            files; then the folder changes, and --on-change follows.
+            Anyone who is root on one of those nodes, or can use its container engine, can read the files. By default, \
+            a node with the volume plugin holds the files only while a container or unit (a consumer) uses them; other \
+            nodes always hold them, in /run/conclave/grants/GRANT. When a secret or config changes, --verify runs in \
+            each consumer with the new files. Then the folder is updated, and the --on-change action runs.
             """,
         examples: [
-            Example("conclave grant create --node web1 --secret db --on-change reload shop", "For a unit on one node"),
+            Example(
+                "conclave grant create --node web1 --secret db --on-change reload shop",
+                "Provide a secret to a systemd unit on one node"),
             Example(
                 "conclave grant create --node w1 --secret db --owner 999 --mode 0400 shop",
-                "For one user"),
+                "Make the files readable by one user only"),
         ],
         flags: GrantFlags.create, arguments: [Argument("GRANT")]
     ) { session throws(Failure) in
@@ -34,11 +36,12 @@ enum GrantChanges {
         discussion: """
             Change a grant.
 
-            All folders change at once, under their running consumers; a node that leaves the grant wipes its folders. \
-            A new file is verified and followed by the on-change. If that fails, the files go back and the exit code is \
-            11. Changing a secret's value needs no grant update: use "conclave secret update".
+            The folders on all nodes are updated at once, while their consumers keep running. A node that is no longer \
+            in the grant wipes its folders. A new file is verified, and then the on-change action runs. If either \
+            fails, the files are rolled back and the exit code is 11. To change a secret's value, use "conclave secret \
+            update"; the grant needs no update.
             """,
-        examples: [Example("conclave grant update --node-add web2 --secret-add api shop", "One more node and secret")],
+        examples: [Example("conclave grant update --node-add web2 --secret-add api shop", "Add a node and a secret")],
         flags: GrantFlags.update, arguments: [Argument("GRANT", offering: [.grants])]
     ) { session throws(Failure) in
         let grant = try GrantCommands.findGrant(session.parsed.arguments[0], session).service ?? Service()
@@ -77,7 +80,7 @@ enum GrantChanges {
         let folders = try GrantCommands.listFolders(of: [id.description], session)
         if let failed = folders.first(where: { $0.task?.hasEnded == true }) {
             throw Failure(
-                .unavailable, "node \(failed.nodeName) can't make its folder of grant \(name), and keeps trying",
+                .unavailable, "node \(failed.nodeName) can't create its folder of grant \(name), and keeps trying",
                 why: failed.folderError, try: advice)
         }
         return 0

@@ -11,8 +11,9 @@ enum GrantCommands {
         discussion: """
             Give secrets to containers and units that Conclave did not start.
 
-            A grant names secrets, configs and nodes. Those nodes, and no others, get the files in a folder in memory. \
-            The containers and systemd units that use the folder are its consumers, and take part in rollouts like tasks.
+            A grant lists secrets, configs and nodes. Only those nodes get the files, in a folder that is kept in \
+            memory. The containers and systemd units that use the folder are called its consumers, and take part in \
+            rollouts like tasks.
             """,
         commands: [
             UnitCommands.attach, GrantChanges.create, UnitCommands.detach, inspect, list, folders, remove,
@@ -72,7 +73,8 @@ enum GrantCommands {
 
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove grants and wipe their folders",
-        flags: [.truth("force", "f", "Take the files from running consumers too")], arguments: several
+        flags: [.truth("force", "f", "Remove the grant even if running consumers still use its files")],
+        arguments: several
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
             if !session.parsed.has("force") { try checkUnused(reference, session) }

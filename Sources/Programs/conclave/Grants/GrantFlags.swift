@@ -9,24 +9,36 @@ enum GrantFlags {
     private static let fields = "NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
 
     private static let shared: [Flag] = [
-        .truth("all-nodes", nil, "Let every node have the files, also those that join later"),
-        .text("owner", nil, "uid[:gid]", "Owner of the files, in numbers (default root)"),
-        .text("mode", nil, "mode", "Mode of the files (default 0444)"),
-        .list("verify", nil, "command", "Check new files in each consumer: a command, builtin:certificate, or none")
-            .offering([.words([Reaction.certificateCheck, "none"])]),
-        .text("on-change", nil, "action", "What follows a change: signal:NAME, exec:COMMAND, reload, restart or none")
-            .offering([.words(["signal:HUP", "reload", "restart", "none"])]),
+        .truth("all-nodes", nil, "Provide the files on every node, including nodes that join later"),
+        .text("owner", nil, "uid[:gid]", "Numeric user and group ID that own the files (default root)"),
+        .text("mode", nil, "mode", "Permissions of the files, in octal (default 0444)"),
+        .list(
+            "verify", nil, "command",
+            "Check to run in each consumer before it gets new files: a command, builtin:certificate, or none"
+        )
+        .offering([.words([Reaction.certificateCheck, "none"])]),
+        .text(
+            "on-change", nil, "action",
+            "Action to run after the files change: signal:NAME, exec:COMMAND, reload, restart or none"
+        )
+        .offering([.words(["signal:HUP", "reload", "restart", "none"])]),
         ReactionFlags.timeout,
-        .choice("hold", nil, holds.map(\.word), "Whether nodes hold the files while they have no consumer"),
+        .choice(
+            "hold", nil, holds.map(\.word),
+            """
+            Whether a node holds the files always, or only while a consumer uses them; auto means on-demand on \
+            nodes with the volume plugin
+            """),
         SpecFlags.secretMemory, .truth("detach", "d", "Do not wait until the folders have the files"),
     ]
 
     static let create: [Flag] =
         [
-            .list("secret", nil, "secret", "Secret to give: \(fields)").offering(Offer.reference(to: .secrets)),
-            .list("config", nil, "config", "Config to give: \(fields)").offering(Offer.reference(to: .configs)),
-            .list("node", nil, "list", "A node that may have the files").offering([.nodes]),
-            .list("constraint", nil, "list", "What the nodes must match, such as node.labels.tier==web"), Flags.label,
+            .list("secret", nil, "secret", "Secret to provide: \(fields)").offering(Offer.reference(to: .secrets)),
+            .list("config", nil, "config", "Config to provide: \(fields)").offering(Offer.reference(to: .configs)),
+            .list("node", nil, "list", "Name or ID of a node that may hold the files").offering([.nodes]),
+            .list("constraint", nil, "list", "Constraint that the nodes must match, such as node.labels.tier==web"),
+            Flags.label,
         ] + shared
 
     static let update: [Flag] =
@@ -37,11 +49,12 @@ enum GrantFlags {
             .list("config-add", nil, "config", "Add or change a config: \(fields)").offering(
                 Offer.reference(to: .configs)),
             .list("config-rm", nil, "list", "Remove a config by its name or ID").offering([.configs]),
-            .list("node", nil, "list", "Replace the list of nodes").offering([.nodes]),
-            .list("node-add", nil, "list", "Add a node to the list").offering([.nodes]),
-            .list("node-rm", nil, "list", "Remove a node from the list").offering([.nodes]),
-            .list("constraint-add", nil, "list", "Add a constraint"),
-            .list("constraint-rm", nil, "list", "Remove a constraint"), Flags.revision, Flags.dryRun,
+            .list("node", nil, "list", "Replace the list of nodes with these names or IDs").offering([.nodes]),
+            .list("node-add", nil, "list", "Add a node to the list, by its name or ID").offering([.nodes]),
+            .list("node-rm", nil, "list", "Remove a node from the list, by its name or ID").offering([.nodes]),
+            .list("constraint-add", nil, "list", "Add a constraint, such as node.labels.tier==web"),
+            .list("constraint-rm", nil, "list", "Remove a constraint, written as it was added"), Flags.revision,
+            Flags.dryRun,
         ] + Flags.labelChanges + shared
 
     static func makeSpec(_ session: Session) throws(Failure) -> ServiceSpec {
@@ -96,7 +109,7 @@ enum GrantFlags {
 
     // MARK: - Nodes
 
-    /// An empty list means any node, so no option may lead there by accident.
+    /// An empty list means any node, so no option may empty the list by accident.
     private static func changeNodes(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
         var grant = task.grant ?? GrantSpec()
@@ -116,7 +129,7 @@ enum GrantFlags {
         grant.nodes = try changeList(grant.nodes, session)
         guard !grant.nodes.isEmpty || !constraints.isEmpty || wasOpen || parsed.has("all-nodes") else {
             throw Failure(
-                .invalid, "a grant must say which nodes may have its files",
+                .invalid, "a grant must specify which nodes may have its files",
                 try: "--node NODE, a constraint such as node.labels.tier==web, or --all-nodes")
         }
         task.grant = grant
@@ -142,7 +155,7 @@ enum GrantFlags {
         }
         let removed = try ids("node-rm")
         if let (name, _) = zip(session.parsed.list("node-rm"), removed).first(where: { !list.contains($1) }) {
-            throw Failure(.notFound, "the grant does not name node \(name)", try: inspection)
+            throw Failure(.notFound, "the grant does not include node \(name)", try: inspection)
         }
         let changed = list.without(removed).joined(with: try ids("node-add"))
         guard !changed.isEmpty else {
@@ -165,7 +178,7 @@ extension ProgramSpec {
 }
 
 extension FileTarget {
-    /// Takes the grant's owner and mode, unless the file has others than the grant had.
+    /// Applies the grant's owner and mode to the file, unless the file overrides the grant's previous ones.
     fileprivate mutating func follow(_ defaults: FileTarget, after old: FileTarget) {
         if uid.isEmpty || uid == old.uid { uid = defaults.uid }
         if gid.isEmpty || gid == old.gid { gid = defaults.gid }
@@ -177,6 +190,6 @@ extension FileTarget {
 
 extension Session {
     var isAboutGrant: Bool { parsed.path.split(separator: " ").dropFirst().first == "grant" }
-    /// What the command gives secrets to.
+    /// The kind of object that the command gives secrets to.
     var receiverKind: String { isAboutGrant ? "grant" : "service" }
 }

@@ -9,30 +9,34 @@ enum ClusterCommands {
         "cluster", "Install, upgrade and change a cluster of many hosts over ssh", commands: [up])
 
     private static let up: Verb = Verb(
-        "up", "Make the hosts of a file a cluster",
+        "up", "Set up a cluster on the hosts that a file lists",
         discussion: """
-            Make the Debian hosts of a file a cluster: check them, install the package, join them, and wait until all are \
-            healthy. If a check fails, nothing is changed. The command can be run again at any time, and does only what \
-            is missing.
+            Set up a cluster on the Debian hosts that a file lists: check the hosts, install the package, join them, \
+            and wait until all are healthy. If a check fails, nothing is changed. You can run the command again at any \
+            time; it does only what is still missing.
 
-            The file has the keys package (the path of conclave_VERSION_ARCHITECTURE.deb, or a list), managers and \
-            workers (each maps names to addresses), and optionally ssh-config and unlock-key. With that, the managers are locked, and their key is saved in the file that it names. A host may be a mapping with address and \
-            ssh, its destination for ssh. ssh must log in without asking, as root or as a user with sudo.
+            FILE is YAML. Its key "package" is the path of conclave_VERSION_ARCHITECTURE.deb, or a list of such paths. \
+            "managers" and "workers" each map host names to addresses. Instead of an address, a host can have a \
+            mapping with "address" and "ssh", its ssh destination. The optional "ssh-config" is a configuration file \
+            for ssh. The optional "unlock-key" turns autolock on, and is the file in which the unlock key is saved. \
+            ssh must log in without prompting, as root or as a user with sudo.
 
-            --upgrade installs the file's package on one host after the other, the leader last, and stops at the first \
+            --upgrade installs the file's package on one host at a time, with the leader last, and stops at the first \
             host that does not become healthy. Tasks keep running.
             """,
         examples: [
-            Example("conclave cluster up hosts.yaml", "Make the cluster, or add the hosts that are new in the file"),
+            Example("conclave cluster up hosts.yaml", "Create the cluster, or add the hosts that are new in the file"),
             Example("conclave cluster up --upgrade hosts.yaml", "Install another version on a running cluster"),
             Example("conclave cluster up --remove w2 hosts.yaml", "Move a host's tasks away, and remove its node"),
         ],
         flags: [
-            .truth("check", nil, "Only check the hosts"),
-            .truth("upgrade", nil, "Replace other versions with the file's package"),
-            .text("remove", nil, "host", "Take this host out of the cluster"),
-            .truth("force", "f", "Upgrade without a spare manager, or remove a host without asking it"),
-            .text("unlock-file", nil, "path", "File with the key for managers that are locked"),
+            .truth("check", nil, "Only check the hosts, and change nothing"),
+            .truth("upgrade", nil, "Install the file's package on the hosts that run another version"),
+            .text("remove", nil, "host", "Remove the host with this name from the cluster"),
+            .truth(
+                "force", "f",
+                "Upgrade even if restarting a manager interrupts the quorum, or remove a host without contacting it"),
+            .text("unlock-file", nil, "path", "File with the unlock key, for managers that are locked"),
         ], arguments: [Argument("FILE", offering: [.files])]
     ) { session throws(Failure) in
         let (parsed, path) = (session.parsed, session.parsed.arguments[0])

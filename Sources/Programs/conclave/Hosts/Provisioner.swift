@@ -17,7 +17,7 @@ final class Provisioner {
     private let path: String
     private let session: Session
     private let shell: RemoteShell
-    /// How long one thing is waited for.
+    /// The time limit for each wait.
     private let timeout: Duration
     private var architectures: [Host: String] = [:]
     /// The host that this run has upgraded last, and the version that it had.
@@ -33,7 +33,7 @@ final class Provisioner {
         shell = RemoteShell(config: file.sshConfig)
         timeout = try (session.parsed.isGiven("timeout") ? session.duration("timeout") : nil) ?? .seconds(90)
         if let key = session.parsed.text("unlock-file") { try ValueInput.checkReadable(key) }
-        Output.leaveOnInterrupt(saying: "\nInterrupted. The same command goes on from here.\n")
+        Output.leaveOnInterrupt(saying: "\nInterrupted. The same command continues from here.\n")
     }
 
     // MARK: - Checking
@@ -61,7 +61,7 @@ final class Provisioner {
         guard preflight.isPassed else {
             throw Failure(
                 .unspecified, "the hosts are not ready, and nothing was changed",
-                try: "mend what is marked with !, and run the command again")
+                try: "fix what is marked with !, and run the command again")
         }
     }
 
@@ -74,7 +74,7 @@ final class Provisioner {
         }
     }
 
-    /// Lets each host dial the managers, and send datagrams to all others.
+    /// Has each host dial the managers and send datagrams to all other hosts.
     private func checkWays(between surveys: inout [Host: Preflight.Survey]) throws(Failure) {
         let hosts = file.hosts.filter { surveys[$0] != nil }
         var dials: [Host: String] = [:]
@@ -130,8 +130,8 @@ final class Provisioner {
                 default:
                     guard repeats < 3 else {
                         throw Failure(
-                            .unspecified, "the last step succeeds, but has no effect",
-                            try: "--remove HOST --force, if that host lies")
+                            .unspecified, "the last step keeps succeeding, but has no effect",
+                            try: "--remove HOST --force, if that host reports a false state")
                     }
                     try takeStep(step, states)
                     deadline = .now + timeout
@@ -292,14 +292,15 @@ final class Provisioner {
         if let (host, before) = upgraded {
             failure.message = "the upgrade stopped after \(host.name): \(failure.message)"
             failure.advice =
-                "ssh \(host.destination) journalctl --unit conclaved. To go back, name the package of \(before) in \(path), and run the same command again"
+                "ssh \(host.destination) journalctl --unit conclaved. To roll back, put the package of "
+                + "\(before) in \(path), and run the same command again"
         } else if failure.advice.isEmpty {
-            failure.advice = "mend that, and run the same command again"
+            failure.advice = "fix that, and run the same command again"
         }
         return failure
     }
 
-    /// No other node may suit the tasks of a node that was removed.
+    /// After a node is removed, there may be no other suitable node for its tasks.
     private func warnOfMissingTasks(_ states: [Host: HostState]) {
         let manager = file.hosts.filter { $0.isManager && states[$0]?.rows.isEmpty == false }.prefix(1)
         let script = "conclave service ls --format '{{.Name}} {{.Replicas}}'"
@@ -325,7 +326,7 @@ final class Provisioner {
     private func conclude(_ goal: Plan.Goal, _ plan: Plan, _ states: [Host: HostState], isChanged: Bool) {
         if case .remove(let name, _) = goal {
             warnOfMissingTasks(states)
-            session.print("\(name) is not in the cluster. Take it out of \(path), or the next run adds it again.")
+            session.print("\(name) is not in the cluster. Remove it from \(path), or the next run adds it again.")
             return session.print("Its package is still installed; apt purge conclave removes it.")
         }
         func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
@@ -336,16 +337,16 @@ final class Provisioner {
         session.print("\(isChanged ? "\n" : "")The cluster \(state).\(isChanged ? "" : " Nothing was changed.")")
         if !broken.isEmpty { session.printText("\n\(broken.printableText)\n") }
         // Every manager repeats the cluster's warnings.
-        var told: Set<String> = []
+        var printed: Set<String> = []
         for host in file.hosts {
             let warnings = (states[host]?.status?["Warnings"]?.array ?? []).compactMap(\.string)
-            for warning in warnings where told.insert(warning).inserted || !host.isManager {
+            for warning in warnings where printed.insert(warning).inserted || !host.isManager {
                 session.printWarning("\(host.name): \(warning.printable)")
             }
         }
         if !plan.outdated.isEmpty {
             let names = plan.outdated.map(\.name).joined(separator: ", ")
-            session.print("Another version than \(file.packages[0].version) runs on \(names); --upgrade replaces it.")
+            session.print("A version other than \(file.packages[0].version) runs on \(names); --upgrade replaces it.")
         }
         let listed = states.values.map { $0.text("Node") }
         let others = (states[file.hosts[0]]?.rows ?? []).filter { !listed.contains($0.id) }

@@ -5,7 +5,7 @@ import Model
 import Platform
 import Text
 
-/// The user's own `docker` command, which knows the way to an engine: contexts, ssh and TLS.
+/// The user's own `docker` command, which knows how to reach an engine: contexts, ssh and TLS.
 struct DockerClient {
     let loop: Loop
     /// `nil`: the engine that `docker` uses by itself.

@@ -13,7 +13,7 @@ struct ExportTask {
     /// The node that runs the task.
     let node: DockerClient
 
-    /// Marks the service and the image, so that the next import finds what a killed one has left.
+    /// Marks the service and the image, so that the next import finds the leftovers of an import that was killed.
     private static let label = "conclave.import.task"
     private static let waitLimit = Duration.seconds(120)
     private static let otherNode = "another node of the Swarm, with --via ssh://NODE"
@@ -70,7 +70,7 @@ struct ExportTask {
     private func usableNodeID() throws(Failure) -> String {
         let info = try node.objects(["info"]).first ?? .null
         let (name, id) = ((info["Name"]?.string ?? "").printable, info["Swarm"]?["NodeID"]?.string ?? "")
-        guard !id.isEmpty else { throw Failure(.unspecified, "\(name) is in no Swarm", try: Self.otherNode) }
+        guard !id.isEmpty else { throw Failure(.unspecified, "\(name) is not part of a Swarm", try: Self.otherNode) }
         guard info["OSType"] == "linux", info["Architecture"]?.string == ExportImage.architecture else {
             throw Failure(
                 .unspecified, "\(name) does not run Linux on \(ExportImage.architecture), as this program does",
@@ -92,7 +92,7 @@ struct ExportTask {
         do throws(SystemError) {
             archive = try loop.openFile(try loop.sealProgram(ExportImage.archive, name: "image"), append: false)
         } catch {
-            throw Failure(.unspecified, "the task's image can't be made", why: "\(error)")
+            throw Failure(.unspecified, "the task's image can't be built", why: "\(error)")
         }
         defer { archive.close() }
         return try node.lines(["image", "import", "--change=LABEL \(Self.label)=true", "-"], input: archive).last ?? ""

@@ -10,22 +10,31 @@ enum ImportCommands {
         discussion: """
             Copy the secrets and configs of a running Docker Swarm, with their names and labels.
 
-            The command uses "docker". Swarm shows values only to tasks, so it starts one task there, from an image that it \
-            makes itself, and removes both again. No value is written to a disk or passed as an argument.
+            The command runs "docker". Swarm reveals values only to tasks, so the command builds an image, starts one \
+            task from it in the Swarm, and removes both afterwards. No value is written to disk or passed as an \
+            argument.
 
-            It can be repeated: what it has copied before is left as it is now. It names what it could not copy, and then \
-            exits with 1.
+            You can run the command again: objects that it copied earlier are left unchanged. If anything can't be \
+            copied, the command lists it and exits with code 1.
             """,
         examples: [
-            Example("conclave import swarm", "Copy everything, on a manager of both clusters"),
-            Example("conclave import swarm --from ssh://old1 --filter name=shop_", "Copy a part, from another host"),
+            Example("conclave import swarm", "Copy everything, on a host that is a manager of both clusters"),
+            Example(
+                "conclave import swarm --from ssh://old1 --filter name=shop_",
+                "Copy the objects of one stack from another host"),
         ],
         flags: [
-            .text("from", nil, "string", "Engine of a Swarm manager, as for docker --host; by default docker's own"),
-            .text("via", nil, "string", "Engine of the Swarm node that runs the task; by default that manager"),
-            .list("filter", "f", "filter", "Copy only matches of KEY=VALUE; keys: id, label, name")
+            .text(
+                "from", nil, "string",
+                "Docker engine of a Swarm manager, as for docker --host (default the engine that docker uses)"),
+            .text(
+                "via", nil, "string",
+                "Docker engine of the Swarm node that runs the export task (default the same manager)"),
+            .list("filter", "f", "filter", "Copy only objects that match KEY=VALUE; keys: id, label, name")
                 .offering([.fields(["id": [], "label": [], "name": []])]),
-            .truth("update", nil, "Where a name is taken by other content, roll out Swarm's as a new version"),
+            .truth(
+                "update", nil,
+                "If an object of the same name has different content, roll out Swarm's content as a new version"),
             Flags.dryRun,
         ]
     ) { session throws(Failure) in

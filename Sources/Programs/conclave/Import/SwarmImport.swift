@@ -10,14 +10,14 @@ import Wire
 final class SwarmImport {
     private let session: Session
     private let task: ExportTask
-    /// What the cluster has already, by kind and by name in lowercase.
+    /// The objects that the cluster already has, by kind and by lowercase name.
     private var present: [SwarmObject.Kind: [String: (labels: StringMap, templating: Driver?)]] = [:]
     private var counts = (copied: 0, kept: 0, failed: 0)
     private var isInterrupted = false
 
     /// Each secret is a mount of the task, and a word of the command that starts it.
     private static let secretsPerTask = 200
-    /// So many configs of the largest size fit into the output that is collected from a program.
+    /// This many configs of the maximum size fit into the output that is collected from a program.
     private static let objectsPerInspection = 10
 
     init(_ session: Session) {
@@ -150,7 +150,7 @@ final class SwarmImport {
         }
     }
 
-    /// For an object whose name is taken. One with the same content becomes its copy.
+    /// Handles an object whose name is taken. An existing object with the same content is marked as its copy.
     private func compare(_ object: SwarmObject, _ value: SecretBox?) throws(Failure) {
         guard present[object.kind]?[object.name.lowercased()]?.templating == object.templating else {
             throw Failure(

@@ -22,7 +22,7 @@ struct SwarmObject {
         name = spec["Name"]?.string ?? ""
     }
 
-    /// The labels of the copy. A stack's object stays that stack's.
+    /// The labels of the copy. An object stays in its stack.
     var labels: StringMap {
         var labels = StringMap()
         let given = spec["Labels"]?.object ?? JSONObject()

@@ -14,11 +14,14 @@ enum KeyCommands {
             Show the public half of the cluster's root key, or rotate that key.
 
             After --rotate every node gets a certificate under the new root, while its tasks keep running. The command \
-            waits for that, for two minutes or --timeout; a node that is away gets its certificate when it returns. All join \
-            tokens change with the root.
+            waits for that, for two minutes or --timeout; a node that is offline gets its certificate when it returns. \
+            All join tokens change with the root.
             """,
         examples: [Example("conclave swarm ca --rotate", "Replace the root and every node's certificate")],
-        flags: [.truth("rotate", nil, "Create a new root key"), ClusterSettings.certificateExpiry, detach, quiet],
+        flags: [
+            .truth("rotate", nil, "Replace the root key with a new one"), ClusterSettings.certificateExpiry, detach,
+            quiet,
+        ],
         refused: DockerHabits.rootFlags
     ) { session throws(Failure) in
         var change = ChangeCluster()
@@ -51,22 +54,23 @@ enum KeyCommands {
     static let rotate: Verb = Verb(
         "rotate-keys", "Replace the keys that protect secrets, links and disks",
         discussion: """
-            Replace the keys that protect secrets, links and the managers' disks, while the cluster keeps running.
+            Replace the keys that protect secrets, the links between nodes and the managers' disks, while the cluster \
+            keeps running.
 
-            Without an option that names a key, all four are replaced; the unlock key only if autolock is on. The \
-            command waits, for two minutes or --timeout, until every node that is in touch uses the new keys. A new unlock key \
-            is always printed. "conclave swarm ca --rotate" replaces the root key.
+            Unless options select particular keys, all four are replaced (the unlock key only if autolock is on). The \
+            command waits until every connected node uses the new keys, for at most two minutes or --timeout. A new \
+            unlock key is always printed. To replace the root key, use "conclave swarm ca --rotate".
             """,
         examples: [
             Example("conclave swarm rotate-keys", "Replace all keys"),
             Example("conclave swarm rotate-keys --payload --log", "Replace the keys that protect stored secrets"),
         ],
         flags: [
-            .truth("payload", nil, "Replace the key that wraps the secrets' keys"),
-            .truth("link", nil, "Replace the key from which the nodes' link tickets derive"),
-            .truth("log", nil, "Replace the key of each manager's log"),
+            .truth("payload", nil, "Replace the key that encrypts the keys of individual secrets"),
+            .truth("link", nil, "Replace the key from which nodes derive the tickets that let them connect"),
+            .truth("log", nil, "Replace the key that encrypts each manager's log on disk"),
             .truth("unlock", nil, "Replace the unlock key, and print the new one"), detach,
-            .truth("quiet", "q", "Show no progress, and a new unlock key without explanation"),
+            .truth("quiet", "q", "Show no progress, and print a new unlock key without instructions"),
         ]
     ) { session throws(Failure) in
         let before = try session.leaderStatus().keys ?? KeyStatus()
@@ -86,7 +90,7 @@ enum KeyCommands {
         return 0
     }
 
-    /// Shows a rotation's progress until it is complete, and names those that are away.
+    /// Shows a rotation's progress until it is complete, and lists the nodes that are offline.
     ///
     /// - Returns: the keys afterwards.
     private static func awaitRotation(_ progress: KeyProgress, _ session: Session) throws(Failure) -> KeyStatus {

@@ -17,7 +17,7 @@ struct KeyProgress {
         self.before = before
     }
 
-    /// A line for the current step, and whether the rotation is complete except for nodes that are away.
+    /// A line for the current step, and whether the rotation is complete except for nodes that are offline.
     mutating func step(_ status: ClusterStatus) -> (line: String, isDone: Bool) {
         let keys = status.keys ?? KeyStatus()
         let isInUse = !keys.turning && kinds.allSatisfy { hasGrown($0, keys) }
@@ -58,7 +58,7 @@ struct KeyProgress {
         let keys = status.keys ?? KeyStatus()
         var sentences: [String] = []
         if keys.nodesAway > 0, kinds.contains(.root) || kinds.contains(.link) {
-            sentences.append("nodes that are away are rotated when they return: \(keys.namesBehind)")
+            sentences.append("nodes that are offline are rotated when they return: \(keys.namesBehind)")
         }
         let members = unpurgedMembers(status)
         if !members.isEmpty { sentences.append("managers keep their old keys until they return: \(members.names)") }

@@ -10,8 +10,8 @@ enum LockCommands {
         discussion: """
             Unlock this manager after it has restarted with autolock on.
 
-            The unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not show \
-            it. Unless --peer-unlock was turned off, the other managers are then unlocked by this one.
+            The unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not \
+            show it. Unless --peer-unlock was turned off, this manager then unlocks the other managers.
             """,
         examples: [Example("conclave swarm unlock < unlock.key", "Read the key from a file")]
     ) { session throws(Failure) in
@@ -27,13 +27,15 @@ enum LockCommands {
     }
 
     static let unlockCommand: Verb = Verb(
-        "unlock-command", "Let this manager's unlock command open it, and prove that",
+        "unlock-command", "Set up and test automatic unlocking of this manager by a command",
         discussion: """
-            Let the daemon's setting unlock-command open this manager, and prove that it does.
+            Set up this manager so that the command in the daemon's unlock-command setting unlocks it, and test that \
+            it does.
 
-            The daemon runs the command three times, as it would after a restart, and opens the keyring on its disk with the \
-            output. The command must print the same 32 or more random bytes each time, as "clevis decrypt" does for a TPM or \
-            a Tang server. The unlock key keeps working.
+            The daemon runs the command three times, as it would after a restart, and checks that the output opens the \
+            keyring on its disk. The command must print the same 32 or more random bytes each time, as "clevis \
+            decrypt" does for a TPM or a Tang server. The unlock key keeps working. If the test fails, any earlier \
+            setup stays in force.
             """
     ) { session throws(Failure) in
         // Longer than three runs that hang.
@@ -49,7 +51,7 @@ enum LockCommands {
             Show the key that unlocks a manager after it restarts.
 
             After a rotation the previous key keeps working until this command has printed the new one. The cluster \
-            rotates the key by itself when a manager leaves.
+            rotates the key automatically when a manager leaves.
             """,
         examples: [Example("conclave swarm unlock-key --rotate -q > unlock.key", "Store a new key in a file")],
         flags: [.truth("quiet", "q", "Show the key only"), .truth("rotate", nil, "Create a new unlock key first")]
@@ -60,7 +62,7 @@ enum LockCommands {
         return 0
     }
 
-    /// Prints the unlock key, and only then tells the cluster that it was seen, which ends the previous key.
+    /// Prints the unlock key, and only then notifies the cluster that it was seen, which revokes the previous key.
     ///
     /// - Parameter isNew: whether this command has asked for a new key.
     static func showUnlockKey(_ session: Session, isNew: Bool, heading: String? = nil) throws(Failure) {
@@ -104,15 +106,15 @@ enum LockCommands {
         session.print("will not be able to restart the manager.")
     }
 
-    /// Waits briefly until the managers have stored a change of the lock, and names those that have not.
+    /// Waits briefly until the managers have stored a change of the lock, and warns about any that have not.
     static func awaitLock(_ session: Session) {
         session.printWarning(lockWarning(behind: session.awaitMembers { !$0.hasKeys }))
     }
 
-    /// - Parameter members: those that lack the current lock; `nil`: not known.
+    /// - Parameter members: the managers that lack the current lock; `nil`: not known.
     /// - Returns: empty if there is nothing to warn about.
     static func lockWarning(behind members: [MemberStatus]?) -> String {
-        guard let members else { return "the leader did not say which managers have stored the current lock" }
+        guard let members else { return "the leader did not report which managers have stored the current lock" }
         guard !members.isEmpty else { return "" }
         return "the current lock is not stored yet on \(members.names); until it is, a manager stays as it was: "
             + "it opens with the earlier key, or is not locked"

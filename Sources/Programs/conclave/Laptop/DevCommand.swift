@@ -9,18 +9,18 @@ import Wire
 /// `conclave dev`: a cluster of one node, in the foreground.
 final class DevCommand {
     static let command: Verb = Verb(
-        "dev", "Run a cluster of one node on this machine, for development",
+        "dev", "Run a single-node cluster on this machine, for development",
         discussion: """
-            Run a cluster of one node on this machine, until Ctrl-C.
+            Run a single-node cluster on this machine until you press Ctrl-C.
 
-            The node is a real one, with its log on disk, but no other host can reach it. Its tasks stop with it. Its \
-            secrets and services are there again at the next start, unless you pass --rm. The command needs root; after \
-            sudo, the socket belongs to your own group.
+            This is a real node, with its log on disk, but no other host can reach it. Its tasks stop when it stops. \
+            Its secrets and services are kept for the next start, unless you pass --rm. The command needs root; if you \
+            run it with sudo, your own group gets access to the socket.
             """,
         examples: [Example("sudo conclave dev", "Start the node; it prints how to use it from another terminal")],
         flags: [
             .text("dir", nil, "path", "Directory for the node's state and socket", standard: "/var/lib/conclave-dev"),
-            .truth("rm", nil, "Erase the cluster at the end"),
+            .truth("rm", nil, "Erase the cluster's state when the node stops"),
         ]
     ) { session throws(Failure) in try DevCommand(session).runNode() }
 
@@ -53,7 +53,7 @@ final class DevCommand {
             unsafe String(cString: resolved), [0, environmentVariable("SUDO_UID").flatMap(UInt32.init)]
         )
         var above = ""
-        // Whoever owns a link on the way chooses the folder.
+        // The owner of any symbolic link in the path could redirect it to another folder.
         for part in path.split(separator: "/") {
             above += (above.isEmpty && !path.hasPrefix("/") ? "" : "/") + part
             guard owners.contains((try? files.status(above))?.uid ?? .max) else { throw foreign(above) }

@@ -10,25 +10,26 @@ enum RunCommand {
     static let command: Verb = Verb(
         "run", "Run a program with secrets in /run/secrets, without a cluster",
         discussion: """
-            Run a program with secrets in /run/secrets and configs in /run/configs, as a task has them, without a cluster.
+            Run a program with secrets in /run/secrets and configs in /run/configs, as in a task, without a cluster.
 
-            The files are read-only, in memory that can't be swapped, and mounted only for the program and its children. \
-            They are gone when the last of those ends. The program is not sandboxed, and runs as you. It has its own \
-            /run, with the entries that the host's has at its start; new entries there are not shared.
+            The files are read-only, in memory that can't be swapped, and mounted only for the program and its \
+            children. They disappear when the last of those processes exits. The program is not sandboxed, and runs as \
+            you. It has its own /run, which contains the entries that the host's /run had when the program started; \
+            later entries are not shared.
 
-            The command needs no daemon. Without root it uses a user namespace, in which other users' files seem to belong \
-            to nobody, so that sudo and some settings of ssh do not work there.
+            The command needs no daemon. Without root it uses a user namespace, in which other users' files seem to \
+            belong to the user "nobody", so sudo and some ssh settings do not work there.
 
-            conclave exits with the program's exit code, with 2 for a wrong option or a missing file, and with 125 if the \
-            files can't be provided for another reason.
+            conclave exits with the program's exit code, with 2 for a wrong option or a missing file, and with 125 if \
+            the files can't be provided for another reason.
             """,
         examples: [
             Example("conclave run --secret db=dev/password -- ./app", "Give a program /run/secrets/db"),
-            Example("conclave run --secret db=<(pass show db) -- ./app", "Take the value from a password manager"),
+            Example("conclave run --secret db=<(pass show db) -- ./app", "Read the value from a password manager"),
         ],
         flags: [
-            .list("secret", nil, "name=file", "Secret to provide; the file \"-\" is standard input"),
-            .list("config", nil, "name=file", "Config to provide"),
+            .list("secret", nil, "name=file", "Secret to provide, as NAME=FILE; the file \"-\" is standard input"),
+            .list("config", nil, "name=file", "Config to provide, as NAME=FILE"),
         ], arguments: [Argument("PROGRAM"), Argument("ARG", .rest)]
     ) { session throws(Failure) in
         let secrets = try pairs("secret", session)
@@ -57,7 +58,7 @@ enum RunCommand {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, !parts[0].hasPrefix("."), !parts[0].contains("/") else {
                 throw Failure(
-                    .invalid, "--\(flag) takes NAME=FILE", why: "a name has no slash, and does not begin with a dot")
+                    .invalid, "--\(flag) takes NAME=FILE", why: "a name has no slash, and does not start with a dot")
             }
             guard !pairs.contains(where: { $0.name == parts[0] }) else {
                 throw Failure(.invalid, "\(flag) \(parts[0]) is given twice")

@@ -10,17 +10,18 @@ import Wire
 /// `conclave audit`.
 enum AuditCommands {
     private static let period: [Flag] = [
-        .text("since", nil, "string", "Begin at a time (2026-11-23T18:53:07Z) or an age (42m)"),
-        .text("until", nil, "string", "End at this time"),
+        .text("since", nil, "string", "Start at this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
+        .text("until", nil, "string", "Stop at this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
     ]
 
     static let command: Verb = Verb(
         "audit", "Export the audit trail: who did what, and when",
         discussion: """
-            Export the audit trail, as one line of JSON for each record: who did what, and when.
+            Export the audit trail, which records who did what, and when. Each record is one line of JSON.
 
-            The managers make the records from the entries of their log, and keep them for the days that swarm update \
-            --audit-days sets. Each record holds the hash of the one before it. No record holds a value.
+            The managers derive the records from their log, and keep them for the number of days set by "conclave \
+            swarm update --audit-days". Each record contains the hash of the previous one. No record contains a \
+            secret's value.
             """,
         examples: [
             Example("conclave audit --since 24h | grep '\"secret\\.'", "Show what happened to secrets in the last day"),
@@ -28,7 +29,7 @@ enum AuditCommands {
         ],
         flags: period + [
             .truth("follow", "f", "Keep exporting new records"),
-            .number("after", nil, "Begin after this sequence number, to continue an earlier export"),
+            .number("after", nil, "Start after this sequence number, to continue an earlier export"),
         ],
         run: export
     ).with(commands: [verify])
@@ -36,14 +37,18 @@ enum AuditCommands {
     private static let verify: Verb = Verb(
         "verify", "Check an exported audit trail, or the managers' own",
         discussion: """
-            Check an exported audit trail for records that were changed, left out or cut off, against its own chain and \
-            against the managers' trail. The file must have every record that the managers keep, or every record between \
-            --since and --until. The exit code is 9 if it does not.
+            Check that no record of an exported audit trail was changed, removed or cut off. The file is checked \
+            against its own hash chain and against the managers' trail. It must contain every record that the managers \
+            keep, or every record between --since and --until; otherwise the exit code is 9.
 
-            Without a file, check the managers' own trail, and show which managers hold its head.
+            Without a file, check the managers' own trail, and show which managers have its latest record.
             """,
         examples: [Example("conclave audit verify --until 2026-12-01T00:00:00Z audit.jsonl", "Check an older export")],
-        flags: period + [.truth("offline", nil, "Check only the file's own chain, which does not show a missing end")],
+        flags: period + [
+            .truth(
+                "offline", nil,
+                "Check only the file's own hash chain; this can't detect records that are missing at the end")
+        ],
         arguments: [Argument("FILE", .optional, offering: [.files])]
     ) { session throws(Failure) in
         guard let path = session.parsed.arguments.first else { return try verifyOwnTrail(session) }

@@ -11,24 +11,27 @@ enum EventsCommand {
         discussion: """
             Show changes in the cluster as they happen.
 
-            Each manager remembers the last 16,384 changes since it started. If you read events too slowly, the command \
-            reports that some were missed. It goes on through a restart of the daemon, for which it waits as long as \
-            --timeout.
+            Each manager remembers the last 16,384 changes since it started. If you read events too slowly, the \
+            command reports that some were missed. If the daemon restarts, the command waits for it for up to \
+            --timeout, and then continues.
             """,
         examples: [
             Example("conclave events --filter type=secret", "Watch secrets being created, changed and removed"),
             Example("conclave events --since 10m --until 0s --format json", "Print the last ten minutes as JSON"),
         ],
         flags: [
-            .text("since", nil, "string", "Show events since a time (2026-11-23T18:53:07Z) or an age (42m)"),
-            .text("until", nil, "string", "Stop at this time"),
+            .text("since", nil, "string", "Show events since this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
+            .text("until", nil, "string", "Stop at this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
             Flags.filter([
                 "type": [.words(EventFilter.kinds)], "event": [], "id": [], "name": [], "config": [.configs],
                 "network": [.networks], "node": [.nodes], "secret": [.secrets], "service": [.services],
                 "task": [.tasks], "grant": [.grants],
             ]),
-            .text("format", nil, "string", "\"json\", or a template for each event, such as '{{.Type}} {{.Name}}'")
-                .offering([.words(["json"])]),
+            .text(
+                "format", nil, "string",
+                "Output format: \"json\", or a Go template for each event, such as '{{.Type}} {{.Name}}'"
+            )
+            .offering([.words(["json"])]),
         ]
     ) { session throws(Failure) in
         var watch = WatchEvents()

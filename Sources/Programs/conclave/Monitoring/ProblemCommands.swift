@@ -11,7 +11,8 @@ enum ProblemCommands {
     static let problemFound: Int32 = 12
 
     static let group: Verb = Verb(
-        "problem", "List what is wrong, and accept what you choose to live with", commands: [list, accept, reopen])
+        "problem", "List the cluster's problems, and accept those that you choose to live with",
+        commands: [list, accept, reopen])
 
     private static let arguments: [Argument] = [
         Argument("CODE", offering: [.words(ProblemCode.allCases.map(\.rawValue))]),
@@ -21,10 +22,12 @@ enum ProblemCommands {
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List problems",
         discussion: """
-            List the problems that "conclave status" shows, the most urgent first. A worker knows only its own.
+            List the problems that "conclave status" shows, the most urgent first. A worker lists only its own \
+            problems.
             """,
         flags: [
-            .truth("accepted", nil, "List the acceptances, also those whose problem is absent now"), Flags.listFormat,
+            .truth("accepted", nil, "List the accepted problems, including those that are not occurring now"),
+            Flags.listFormat,
         ]
     ) { session throws(Failure) in
         let (status, note) = try StatusCommands.fetchStatus(session)
@@ -37,16 +40,21 @@ enum ProblemCommands {
     private static let accept: Verb = Verb(
         "accept", "Accept a problem that you choose to live with",
         discussion: """
-            Accept a problem that you choose to live with. It stays listed as accepted, but no longer fails "conclave status \
-            --check" or raises an alert. NAME is the service, node, secret or other object that the problem is about; you may \
-            leave it out if only one has the code.
+            Accept a problem that you choose to live with. It stays listed as accepted, but no longer fails "conclave \
+            status --check" or raises an alert. NAME is the service, node, secret or other object that the problem is \
+            about; you can omit it if only one object has a problem with that code.
 
-            The acceptance lasts until you reopen the problem or remove its object, also if the problem ends and returns.
+            The acceptance lasts until you reopen the problem or remove its object, even if the problem clears and \
+            occurs again.
             """,
         examples: [
-            Example("conclave problem accept --note 'in repair' node-down host3", "Live without a node for now")
+            Example("conclave problem accept --note 'in repair' node-down host3", "Accept that a node is down for now")
         ],
-        flags: [.text("note", nil, "string", "Say why, for the audit trail and for problem ls --accepted")],
+        flags: [
+            .text(
+                "note", nil, "string",
+                "Reason for accepting the problem; shown in the audit trail and by problem ls --accepted")
+        ],
         arguments: arguments
     ) { session throws(Failure) in
         let present = try clusterStatus(session).problems.map { problem in
@@ -119,7 +127,7 @@ extension ProblemCommands {
                 ? [] : [("Warning", "\(status.omittedProblems) more problems of these codes")])
     }
 
-    /// Keeps a short list from being taken for good news.
+    /// Notes that an older leader reports fewer problems, so that a short list is not mistaken for a healthy cluster.
     static func noteEarlierLeader(of status: ClusterStatus, _ session: Session) {
         guard let leader = status.members.first(where: \.leader), leader.level < FeatureLevel.problems else { return }
         session.printNote(

@@ -12,17 +12,17 @@ enum StatusCommands {
     static let status: Verb = Verb(
         "status", aliases: ["info"], "Show the state of this node and its cluster",
         discussion: """
-            Show the state of this node and its cluster: the managers, how many managers may still fail, its problems, how far each \
-            manager lags behind the leader, and when this node's certificate expires. Without a leader it shows where each \
-            manager was last seen, and what that manager needs.
+            Show the state of this node and its cluster: the managers, how many of them can still fail, how far each \
+            lags behind the leader, any problems, and when this node's certificate expires. If there is no leader, the \
+            command shows where each manager was last seen and what it needs.
 
-            The exit code is 6 if this manager has no leader, except with --local, and 7 if it is locked. With --check \
-            it is otherwise 12 if there is a problem that nobody has accepted.
+            The exit code is 6 if this manager has no leader (except with --local), and 7 if it is locked. Otherwise, \
+            with --check, it is 12 if there is a problem that has not been accepted.
             """,
-        examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Tell whether keys are being rotated")],
+        examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Show whether keys are being rotated")],
         flags: [
             Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
-            .truth("check", nil, "Fail if there is a problem that is not accepted"),
+            .truth("check", nil, "Exit with code 12 if there is a problem that has not been accepted"),
         ]
     ) { session throws(Failure) in
         session.awaitsRestart = false
@@ -77,7 +77,7 @@ enum StatusCommands {
     static func backups(_ record: BackupRecord?, isOutdated: Bool = false, _ ago: (Timestamp) -> String) -> String {
         guard let record else { return "never: conclave backup create" }
         var parts = [record.stored == .zero ? "never" : ago(record.stored)]
-        if isOutdated { parts.append("OUTDATED: it can't take the workers back") }
+        if isOutdated { parts.append("OUTDATED: workers could not reconnect after a restore") }
         parts.append(record.restorable == .zero ? "never rehearsed" : "restorable as of \(ago(record.restorable))")
         if record.failed != .zero { parts.append("failed \(ago(record.failed)): \(record.failure)") }
         return parts.joined(separator: ", ")
@@ -161,13 +161,13 @@ enum StatusCommands {
         return Showing.block(head) + "\n" + table.text
     }
 
-    /// A manager of an earlier release does not say what opens it.
+    /// A manager of an earlier release does not report what unlocks it.
     private static func diskText(_ name: String, _ lock: NodeLock?) -> String {
-        guard let lock else { return "\(name) does not say what opens it" }
+        guard let lock else { return "\(name) does not report what unlocks it" }
         return "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)"
     }
 
-    /// What a user who is no administrator is told of the cluster.
+    /// The status lines for a user who is not an administrator.
     private static func usersLines(_ status: ClusterStatus) -> [(String, String)] {
         let lines = [
             ("Cluster", status.clusterID.description), ("Manager", "\(status.name), version \(status.version)"),

@@ -7,22 +7,23 @@ import Wire
 /// `conclave network check`.
 enum NetworkCheck {
     static let verb: Verb = Verb(
-        "check", "Try the network paths between the nodes",
+        "check", "Test the network paths between the nodes",
         discussion: """
-            Try the network paths between all nodes, or between those that are named, and print a matrix.
+            Test the network paths between all nodes, or between the given nodes, and print a matrix.
 
-            Each node sends packets the way a task's would go: to its name responder, and to each other node, small \
-            and of full size. A row is the node that sends. A cell says ok, or the first step that has failed: names, \
-            forwarding, route, tunnel, tasks, ports or size; a dash is a path that could not be tried. The causes \
-            follow, each with what mends it. A node without networks has the cluster's links for half a minute.
+            Each node sends small and full-size packets along the route that a task's packets would take: to its own \
+            DNS responder, and to every other node. Each row is a sending node. A cell shows "ok" or the first step \
+            that failed: names, forwarding, route, tunnel, tasks, ports or size. A dash marks a path that could not be \
+            tested. Below the matrix, each cause is listed with its fix. A node that uses no network sets up the \
+            cluster's network interfaces for half a minute.
 
-            The exit code is 1 if a path is broken, or if a node could not try its paths for another reason than its \
-            version.
+            The exit code is 1 if a path is broken, or if a node could not test its paths for any reason other than \
+            its version.
             """,
-        examples: [Example("conclave network check w1 w2", "Try the paths between two nodes")],
+        examples: [Example("conclave network check w1 w2", "Test the paths between two nodes")],
         flags: [
-            .truth("local", nil, "Try only the paths that this node uses now; this works on a worker too"),
-            .truth("quiet", "q", "Print only the causes"), Flags.inspectFormat,
+            .truth("local", nil, "Test only the paths that this node uses now; this also works on a worker"),
+            .truth("quiet", "q", "Print only the causes of failures, without the matrix"), Flags.inspectFormat,
         ],
         arguments: [Argument("NODE", .any, offering: [.nodes])]
     ) { session throws(Failure) in

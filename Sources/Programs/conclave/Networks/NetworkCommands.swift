@@ -11,7 +11,7 @@ enum NetworkCommands {
         discussion: """
             Manage networks.
 
-            The services of one network find each other by name, on whichever nodes their tasks run. Traffic between \
+            Services in the same network find each other by name, on whichever nodes their tasks run. Traffic between \
             nodes is always encrypted. A network with the driver bridge is separate on each node.
             """,
         commands: [NetworkCheck.verb, NetworkCreate.verb, inspect, list, move, NetworkPrune.verb, remove],
@@ -20,8 +20,8 @@ enum NetworkCommands {
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List networks",
         discussion: """
-            List networks. A network without an ID is a bridge of each node that an earlier release made; "conclave \
-            network move" makes it span the nodes.
+            List networks. A network without an ID is a separate bridge on each node, created by an older version of \
+            Conclave; "conclave network move" makes it span the nodes.
             """,
         flags: [
             Flags.filter([
@@ -72,12 +72,13 @@ enum NetworkCommands {
     }
 
     private static let move: Verb = Verb(
-        "move", "Make a network span the nodes, and replace its tasks",
+        "move", "Convert a bridge network into one that spans the nodes, and replace its tasks",
         discussion: """
-            Make a network that is a bridge of each node span all nodes.
+            Convert a network that is a separate bridge on each node into one that spans all nodes.
 
-            The tasks of all services in the network are replaced, each service at the pace of its own update settings. \
-            Until that is done, old and new tasks do not reach each other. Without --detach the command waits for it.
+            The tasks of all services in the network are replaced, each service at the pace of its own update \
+            settings. Until that is done, old and new tasks can't reach each other. The command waits for the \
+            replacement unless you pass --detach.
             """,
         examples: [
             Example("conclave network move shop_default", "Let the stack's services find each other on any node")
@@ -90,7 +91,7 @@ enum NetworkCommands {
         _ = try session.askDaemon(.convertNetwork(ConvertNetwork { $0.reference = reference }))
         session.print(reference)
         guard !session.parsed.has("detach") else { return 0 }
-        // A network's row names only its first thousand services.
+        // A network's record lists only its first thousand services.
         let moved = try ServiceCommands.listServices(ListObjects(), session).compactMap(\.service).filter {
             $0.spec?.task?.networkNames.contains(name) == true
         }

@@ -10,25 +10,35 @@ enum NetworkCreate {
         discussion: """
             Create a network.
 
-            Without --driver the network spans the nodes if they all can; otherwise it is a bridge of each node, and \
-            the command warns of that.
+            Without --driver, the network spans the nodes if all of them support that. Otherwise it is a separate \
+            bridge on each node, and the command prints a warning.
             """,
         examples: [
-            Example("conclave network create back", "Create a network between all nodes"),
+            Example("conclave network create back", "Create a network that spans all nodes"),
             Example(
                 "conclave network create --internal --subnet 10.9.0.0/24 db",
-                "Create one whose tasks reach nothing outside it"),
+                "Create a network whose tasks can't reach anything outside it"),
         ],
         flags: [
-            .text("driver", "d", "string", "One network for all nodes (overlay), or one on each node (bridge)")
-                .offering([.words(["overlay", "bridge"])]),
-            .text("scope", nil, "string", "As in Docker; without effect, since every network is the cluster's")
-                .offering([.words(["swarm", "local"])]),
-            .truth("internal", nil, "Let its tasks reach nothing outside the network"),
-            .truth("attachable", nil, "Let containers that are no tasks join the network"),
-            .list("subnet", nil, "string", "Its addresses, such as 10.9.0.0/24; by default the cluster chooses"),
+            .text(
+                "driver", "d", "string",
+                "Network driver: overlay (one network across all nodes) or bridge (a separate network on each node)"
+            )
+            .offering([.words(["overlay", "bridge"])]),
+            .text(
+                "scope", nil, "string",
+                "Accepted for compatibility with Docker; has no effect, since every network belongs to the cluster"
+            )
+            .offering([.words(["swarm", "local"])]),
+            .truth("internal", nil, "Restrict external access to the network"),
+            .truth("attachable", nil, "Let containers that Conclave did not start join the network"),
+            .list(
+                "subnet", nil, "string",
+                "Subnet in CIDR format, such as 10.9.0.0/24; by default the cluster chooses one"),
             .list("label", nil, "list", "Label, as key or key=value"),
-            .list("opt", "o", "map", "Option of Docker's driver, as key=value; stored, but without effect"),
+            .list(
+                "opt", "o", "map",
+                "Driver option, as key=value; stored for compatibility with Docker, but has no effect"),
         ], refused: RefusedFlags.networkCreate, arguments: [Argument("NETWORK")]
     ) { session throws(Failure) in
         let spec = try spec(session)

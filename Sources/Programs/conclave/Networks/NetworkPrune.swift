@@ -7,10 +7,16 @@ import Wire
 enum NetworkPrune {
     static let verb: Verb = Verb(
         "prune", "Remove all networks that no service or task uses",
-        examples: [Example("conclave network prune --force --filter until=24h", "Remove those older than a day")],
+        examples: [
+            Example(
+                "conclave network prune --force --filter until=24h", "Remove unused networks that are older than a day")
+        ],
         flags: [
-            .list("filter", nil, "filter", "Remove only matches of label=KEY[=VALUE], label!=KEY[=VALUE] or until=TIME")
-                .offering([.fields(["label": [], "label!": [], "until": []])]),
+            .list(
+                "filter", nil, "filter",
+                "Remove only networks that match label=KEY[=VALUE], label!=KEY[=VALUE] or until=TIME"
+            )
+            .offering([.fields(["label": [], "label!": [], "until": []])]),
             .truth("force", "f", "Do not ask for confirmation"),
         ]
     ) { session throws(Failure) in
@@ -26,7 +32,7 @@ enum NetworkPrune {
             do throws(Failure) {
                 _ = try session.askDaemon(.deleteNetwork(.named(network.reference)))
             } catch {
-                // The network has got a user, or was removed, since it was listed.
+                // Since it was listed, the network has come into use or was removed.
                 guard [.conflict, .notFound].contains(error.code) else { throw error }
                 return
             }

@@ -12,7 +12,7 @@ struct PathMatrix {
         var label: String { name.isEmpty ? "this node" : "node \(name)" }
     }
 
-    /// What one node has reported, over all turns.
+    /// The reports of one node, over all turns.
     private struct Row {
         /// The step that has failed on the path to each node; empty: none.
         var steps: [NodeID: String] = [:]
@@ -47,7 +47,7 @@ struct PathMatrix {
         var causes = problems.map { ($0.sentence, $0.advice == "conclave network check" ? "" : $0.advice) }
         if problems.contains(where: { $0.severity == .critical }) { row.isSound = false }
         if let failure = report.failure {
-            causes.append(("its paths were not tried: \(failure.message)", failure.advice))
+            causes.append(("its paths were not tested: \(failure.message)", failure.advice))
             if failure.code != .unimplemented { row.isSound = false }
         }
         for (text, advice) in causes where !row.causes.contains(where: { $0.text == text.printable }) {

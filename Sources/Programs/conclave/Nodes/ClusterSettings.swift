@@ -8,21 +8,27 @@ import Store
 /// The options that `swarm init` and `swarm update` share.
 enum ClusterSettings {
     static let certificateExpiry = Flag.text(
-        "cert-expiry", nil, "duration", "Life of node certificates, from 1h to 8784h; a new cluster has 168h")
+        "cert-expiry", nil, "duration", "Validity period of node certificates, from 1h to 8784h (168h in a new cluster)"
+    )
 
     static let flags: [Flag] = [
-        .truth("autolock", nil, "Lock the managers' keys on disk; --autolock=false turns that off"),
-        .truth("peer-unlock", nil, "Let managers unlock a manager that restarts; on unless --peer-unlock=false"),
-        .truth("passphrase", nil, "Prompt for a passphrase that unlocks managers, as the unlock key does"),
-        .text("passphrase-file", nil, "path", "Read that passphrase from a file"),
-        certificateExpiry, .number("task-history-limit", nil, "How many tasks to keep for each replica, up to 100"),
-        .number("audit-days", nil, "How many days to keep audit records, up to 3660; a new cluster has 90"),
+        .truth("autolock", nil, "Require an unlock key to start a stopped manager; --autolock=false turns that off"),
+        .truth(
+            "peer-unlock", nil,
+            "Let running managers unlock a manager that restarts; on unless you pass --peer-unlock=false"),
+        .truth("passphrase", nil, "Prompt for a passphrase that unlocks managers, in addition to the unlock key"),
+        .text("passphrase-file", nil, "path", "Read the passphrase that unlocks managers from this file"),
+        certificateExpiry,
+        .number("task-history-limit", nil, "Number of tasks to keep in the history of each replica, up to 100"),
+        .number("audit-days", nil, "Number of days to keep audit records, up to 3660 (90 in a new cluster)"),
         .list(
             "default-addr-pool", nil, "range", "Range that new networks get their subnets from, such as 10.20.0.0/16"),
-        .number("default-addr-pool-mask-length", nil, "Prefix of those subnets; 19 in the usual ranges, else 24"),
+        .number(
+            "default-addr-pool-mask-length", nil,
+            "Prefix length of new networks' subnets (default 19, or 24 in address pools that you set)"),
         .text(
             "node-addr-pool", nil, "range",
-            "The /16 of the nodes' addresses in the tunnel; a new cluster has 198.18.0.0/16"),
+            "The /16 range for the nodes' own addresses in the tunnel between them (198.18.0.0/16 in a new cluster)"),
     ]
 
     /// The change that the options ask for; `nil`: none. Everything is checked before a passphrase is prompted for.
@@ -44,7 +50,7 @@ enum ClusterSettings {
             guard length > 0 else { throw session.invalid("0", "default-addr-pool-mask-length", "it is from 8 to 28") }
             change.subnetPrefix = UInt32(clamping: length)
         }
-        // The size of the subnets may be one that the cluster has already, so only the managers can check a pool.
+        // An existing cluster may already have a subnet size, so only the managers can check a pool against it.
         var (spec, known) = (ClusterSpec(), change)
         if !isNewCluster { (known.addressPools, known.subnetPrefix) = ([], 0) }
         try spec.applyChange(known)

@@ -14,7 +14,7 @@ enum NodeCommands {
         ],
         refusedCommands: DockerHabits.node)
 
-    /// What a node that is in touch says of its engine, its disk and its networks.
+    /// The problems that a connected node reports for its engine, disk and networks.
     private static func reportedProblems(of shown: ShownNode) -> [Problem] {
         guard let node = shown.node, node.status?.state == .ready else { return [] }
         return node.description?.problems(of: .node(node.name, node.id), try: "").filter { $0.severity == .critical }
@@ -25,8 +25,9 @@ enum NodeCommands {
         "ls", aliases: ["list"], "List nodes",
         discussion: """
             List nodes. A * marks the node that you are talking to. A node that is Pending waits for "conclave node \
-            approve". A problem with a node's certificate or clock is printed as a warning. If a node reports that its engine, \
-            disk or network fails, the column PROBLEMS has the codes, and "conclave status" the details.
+            approve". A problem with a node's certificate or clock is printed as a warning. If a node reports a fault \
+            of its engine, disk or network, the PROBLEMS column shows the codes, and "conclave status" shows the \
+            details.
 
             MEMORY shows how well a node protects secrets from being swapped to disk: secure (they are never swapped \
             out), weak (they could be, but the node has no swap) or insecure.
@@ -123,7 +124,7 @@ enum NodeCommands {
         examples: [Example("conclave node update --availability drain host1", "Move the node's tasks to other nodes")],
         flags: [
             .text(
-                "availability", nil, "string", "Whether the node takes tasks: \"active\", \"pause\" or \"drain\""
+                "availability", nil, "string", "Whether the node accepts tasks: \"active\", \"pause\" or \"drain\""
             ).offering([.availabilities]),
             .text("role", nil, "string", "The node's role, \"worker\" or \"manager\"").offering([.roles]),
             .list("label-add", nil, "list", "Add or change a label, as key=value"),

@@ -5,16 +5,16 @@ import Wire
 
 /// `conclave node promote`, `demote` and `approve`.
 enum RoleCommands {
-    static let detach = Flag.truth("detach", "d", "Do not wait until a new manager votes")
+    static let detach = Flag.truth("detach", "d", "Do not wait until the new manager has caught up and can vote")
     private static let nodes = Argument("NODE", .several, offering: [.nodes])
 
     static let promote: Verb = Verb(
-        "promote", "Make workers managers",
+        "promote", "Promote workers to managers",
         discussion: """
-            Make workers managers.
+            Promote workers to managers.
 
-            A new manager gets the cluster's keys and log, and votes once it has caught up. The command waits for that, \
-            for two minutes or --timeout. A node that is away becomes a manager when it returns.
+            A new manager receives the cluster's keys and log, and can vote once it has caught up. The command waits \
+            for that, for at most two minutes or --timeout. A node that is offline becomes a manager when it returns.
             """,
         examples: [Example("conclave node promote host2 host3", "Go from one manager to three")],
         flags: [detach], arguments: [nodes]
@@ -30,15 +30,16 @@ enum RoleCommands {
     }
 
     static let demote: Verb = Verb(
-        "demote", "Make managers workers",
+        "demote", "Demote managers to workers",
         discussion: """
-            Make managers workers.
+            Demote managers to workers.
 
-            A demoted manager keeps its tasks, and wipes its log and the cluster's keys. The cluster then replaces those \
-            keys and all join tokens. A demotion that would cost the quorum is refused, and so is that of \
-            the last manager.
+            A demoted manager keeps its tasks, and wipes its log and the cluster's keys. The cluster then replaces \
+            those keys and all join tokens. The command refuses to demote the last manager, or a manager that is \
+            needed for the quorum.
             """,
-        examples: [Example("conclave node demote host3", "Let host3 only run tasks")], arguments: [nodes]
+        examples: [Example("conclave node demote host3", "Make host3 a worker, which only runs tasks")],
+        arguments: [nodes]
     ) { session throws(Failure) in
         session.tryEach(try askedNodeLast(session)) { (reference) throws(Failure) in
             let node = try NodeCommands.findNode(reference, session).node ?? Node()
@@ -53,10 +54,10 @@ enum RoleCommands {
         discussion: """
             Admit nodes that have joined with a token from "conclave swarm join-token --approve".
 
-            Until then such a node is listed as Pending, and has no certificate. "conclave node rm" turns it away.
+            Until then such a node is listed as Pending, and has no certificate. To reject it, use "conclave node rm".
             """,
         examples: [
-            Example("conclave node ls --filter membership=pending", "List the nodes that wait"),
+            Example("conclave node ls --filter membership=pending", "List the nodes that are waiting for approval"),
             Example("conclave node approve host4", "Admit one of them"),
         ], arguments: [nodes]
     ) { session throws(Failure) in
@@ -75,8 +76,8 @@ enum RoleCommands {
 
     /// Waits until a node whose promotion was accepted votes, unless `--detach` is given.
     ///
-    /// - Parameter node: the node's row before the promotion.
-    /// - Returns: false if the node is away, which has been noted.
+    /// - Parameter node: the node's record before the promotion.
+    /// - Returns: false if the node is offline, which has been noted.
     static func awaitPromotion(of node: Node, _ session: Session) throws(Failure) -> Bool {
         var isAway = node.role != .manager && node.status?.state != .ready
         if !isAway, !session.parsed.has("detach") {

@@ -19,7 +19,7 @@ enum SwarmCommands {
         "Address at which other nodes reach this one: an IP address, host name or interface, with or without :PORT",
         aliases: ["advertise"])
     private static let availability = Flag.text(
-        "availability", nil, "string", "Whether the node takes tasks: \"active\", \"pause\" or \"drain\"",
+        "availability", nil, "string", "Whether the node accepts tasks: \"active\", \"pause\" or \"drain\"",
         standard: "active"
     ).offering([.availabilities])
     private static let name = Flag.text("name", nil, "string", "Name of the node (default the host name)")
@@ -32,13 +32,14 @@ enum SwarmCommands {
         discussion: """
             Create a cluster with this node as its first manager.
 
-            Without --advertise-addr the node advertises this host's IP address; of several, the one on the default route. \
-            The command prints the line that joins a worker. The token in that line is a secret.
+            Without --advertise-addr the node advertises this host's IP address; if the host has several, it uses the \
+            one on the default route. The output includes the command that joins a worker. The token in that command \
+            is a secret.
 
             With --autolock a manager that restarts must be unlocked: by the other managers, or with the unlock key \
             that this command prints.
             """,
-        examples: [Example("conclave swarm init --autolock", "Keep no key on a manager's disk in the clear")],
+        examples: [Example("conclave swarm init --autolock", "Keep no unencrypted key on a manager's disk")],
         flags: nodeFlags + ClusterSettings.flags,
         refused: DockerHabits.settingFlags.merging([
             "force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"
@@ -71,23 +72,27 @@ enum SwarmCommands {
     private static let update: Verb = Verb(
         "update", "Change the cluster's settings",
         discussion: """
-            Change the cluster's settings; those that no option names stay as they are.
+            Change the cluster's settings. Settings that you do not pass stay as they are.
 
-            When autolock is turned on, the command prints the unlock key. A passphrase unlocks managers too, and is \
-            never stored. A new life of certificates applies to those that are issued from now on, and new address pools to \
-            networks that are created from now on. A new --node-addr-pool cuts traffic between nodes for a few seconds.
+            When you turn autolock on, the command prints the unlock key. A passphrase can also unlock managers, and \
+            is never stored. A new --cert-expiry applies only to certificates issued from now on, and new address \
+            pools only to networks created from now on. A new --node-addr-pool interrupts traffic between nodes for a \
+            few seconds.
             """,
         examples: [
             Example("conclave swarm update --autolock=true", "Lock the managers' keys on disk"),
             Example("conclave swarm update --cert-expiry 24h", "Issue certificates for one day"),
         ],
-        flags: ClusterSettings.flags + [.truth("remove-passphrase", nil, "Let no passphrase unlock managers")],
+        flags: ClusterSettings.flags + [
+            .truth("remove-passphrase", nil, "Remove the passphrase, so that it no longer unlocks managers")
+        ],
         refused: DockerHabits.settingFlags
     ) { session throws(Failure) in
         guard let change = try ClusterSettings.change(session, isNewCluster: false) else {
             throw Failure(.invalid, "there is nothing to change", try: "conclave swarm update --help")
         }
-        // A leader of the version before would ignore this setting; any newer manager says why there is no trail.
+        // A leader of the previous version would ignore this setting, so read the trail first: a newer manager refuses
+        // the read and explains why.
         if change.auditDays != 0 { _ = try session.askDaemon(.readAudit(ReadAudit { $0.after = .max })) }
         // A script that repeats its settings must not print the key into its log each time.
         let isLocking = change.autolock == true ? try session.leaderStatus().keys?.autolock != true : false
@@ -153,9 +158,9 @@ enum SwarmCommands {
         discussion: """
             Show the command and token with which a host joins as a worker or as a manager.
 
-            Each role has one standing token. With --expires, --uses or --approve the command creates a limited token \
-            beside it, which is shown only this once. --rotate replaces the standing token, and ends the role's limited \
-            tokens too.
+            Each role has one permanent token. With --expires, --uses or --approve, the command creates an additional, \
+            limited token, which is shown only once. --rotate replaces the permanent token, and also revokes the \
+            role's limited tokens.
             """,
         examples: [
             Example("conclave swarm join-token --expires 1h --uses 1 worker", "Let one host join within an hour")
@@ -163,7 +168,7 @@ enum SwarmCommands {
         flags: [
             .truth("quiet", "q", "Show the token only"),
             .truth("rotate", nil, "Create a new token first; the role's other tokens stop working"),
-            .text("expires", nil, "duration", "Create a token that stops working after this time"),
+            .text("expires", nil, "duration", "Create a token that expires after this duration, such as 1h"),
             .number("uses", nil, "Create a token that admits this many nodes"),
             .truth("approve", nil, "Create a token whose nodes wait for \"conclave node approve\""),
         ],
@@ -189,7 +194,8 @@ enum SwarmCommands {
         "leave", "Leave the cluster and erase this node's copy of its state",
         flags: [
             .truth(
-                "force", "f", "Leave even if the cluster loses its quorum, or this manager is the last one or locked")
+                "force", "f",
+                "Leave even if the cluster would lose its quorum, or if this manager is the last one or is locked")
         ]
     ) { session throws(Failure) in
         _ = try session.askShowingProgress(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))

@@ -191,6 +191,6 @@ extension Session {
 extension Table.Fit {
     /// For states, none of which is longer: a state that is cut can be mistaken for another.
     static let whole = Table.Fit.cut(16)
-    /// For dates and times, which are of no use without their ends.
+    /// For dates and times, which are useless when truncated.
     static let date = Table.Fit.cut(20)
 }

@@ -24,7 +24,7 @@ struct ProgressDisplay {
     private let terminal: () -> Terminal?
     private let write: (String) -> Void
     private var drawn = RedrawnBlock()
-    private var told: Set<String> = []
+    private var writtenKeys: Set<String> = []
     /// The last overall progress line of each service, by its prefix.
     private var overall: [String: String] = [:]
     private var verifying: Set<String> = []
@@ -175,6 +175,6 @@ struct ProgressDisplay {
 
     /// - Parameter key: identifies the line, so that it is written once; `nil`: its text does.
     private mutating func writeLine(_ line: String, once key: String? = nil) {
-        if told.insert(key ?? line).inserted { write(line.printable + "\n") }
+        if writtenKeys.insert(key ?? line).inserted { write(line.printable + "\n") }
     }
 }

@@ -17,14 +17,15 @@ enum CredentialHelper {
                 .unspecified, "\(program.printable) did not give the login to \(server.printable)", why: why,
                 try: "install or unlock the helper, then docker login \(server.printable)")
         }
-        guard !name.contains(where: { $0 == "/" || $0 == "=" }) else { throw failure("that is no program's name") }
+        guard !name.contains(where: { $0 == "/" || $0 == "=" }) else { throw failure("that is not a program's name") }
         let helper = try ChildProgram.run([program, "get"], input: server, limit: timeLimit)
         if let complaint = helper.complaint {
             if helper.output.contains("credentials not found") { return nil }
             // Helpers print their errors on standard output. Text that may be a login is not quoted.
-            let said = helper.output.contains("{") ? "" : String(helper.output.prefix { !$0.isNewline })
+            let firstLine = helper.output.contains("{") ? "" : String(helper.output.prefix { !$0.isNewline })
             throw failure(
-                helper.status == .exited(127) ? "it is not in PATH" : said.isEmpty ? complaint : said.printable)
+                helper.status == .exited(127)
+                    ? "it is not in PATH" : firstLine.isEmpty ? complaint : firstLine.printable)
         }
         guard let answer = try? JSON.read(Array(helper.output.utf8)), let secret = answer["Secret"]?.string else {
             throw failure("its answer is not a login")

@@ -15,7 +15,7 @@ struct ImageResolution {
     }
 
     static let flag = Flag.choice(
-        "resolve-image", nil, Mode.allCases.map(\.rawValue), "Look up the images' tags at their registries")
+        "resolve-image", nil, Mode.allCases.map(\.rawValue), "Query the registry to resolve image tags to digests")
 
     /// `nil`: the flag is not given.
     private let mode: Mode?

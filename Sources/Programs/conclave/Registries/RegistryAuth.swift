@@ -15,7 +15,7 @@ enum RegistryAuth {
     static func attachLogin(_ task: inout TaskSpec, of spec: ServiceSpec, _ session: Session) throws(Failure) {
         guard session.parsed.has("with-registry-auth") else { return }
         guard let container = task.container else {
-            throw Failure(.invalid, "--with-registry-auth is for images; the service runs a program of the host")
+            throw Failure(.invalid, "--with-registry-auth is for images; the service runs a host program")
         }
         let registry = ImageName(container.image).registry
         guard let login = try credentials(for: registry, session) else { return }

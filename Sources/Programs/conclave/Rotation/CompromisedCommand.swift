@@ -9,14 +9,17 @@ enum CompromisedCommand {
         "compromised", "Stage new values for every secret that a node ever held",
         discussion: """
             Stage new values for every secret that a node ever held, even if the node has been removed.
-            The node is drained and leaves all grants first, so that it is sent no new value. A secret whose current value was generated gets \
-            another of the same kind; any other gets the kind that --generate names or, if it has hooks, a password. No \
-            task gets the value before "conclave secret rollout resume". The other secrets, and services with pins, are \
-            listed for you; the exit code is then 10. Going back to a version that the node held needs --force from then on. \
-            A node that was a manager could open every secret, and must be \
-            demoted first.
+
+            The node is first drained and removed from all grants, so that it receives no new value. If a secret's \
+            current value was generated, the new value is generated in the same way. Any other secret gets a value \
+            from the --generate recipe or, if it has hooks, a password. No task gets a new value until you run \
+            "conclave secret rollout resume".
+
+            The command lists the secrets that you must replace yourself and the services that are pinned to a \
+            version, and exits with code 10 if there are any. From then on, rolling back to a version that the node \
+            held requires --force. A manager could decrypt every secret, and must be demoted first.
             """,
-        examples: [Example("conclave node compromised w3", "Stage the rollouts")],
+        examples: [Example("conclave node compromised w3", "Stage new values for the secrets that w3 held")],
         flags: [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace,
         arguments: [Argument("NODE", offering: [.nodes])]
     ) { session throws(Failure) in
@@ -87,7 +90,7 @@ enum CompromisedCommand {
         }
     }
 
-    /// Returns how many references no rollout will move.
+    /// Warns of references that are pinned to a version, which no rollout changes, and returns their number.
     private static func warnOfPins(to secrets: Set<SecretID>, _ session: Session) throws(Failure) -> Int {
         guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
             throw .unexpected
@@ -112,7 +115,7 @@ enum CompromisedCommand {
         return count
     }
 
-    /// Returns the node's row; `nil`: it has been removed.
+    /// Returns the node's record; `nil`: it has been removed.
     private static func drainNode(_ reference: String, isDry: Bool, _ session: Session) throws(Failure) -> Node? {
         do throws(Failure) {
             let node = try NodeCommands.findNode(reference, session).node ?? Node()

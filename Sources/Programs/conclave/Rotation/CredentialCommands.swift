@@ -6,10 +6,10 @@ import Wire
 /// `conclave secret check` and `conclave secret retire`.
 enum CredentialCommands {
     static let check: Verb = Verb(
-        "check", "Try a secret's present credential now",
+        "check", "Test a secret's current credential now",
         discussion: """
-            Try a secret's present credential now, as the leader does every few minutes. After a refused login the leader \
-            stops trying by itself, so that it locks no account; this command tries once more.
+            Test a secret's current credential now, as the leader does every few minutes. After a login is refused, \
+            the leader stops its automatic checks so that the account is not locked out; this command tries once more.
             """,
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
@@ -33,9 +33,9 @@ enum CredentialCommands {
     static let retire: Verb = Verb(
         "retire", "Retire a secret's old credentials now",
         discussion: """
-            Retire a secret's old credentials now, even if a running task has opened one of them last, or is not told of \
-            changes, and before any overlap has ended. A program that still uses one loses its login. The present \
-            credential stays, and so do pinned ones.
+            Retire a secret's old credentials now. This does not wait for an overlap period to expire, or for running \
+            tasks that last read an old credential or are not notified of changes. A program that still uses an old \
+            credential loses its login. The current credential and pinned credentials stay valid.
             """,
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
@@ -71,7 +71,7 @@ enum CredentialCommands {
                 throw .unexpected
             }
             secret = list.secrets.first?.secret ?? secret
-            return isDone(secret) ? nil : "its driver or hook has not ended"
+            return isDone(secret) ? nil : "its driver or hook has not finished"
         }
         return secret
     }

@@ -8,19 +8,23 @@ import Wire
 extension VersionCommands {
     var rollback: Verb {
         Verb(
-            "rollback", "Go back to an earlier version of a \(kind)",
+            "rollback", "Roll a \(kind) back to an earlier version",
             discussion: """
-                Go back to an earlier version of a \(kind): to the one before the current one or, with NAME@3, to version 3. \
-                The way back is a rollout like any other, and makes no new version. While a rollout is under way, the \
-                command without a version takes that rollout back.
-                Several names go back in one rollout. With --set, so do all the secrets and configs that were changed \
-                together with the named one.
+                Roll a \(kind) back to the version before the current one or, with NAME@3, to version 3.
+
+                A rollback is delivered like any other rollout, and creates no new version. If a rollout is in \
+                progress and you give no version, the command rolls that rollout back.
+
+                If you give several names, they are rolled back in one rollout. --set also includes all the secrets \
+                and configs that were changed together with the given one.
                 """,
             examples: [
-                Example("conclave \(kind) rollback --wait app@3", "Go back to version 3"),
-                Example("conclave \(kind) rollback --set --wait site.crt", "Take a certificate and its key back"),
+                Example("conclave \(kind) rollback --wait app@3", "Roll back to version 3"),
+                Example(
+                    "conclave \(kind) rollback --set --wait site.crt", "Roll back a certificate together with its key"),
             ],
-            flags: [.truth("set", nil, "Also take back what was changed together with it")] + RolloutFlags.all
+            flags: [.truth("set", nil, "Also roll back the secrets and configs that were changed together with it")]
+                + RolloutFlags.all
                 + [Flags.revision],
             arguments: [Argument(kind.uppercased(), .several, offering: offers)]
         ) { session throws(Failure) in
@@ -49,7 +53,8 @@ extension VersionCommands {
         let takesSets = session.parsed.has("set")
         guard !takesSets || references.allSatisfy({ $0.number == 0 }) else {
             throw Failure(
-                .invalid, "--set takes no version", why: "each member goes back to the version that the set replaced",
+                .invalid, "--set takes no version",
+                why: "each member is rolled back to the version that the set replaced",
                 try: "without --set, name each member with its version")
         }
         var named: [Found] = []
@@ -66,11 +71,11 @@ extension VersionCommands {
                 || (found.object as? Secret)?.isObtained == true
             {
                 if takesSets { targets += others.map { SourceVersion($0.source, $0.to) } }
-                session.printNote("going back together with \(found.object.name): \(names)")
+                session.printNote("rolling back together with \(found.object.name): \(names)")
             } else {
                 session.printWarning(
-                    "\(found.object.name) was changed together with \(names), which this command does not take back; "
-                        + "for the whole set: conclave \(kind) rollback --set \(found.object.name)")
+                    "\(found.object.name) was changed together with \(names), which this command does not roll "
+                        + "back; for the whole set: conclave \(kind) rollback --set \(found.object.name)")
             }
         }
         return targets

@@ -7,17 +7,20 @@ import Wire
 /// `conclave secret rollout` and `conclave config rollout`.
 enum RolloutCommands {
     static let group: Verb = Verb(
-        "rollout", "Watch and steer rollouts",
+        "rollout", "Watch and control rollouts",
         discussion: """
-            Watch and steer rollouts.
-            A rollout takes a new version to the tasks that follow its secret or config, in batches, and back again if \
-            they suffer. ROLLOUT is a rollout's ID, or the name of a secret or config for its latest rollout.
+            Watch and control rollouts.
+
+            A rollout delivers a new version of a secret or config to the tasks that use it, in batches, and rolls it \
+            back if too many of them fail. ROLLOUT is a rollout's ID, or the name of a secret or config, which selects \
+            its latest rollout.
             """,
         commands: [
-            steering("abort", "Stop a rollout and give its tasks the old version again", .abort), inspect, list,
-            steering("pause", "Let a rollout reach no further task", .pause),
+            steering("abort", "Stop a rollout and roll its tasks back to the old version", .abort), inspect, list,
+            steering("pause", "Pause a rollout, so that it reaches no more tasks", .pause),
             steering(
-                "resume", aliases: ["start"], "Begin a staged rollout, or go on and try the failed tasks again", .resume
+                "resume", aliases: ["start"],
+                "Start a staged rollout, or resume a paused one and retry its failed tasks", .resume
             ),
         ])
 
@@ -48,8 +51,10 @@ enum RolloutCommands {
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List rollouts, newest first",
         discussion: """
-            List rollouts, newest first: those under way, and the last \(StoreLimits.endedRollouts) that have ended.
-            TASKS shows how many tasks have taken the version that the rollout heads for.
+            List rollouts, newest first: those in progress, and the last \(StoreLimits.endedRollouts) that have \
+            finished.
+
+            TASKS shows how many tasks have the version that the rollout is delivering.
             """,
         flags: [Flags.filter(["id": [], "name": [.secrets], "state": []]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in

@@ -6,37 +6,53 @@ import Wire
 /// The options that describe a new version, and how it is rolled out.
 enum RolloutFlags {
     static let generate = Flag.text(
-        "generate", nil, "recipe", "Let a manager make the value: password[:LENGTH[:SET]], hex:BYTES, ed25519 or x25519"
+        "generate", nil, "recipe",
+        """
+        Let a manager generate the value: password[:LENGTH[:SET]], hex:BYTES, ed25519 or x25519; SET is alnum \
+        (the default), alpha, lower, digits or ascii
+        """
     ).offering([.words(["password", "hex:32", "ed25519", "x25519"])])
     static let keep = Flag.number("keep", nil, "Number of versions to keep (default 10)")
     static let hook = Flag.text(
-        "hook", nil, "name", "Hooks on the managers that make and remove the value's credential")
-    static let wait = Flag.truth("wait", nil, "Follow the rollout to its end; exit with code 11 if it is rolled back")
+        "hook", nil, "name", "Name of the hooks on the managers that create and retire the credential for each value")
+    static let wait = Flag.truth(
+        "wait", nil, "Wait until the rollout has finished; exit with code 11 if it is rolled back")
 
     static let stage = Flag.truth(
-        "stage", nil, "Only store the version; \"conclave secret rollout resume\" begins its rollout")
+        "stage", nil, "Only store the version; \"conclave secret rollout resume\" starts its rollout")
     static let force = Flag.truth(
-        "force", nil, "Allow a certificate that has ended, or a value that a compromised node held")
+        "force", nil, "Allow an expired certificate, or a value that a compromised node held")
 
     static let version: [Flag] = [
-        .text("note", nil, "string", "Note for the history"),
+        .text("note", nil, "string", "Note to store with the version, shown in its history"),
         .text(
             "expires", nil, "date",
-            "When the version expires: a date, a time or a duration (default its certificate's end)"),
+            """
+            When the version expires: a date, a time, or a duration such as 90d (default when its certificate \
+            expires)
+            """),
     ]
 
     static let pace: [Flag] = [
         .number(
-            "parallelism", nil, "Tasks in a batch; 0 means all (default 1 if a task has on-change or verify, else 0)"),
-        .number("canary", nil, "Tasks in a first batch that is monitored to its end before any other begins"),
-        .text("delay", nil, "duration", "Delay between two batches"),
-        .text("monitor", nil, "duration", "How long a task is watched after it has taken the version (default 5s)"),
-        .text("max-failure-ratio", nil, "decimal", "Share of tasks, from 0 to 1, that may fail"),
+            "parallelism", nil,
+            "Number of tasks in a batch; 0 means all (default 1 if any task has on-change or verify, otherwise 0)"),
+        .number(
+            "canary", nil,
+            "Number of tasks in a first batch, which must pass the whole --monitor period before other batches start"),
+        .text("delay", nil, "duration", "Delay between batches, such as 10s"),
+        .text(
+            "monitor", nil, "duration",
+            "How long to watch each task for failure after it gets the new version (default 5s)"),
+        .text(
+            "max-failure-ratio", nil, "decimal",
+            "Fraction of tasks, from 0 to 1, that may fail before --failure-action applies"),
         .choice(
             "failure-action", nil, ["rollback", "pause", "continue"],
-            "What happens when more tasks fail (default rollback)"),
+            "What to do when more tasks fail than --max-failure-ratio allows (default rollback)"),
         .text(
-            "overlap", nil, "duration", "How long after the rollout tasks still see the old version as NAME.previous"),
+            "overlap", nil, "duration",
+            "How long after the rollout tasks can still read the old version as NAME.previous, such as 1h"),
     ]
 
     /// For commands that begin a rollout.

@@ -18,7 +18,7 @@ struct RolloutWatch {
     static func followRollout(_ id: RolloutID, isRollbackAsked: Bool = false, isQuiet: Bool = false, _ session: Session)
         throws(Failure) -> Int32
     {
-        Output.leaveOnInterrupt(saying: "\nThe rollout goes on. See `conclave secret rollout ls`.\n")
+        Output.leaveOnInterrupt(saying: "\nThe rollout continues. See `conclave secret rollout ls`.\n")
         var watch = RolloutWatch()
         var last = Rollout()
         var (isAsked, isFirst) = (isRollbackAsked, true)
@@ -26,7 +26,8 @@ struct RolloutWatch {
             (ask) throws(Failure) in
             let shown = try RolloutCommands.rollout(in: try ask(.listRollouts(session.objectRequest(id.description))))
             last = shown.rollout ?? Rollout()
-            // A command that was waiting for the new version has not got what it asked for.
+            // A rollback that was requested before the watch started is not a failure. A later one is, since the
+            // command was waiting for the new version.
             if isFirst { isAsked = isAsked || last.fault?.reason == .askedBack }
             isFirst = false
             if !isQuiet, !session.parsed.has("quiet") { watch.showRollout(shown, session) }
@@ -37,11 +38,12 @@ struct RolloutWatch {
         let inspect = "\(command) inspect --pretty \(id.short)"
         if let missing {
             throw Failure(
-                .timedOut, "the rollout of \(last.name) is not over yet, and goes on", why: missing, try: inspect)
+                .timedOut, "the rollout of \(last.name) has not finished yet, and continues", why: missing, try: inspect
+            )
         }
-        // The rollout's own message names the failure that has ended it, and those like it.
-        let told = last.state == .completed ? nil : last.troubles.first { $0.fault?.reason != .rollbackFailed }
-        for failure in last.troubles where failure.reason != told?.reason || last.fault?.reason == .askedBack {
+        // The rollout's own message already reports the failure that stopped it, and others with the same reason.
+        let reported = last.state == .completed ? nil : last.troubles.first { $0.fault?.reason != .rollbackFailed }
+        for failure in last.troubles where failure.reason != reported?.reason || last.fault?.reason == .askedBack {
             session.printWarning(describe(failure))
         }
         for lost in last.unreachable {
@@ -53,7 +55,7 @@ struct RolloutWatch {
             return 0
         case .rolledBack where isAsked:
             guard last.hasFailedBack else { return 0 }
-            let why = "a task has not taken the earlier version"
+            let why = "a task has not switched to the earlier version"
             session.reportFailure(Failure(.unspecified, "the rollback of \(last.name) failed", why: why, try: inspect))
             return Convergence.rolledBack
         case .rolledBack where !last.reachesAll && last.steps.allSatisfy({ $0.from == $0.to }):
@@ -65,7 +67,8 @@ struct RolloutWatch {
             session.reportFailure(
                 Failure(.unspecified, last.failureText, why: last.message, try: inspect))
             if last.fault?.reason == .hangUp {
-                session.printNote("that is how a program ends on HUP if it has no handler; on-change=restart suits it")
+                session.printNote(
+                    "a program without a handler for HUP exits on that signal; use on-change=restart for it")
             }
             return Convergence.rolledBack
         case .superseded: throw Failure(.conflict, "the rollout of \(last.name) was superseded", why: last.message)
@@ -86,7 +89,7 @@ struct RolloutWatch {
                 secret.hasCredential(step.from) || secret.newest?.obtained?.sole == true
             else { continue }
             var behind: [(task: StoredTask, line: HeldVersion)] = []
-            // A program that was just told may need a moment.
+            // A program that was just notified may need a moment to open the file.
             _ = try? session.poll(for: .seconds(2)) { (ask) throws(Failure) in
                 guard case .tasks(let list)? = try ask(.listTasks(ListTasks { $0.secret = secret.name })).result else {
                     throw .unexpected
@@ -115,14 +118,15 @@ struct RolloutWatch {
     {
         let subject = "task \(task.name)" + (others > 0 ? " (and \(others) more)" : "")
         guard line.hasOpenedOther else {
-            return "\(subject) is not told of the new \(secret.name), and its node can't tell whether it has opened it"
+            return "\(subject) is not notified of the new \(secret.name), and its node can't tell whether it has "
+                + "opened it"
         }
         let old = secret[version: line.opened]
         let fate =
             if old?.isGivenUp != false || old?.obtained?.revoked == true {
                 "does not work any more"
             } else if let end = old?.obtained?.expires.unlessZero {
-                "ends on \(Moments.timestamp(Int64(clamping: end.rawValue - end.rawValue % 1_000_000_000)))"
+                "expires on \(Moments.timestamp(Int64(clamping: end.rawValue - end.rawValue % 1_000_000_000)))"
             } else {
                 "stays valid until it has, or until conclave secret retire \(secret.name)"
             }
@@ -144,7 +148,7 @@ struct RolloutWatch {
         noteLongWait(shown.waiting.first.map(Self.describe) ?? "", session)
     }
 
-    /// Says once what the rollout waits for, when the reason has lasted: the lines of JSON have only numbers.
+    /// Prints what the rollout waits for, once, if the wait is long: the lines of JSON have only numbers.
     private mutating func noteLongWait(_ reason: String, _ session: Session) {
         if reason != waiting.reason { waiting = (reason, .now + .seconds(10)) }
         guard !reason.isEmpty, let due = waiting.due, due <= .now else { return }
@@ -152,7 +156,7 @@ struct RolloutWatch {
         waiting.due = nil
     }
 
-    /// The steps, a bar of the tasks that have taken them, and what the rollout waits for.
+    /// The rollout's steps, a progress bar of its tasks, and what it is waiting for.
     static func lines(of shown: ShownRollout) -> [String] {
         let rollout = shown.rollout ?? Rollout()
         let steps = rollout.steps.prefix(8).map { "\($0.source.kind) \($0.name): v\($0.from) → v\($0.to)" }

@@ -7,16 +7,22 @@ enum RotateCommand {
     static let command: Verb = Verb(
         "rotate", "Generate or fetch a secret's next value now",
         discussion: """
-            Generate or fetch a secret's next value now, as its schedule would; the schedule's times stay. The value is \
-            rolled out with the secret's stored settings, of which the options change single ones for this time.
+            Generate or fetch a secret's next value now, without changing its schedule. The value is rolled out with \
+            the secret's stored rollout settings; options override them for this rotation only.
 
-            The command waits until the value is there. If the driver or the prepare hook fails, it shows their message, \
-            and the managers go on trying.
+            The command waits until the new value exists. If the driver or the prepare hook fails, the command shows \
+            the error, and the managers keep retrying.
             """,
         examples: [Example("conclave secret rotate --wait db-password", "Replace a password, and follow the rollout")],
         flags: RolloutFlags.pace + [
-            RolloutFlags.wait, RolloutFlags.stage, detach, .text("note", nil, "string", "Note for the history"),
-            .truth("force", nil, "Take content that was rolled back; let a failing retire use the present options"),
+            RolloutFlags.wait, RolloutFlags.stage, detach,
+            .text("note", nil, "string", "Note to store with the version, shown in its history"),
+            .truth(
+                "force", nil,
+                """
+                Accept content that was rolled back, skip a pause that the driver asked for, and let a failing \
+                retirement use the current options
+                """),
         ],
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
@@ -32,7 +38,7 @@ enum RotateCommand {
         return failed != 0 ? failed : code
     }
 
-    static let detach = Flag.truth("detach", nil, "Do not wait for the managers to fetch or make the value")
+    static let detach = Flag.truth("detach", nil, "Do not wait for the managers to fetch or generate the value")
 
     static func checkDetach(_ session: Session) throws(Failure) {
         guard session.parsed.has("detach"), session.parsed.has("wait") else { return }

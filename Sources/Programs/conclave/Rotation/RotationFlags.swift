@@ -5,20 +5,35 @@ import Wire
 /// The options that say where a secret's values come from, and when.
 enum RotationFlags {
     static let create: [Flag] = [
-        Flag.text("driver", "d", "name", "Program on the managers that gives the values, such as vault or postgres")
-            .offering([.words(["vault", "openbao", "postgres", "mariadb", "mysql", "redis"])]),
-        .list("driver-opt", nil, "key=value", "Option of the driver; never a password"),
-        .list("hook-opt", nil, "key=value", "Option of the hooks; never a password"),
-        .list("seed", nil, "name=secret", "Secret that the driver or the hooks get as the file NAME"),
-        .list("with", nil, "field=secret", "Keep another of the driver's values in a secret of its own"),
-        .text("rotate-every", nil, "schedule", "When a new value is made: 30d, cron's syntax, expiry or never"),
+        Flag.text(
+            "driver", "d", "name",
+            "Program on the managers that supplies the secret's values, such as vault or postgres"
+        )
+        .offering([.words(["vault", "openbao", "postgres", "mariadb", "mysql", "redis"])]),
+        .list("driver-opt", nil, "key=value", "Option for the driver; pass passwords with --seed instead"),
+        .list("hook-opt", nil, "key=value", "Option for the hooks; pass passwords with --seed instead"),
+        .list(
+            "seed", nil, "name=secret",
+            """
+            Give the driver or the hooks the value of another SECRET as the file NAME, such as an administrator's \
+            password
+            """),
+        .list(
+            "with", nil, "field=secret",
+            "Store another FIELD of the driver's output, such as username, in a SECRET of its own"),
+        .text(
+            "rotate-every", nil, "schedule",
+            """
+            When to rotate the secret: an interval such as 30d, a cron expression, expiry (at two thirds of the \
+            version's life) or never
+            """),
     ]
 
     static let update: [Flag] =
         create + [
-            .list("driver-opt-rm", nil, "key", "Remove an option of the driver"),
-            .list("hook-opt-rm", nil, "key", "Remove an option of the hooks"),
-            .list("seed-rm", nil, "name", "Remove a seed"),
+            .list("driver-opt-rm", nil, "key", "Remove a driver option by its key"),
+            .list("hook-opt-rm", nil, "key", "Remove a hook option by its key"),
+            .list("seed-rm", nil, "name", "Remove a seed by its name"),
         ]
 
     static func areGiven(_ session: Session) -> Bool { update.contains { session.parsed.isGiven($0.name) } }

@@ -7,7 +7,7 @@ struct RotationUpdate {
     private let old: Secret
     private var new: Secret
     private let session: Session
-    /// Whether the options of a rollout are settings, and so ask for no value.
+    /// Whether the rollout options are stored as settings, and so need no new value.
     let storesPace: Bool
 
     /// `nil`: the command changes none of these.

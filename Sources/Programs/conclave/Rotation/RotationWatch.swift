@@ -3,7 +3,7 @@ import DriverContract
 import Model
 import Wire
 
-/// Waits for the runs that a command has made due, and takes back a set-up that does not work.
+/// Waits for the driver runs that a command has triggered, and reverts a setup that does not work.
 struct RotationWatch {
     let session: Session
 
@@ -24,11 +24,11 @@ struct RotationWatch {
             }
             secret = list.secrets.first?.secret ?? Secret()
             if secret.rotation?.asked ?? .zero != .zero { return "the leader has no value yet" }
-            return list.secrets.first?.rollout == .preparing ? "prepare has not ended" : nil
+            return list.secrets.first?.rollout == .preparing ? "the prepare hook has not finished" : nil
         }
         if let missing {
             throw Failure(
-                .timedOut, "the rotation of \(reference) is not over yet, and goes on", why: missing,
+                .timedOut, "the rotation of \(reference) has not finished yet, and continues", why: missing,
                 try: "conclave status")
         }
         let status = secret.rotation ?? RotationStatus()
@@ -49,7 +49,7 @@ struct RotationWatch {
         }
     }
 
-    /// Removes a new secret, or gives an old one its settings again.
+    /// Removes a new secret, or restores the settings of an existing one.
     func takeBack(_ name: String, to old: Secret?) {
         do throws(Failure) {
             guard let old else { return try SecretRemoval.discardSecret(name, session) }
@@ -62,7 +62,8 @@ struct RotationWatch {
         }
     }
 
-    /// Waits until what a failed `prepare` may have made is retired, and removes the members that came with it.
+    /// Waits until any credential that a failed `prepare` created is retired, and removes the set members that the
+    /// failed run added.
     private func clearFailedRun(since old: Secret) throws(Failure) {
         var secret = old
         var left: [StoredVersion] = []
@@ -74,12 +75,12 @@ struct RotationWatch {
         SecretRemoval.warnOfCredentials(of: left, session)
         for name in secret.rotationSpec.memberNames where !old.rotationSpec.memberNames.contains(name) {
             let versions = try SecretCommands.findSecret(name, session).secret?.versions ?? []
-            // A member with other versions was a secret of its own before.
+            // A member that also has versions from elsewhere existed as a separate secret before, and is kept.
             if versions.allSatisfy({ $0.obtained != nil }) { _ = try session.askDaemon(.deleteSecret(.named(name))) }
         }
     }
 
-    /// Says what a run has brought; with `--wait`, follows its rollout.
+    /// Reports the result of a run; with `--wait`, follows its rollout.
     ///
     /// - Returns: the exit code.
     func reportRun(from old: Secret, to new: Secret) throws(Failure) -> Int32 {

@@ -2,8 +2,8 @@ import CommandLine
 import Model
 import Text
 
-/// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers would
-/// never learn a generated value.
+/// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers
+/// would not know a generated value.
 extension ShownSecret {
     var isPlainSeed: Bool {
         (!seedOf.isEmpty || secret?.spec?.isGeneratedOnce == true) && secret?.tellsNoServer == true
@@ -18,8 +18,8 @@ extension ShownSecret {
         let role =
             seedOf.isEmpty ? "was generated once for its stack" : "is the login of \(seedOf.joined(separator: ", "))"
         session.printWarning(
-            "\(name) \(role), and no server learns a generated value; "
-                + "\"conclave secret rollback \(name)@\(working)\" returns to the last one that has worked")
+            "\(name) \(role), and its server would not know a generated value; \"conclave secret rollback "
+                + "\(name)@\(working)\" returns to the last one that worked")
         guard !session.parsed.has("force"), !session.parsed.has("dry-run"), session.ask("Generate it anyway?") == false
         else { return }
         throw Failure(

@@ -8,7 +8,7 @@ extension Session {
     /// The exit code when something is still to be done, or would change.
     static let changesPending: Int32 = 10
 
-    /// Asks for a new or an earlier version, or only for its preview; says what follows, or follows it.
+    /// Asks for a new or an earlier version, or only for its preview; reports the rollout, or watches it.
     ///
     /// - Parameter hasContent: `false`: only settings change.
     func changeVersion(of name: String, by request: PreviewChange, hasContent: Bool = true) throws(Failure) -> Int32 {
@@ -22,16 +22,16 @@ extension Session {
         return try reportRollout(reply, of: "version \(reply.version)", kind: kind, name: name)
     }
 
-    /// Says what becomes of the versions that a request has stored; with `--wait`, follows their rollout.
+    /// Reports what happens to the versions that a request has stored; with `--wait`, follows their rollout.
     func reportRollout(_ reply: Reply, of versions: String, kind: String, name: String) throws(Failure) -> Int32 {
-        if reply.unchanged { printNote("\(versions): unchanged; the same content makes no new version") }
+        if reply.unchanged { printNote("\(versions): unchanged; the same content creates no new version") }
         guard reply.rolloutID != .none else {
             if !reply.unchanged { printNote("\(versions): no task uses it yet") }
             return 0
         }
         if parsed.has("wait") { return try RolloutWatch.followRollout(reply.rolloutID, self) }
         if parsed.has("stage") {
-            printNote("\(versions): staged; begin its rollout with: conclave \(kind) rollout resume \(name)")
+            printNote("\(versions): staged; start its rollout with: conclave \(kind) rollout resume \(name)")
         } else if !reply.unchanged {
             printNote(
                 "\(versions): running tasks get it in place, or by a restart if it is a variable; where a service has no on-change, a program that read the file at its start keeps the old value"

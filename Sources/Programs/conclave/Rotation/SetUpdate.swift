@@ -5,7 +5,8 @@ import Wire
 
 /// `secret update -f`: new versions of several secrets and configs, as one rollout.
 enum SetUpdate {
-    static let flag = Flag.text("file", "f", "path", "File that lists several secrets and configs to change together")
+    static let flag = Flag.text(
+        "file", "f", "path", "YAML file that lists several secrets and configs to change together")
 
     static func updateSet(from path: String, _ session: Session) throws(Failure) -> Int32 {
         let single =

@@ -11,7 +11,7 @@ struct VersionCommands: Sendable {
         var object: any Versioned
         var current: UInt64
         var rollout: RolloutState
-        /// The way back for the set that it was last changed with.
+        /// The steps that roll back the set with which it was last changed.
         var set: [RolloutStep]
         var exposures: [Exposure] = []
     }
@@ -85,9 +85,11 @@ struct VersionCommands: Sendable {
             "usage", "Show which task has which version of a \(kind)",
             discussion: """
                 Show which task has which version of a \(kind).
-                STAGE is how far the task has come with VERSION: delivered to its node, verified, swapped into its file, or \
-                notified by on-change; "started" means that its program started with the version. SHOWN is the version in \
-                its file, and READ the one that its own processes opened last; "unknown" means that its node can't tell.
+
+                STAGE shows how far VERSION has got in the task: delivered to its node, verified, swapped into its \
+                file, or notified by the on-change action; "started" means that the task's program started with that \
+                version. SHOWN is the version in the task's file. READ is the version that the task's own processes \
+                opened last; "unknown" means that its node can't detect that.
                 """,
             flags: [Flags.listFormat, Flags.full]
                 + (kind == "secret" ? [.truth("nodes", nil, "List the nodes that ever held a version instead")] : []),
@@ -145,16 +147,24 @@ struct VersionCommands: Sendable {
         Verb(
             "wait", "Wait until every task has a version of a \(kind)",
             discussion: """
-                Wait until every task that follows a \(kind) has its current version or, with NAME@3, version 3; for at most \
-                --timeout.
-                Without --level, a task counts once it has done all that its reference asks for. A task without on-change is \
-                never notified; one whose program started with the version has those four levels. "read" waits until \
-                the task's own processes have opened the version. The exit code is 8 when the \
-                time is over, and 11 when the version was rolled back; without a version, when the latest rollout was.
+                Wait until every task that uses a \(kind), and is not pinned to a version, has its current version or, \
+                with NAME@3, version 3. The command waits for at most --timeout.
+
+                Without --level, a task counts once it has passed every step that is configured for it. A task without \
+                an on-change action never reaches the level "notified". A task whose program started with the version \
+                counts for every level except "read", which waits until the task's own processes have opened the \
+                version.
+
+                The exit code is 8 on a timeout, and 11 if the version was rolled back (without a version: if the \
+                latest rollout was).
                 """,
-            examples: [Example("conclave \(kind) wait app --level notified --timeout 30s", "Wait for the signals")],
+            examples: [
+                Example(
+                    "conclave \(kind) wait app --level notified --timeout 30s",
+                    "Wait until every task has been notified")
+            ],
             flags: [
-                .choice("level", nil, Self.levels.map(\.word) + [Self.readLevel], "How far each task must have come")
+                .choice("level", nil, Self.levels.map(\.word) + [Self.readLevel], "Stage that each task must reach")
             ],
             arguments: [argument]
         ) { session throws(Failure) in
@@ -171,7 +181,7 @@ struct VersionCommands: Sendable {
                 }
                 found = try self.found(in: try ask(listRequest(reference.name, session)))
                 if found.current != number, isTakenBack() { return nil }
-                if found.rollout == .preparing { return "the prepare hook has not ended" }
+                if found.rollout == .preparing { return "the prepare hook has not finished" }
                 guard session.parsed.text("level") == Self.readLevel else {
                     return list.tasks.lazy.compactMap { Self.shortfall(of: $0, found.object.source, number, level) }
                         .first
@@ -193,7 +203,7 @@ struct VersionCommands: Sendable {
 
     private static let readLevel = "read"
 
-    /// Why a task is not known to have opened a version; `nil`: it is, or it does not follow the source.
+    /// Why a task is not known to have opened a version; `nil`: it has opened it, or it does not follow the source.
     static func lackOfOpen(by shown: ShownTask, _ source: Source, _ number: UInt64) -> String? {
         if let lack = shortfall(of: shown, source, number, .swapped) { return lack }
         guard let task = shown.task, let line = shown.held[source], line.version == number, line.opened != number else {
@@ -204,7 +214,7 @@ struct VersionCommands: Sendable {
             : "the node of task \(task.name) can't tell whether it has opened it"
     }
 
-    /// What a task lacks; `nil`: nothing, or it does not follow the source.
+    /// Why a task does not count as having the version; `nil`: it counts, or it does not follow the source.
     static func shortfall(of shown: ShownTask, _ source: Source, _ number: UInt64, _ level: DeliveryStage?) -> String? {
         let references = (shown.task?.spec).files.filter { $0.source == source && $0.pin == 0 }
         guard let task = shown.task, !references.isEmpty, task.nodeID != .none || task.failures == 0 else { return nil }

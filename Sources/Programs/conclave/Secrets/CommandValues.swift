@@ -16,8 +16,9 @@ struct CommandValues {
     typealias Member = (kind: String, name: String, command: ValueCommand)
 
     static let flag = Flag.text(
-        "from-command", nil, "command", "Take the output of this shell command, and only if the command succeeds")
-    static let allowFlag = Flag.truth("allow-commands", nil, "Run the commands that the file names, as this user")
+        "from-command", nil, "command",
+        "Use the output of this shell command as the content, provided that the command succeeds")
+    static let allowFlag = Flag.truth("allow-commands", nil, "Allow the commands in the file to run, as your user")
 
     private var outputs: [[String]: SecretBox] = [:]
 
@@ -74,7 +75,8 @@ struct CommandValues {
             case (nil, .exited(0)): why = "it wrote nothing to its standard output"
             case (_, .exited(141)):
                 why =
-                    "it ended with exit code 141: a part of its pipe was cut off, as by head; for a random value use --generate"
+                    "it ended with exit code 141: part of its pipeline was cut off, for example by head; for a "
+                    + "random value use --generate"
             case (_, .exited(let code)): why = "it ended with exit code \(code)"
             case (_, .signalled(let signal)): why = "it was ended by signal \(signal)"
             case (_, .unknown): why = "its exit code is not known"

@@ -12,8 +12,8 @@ enum ConfigCommands {
         discussion: """
             Manage configs.
 
-            A config is a named file whose content, unlike a secret's, can be read back with "config inspect". By default \
-            a container finds a config at /NAME, and a program of the host finds it at /run/configs/NAME.
+            A config is a named file whose content, unlike a secret's, can be read back with "config inspect". By \
+            default a container finds a config at /NAME, and a host program finds it at /run/configs/NAME.
             """,
         commands: ([create, inspect, list, remove, update] + VersionCommands(kind: "config").all).sorted {
             $0.name < $1.name
@@ -42,8 +42,9 @@ enum ConfigCommands {
         "update", "Change a config's data or settings",
         discussion: """
             Change a config's data or settings.
-            New data becomes a new version, which a rollout takes to the running tasks, as with "secret update". Without \
-            FILE or "-", only settings change.
+
+            New data becomes a new version, which a rollout delivers to the running tasks, as with "secret update". \
+            Without FILE or "-", only settings change.
             """,
         examples: [Example("conclave config update --wait site site.conf", "Store new data, and follow its rollout")],
         flags: RolloutFlags.update, refused: TemplateFlag.refusedInUpdate,

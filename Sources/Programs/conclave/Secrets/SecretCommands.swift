@@ -13,8 +13,8 @@ enum SecretCommands {
         discussion: """
             Manage secrets.
 
-            A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
-            only in memory. No command takes a value as an argument or prints one.
+            A secret has a name and numbered versions of its value. A task reads the value from a file in \
+            /run/secrets, which exists only in memory. No command accepts a value as an argument or prints one.
             """,
         commands: ([
             CredentialCommands.check, CredentialCommands.retire, create, inspect, list, SecretRemoval.command,
@@ -30,12 +30,12 @@ enum SecretCommands {
             Create a secret from a file or standard input.
 
             Without FILE, or with "-", the value is read from standard input; on a terminal the command prompts for it \
-            without showing what you type. The value is stored byte for byte, including a trailing newline. The command \
-            prints the secret's ID.
+            without showing what you type. The value is stored byte for byte, including a trailing newline. The \
+            command prints the secret's ID.
 
-            With --driver, a program on the managers gives the values. The command waits for the first one; if the \
-            program fails, the command shows its message and creates nothing. With --driver or --generate, the options \
-            of a rollout are stored for --rotate-every and "secret rotate".
+            With --driver, a program on the managers supplies the values. The command waits for the first one; if the \
+            program fails, the command shows its message and creates nothing. With --driver or --generate, rollout \
+            options are stored with the secret, and apply to scheduled rotations and to "secret rotate".
             """,
         examples: [
             Example("conclave secret create db-password password.txt", "Read the value from a file"),
@@ -44,13 +44,14 @@ enum SecretCommands {
                 "Read the value from another program"),
             Example(
                 "conclave secret create --generate password:32 db-password",
-                "Let a manager make a value that nobody sees"),
+                "Let a manager generate a value that nobody sees"),
             Example(
-                "conclave secret create --generate hex:32 --rotate-every 30d session-key", "Replace it every 30 days"),
+                "conclave secret create --generate hex:32 --rotate-every 30d session-key",
+                "Generate a value, and replace it every 30 days"),
         ],
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
-            .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
+            .truth("or-update", nil, "If the secret already exists, update its value as \"secret update\" does"),
             RolloutFlags.force, RolloutFlags.wait, CommandValues.flag, TemplateFlag.flag,
         ] + RolloutFlags.version + RotationFlags.create + RolloutFlags.pace + [RotateCommand.detach],
         arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
@@ -128,7 +129,7 @@ enum SecretCommands {
         replace.change?.recipe = ""
         if hasSettings(session) { _ = try session.askDaemon(.replaceSecret(replace)) }
         session.print(old.secret?.id ?? .none)
-        session.printNote("the generated value is kept; \"conclave secret update --generate\" makes a new one")
+        session.printNote("the generated value is kept; \"conclave secret update --generate\" creates a new one")
         return 0
     }
 
@@ -167,14 +168,20 @@ enum SecretCommands {
         "update", "Change a secret's value or settings",
         discussion: """
             Change a secret's value or settings.
-            A new value becomes a new version, which a rollout takes to the running tasks: at the same path, without a \
-            restart unless a service asks for one, and back again if tasks fail. The same value again changes nothing.
-            Without FILE the value is read from standard input, as with "secret create". With an option that changes a \
-            setting (labels, --keep, --hook, --note, --expires), the value changes only if FILE, "-", --from-command or --generate is given.
-            With --rotate-every, or for a secret with a driver, the options of a rollout are stored for its rotations. Other \
-            options or seeds of a driver are tried at once, and taken back if they fail; --driver "" takes the driver away.
-            With --file, several secrets and configs change together. The file has the keys "secrets" and "configs", each \
-            with lines of NAME: PATH, NAME: {from-command: COMMAND}, or NAME: {generate: RECIPE}.
+
+            A new value becomes a new version, which a rollout delivers to the running tasks. They get it at the same \
+            path, without a restart unless their service asks for one. If tasks fail, the version is rolled back. \
+            Storing the same value again changes nothing.
+
+            Without FILE the value is read from standard input, as with "secret create". If you pass an option that \
+            changes a setting (labels, --keep, --hook, --note, --expires), the value changes only if you also give \
+            FILE, "-", --from-command or --generate.
+
+            With --rotate-every, or for a secret with a driver, rollout options are stored for future rotations. New \
+            driver options or seeds are tested at once, and reverted if they fail. --driver "" removes the driver.
+
+            With --file, several secrets and configs change together. The file has the keys "secrets" and "configs", \
+            each with entries of the form NAME: PATH, NAME: {from-command: COMMAND}, or NAME: {generate: RECIPE}.
             """,
         examples: [
             Example("pass show db | conclave secret update db-password -", "Store a new value"),
@@ -224,8 +231,8 @@ enum SecretCommands {
             List secrets.
 
             TASKS shows how many running tasks have a secret's current version, out of all running tasks that use the \
-            secret. The filter node=NODE lists the secrets that a node ever held. Once a secret is rotated by the cluster, \
-            ROTATED and NEXT show when that last happened, and when it is due.
+            secret. The filter node=NODE lists the secrets that a node ever held. For a secret that the cluster \
+            rotates, ROTATED and NEXT show the last and the next rotation.
             """,
         flags: [
             Flags.filter(["id": [], "label": [], "name": [.secrets], "node": [.nodes]]), Flags.listFormat, Flags.full,
@@ -301,7 +308,7 @@ enum SecretCommands {
             ? "failing" : Moments.timestamp(Int64(clamping: Timestamp(seconds: next.seconds).rawValue))
     }
 
-    /// The lines on hooks and rotations that have something to say.
+    /// The lines about hooks and rotations, except for empty ones.
     private static func rotationLines(_ object: JSON) -> [(String, String)] {
         let (spec, status) = (object["Spec"] ?? .null, object["Rotation"] ?? .null)
         let seeded = (object["SeedOf"]?.array ?? []).compactMap(\.string).joined(separator: ", ")

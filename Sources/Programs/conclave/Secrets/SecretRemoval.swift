@@ -11,14 +11,15 @@ enum SecretRemoval {
         discussion: """
             Remove secrets.
 
-            A secret can't be removed while a service or a grant uses it. If only the tasks of removed services still use the \
-            secret, the command waits for those tasks to end, for at most --timeout.
+            A secret can't be removed while a service or a grant uses it. If only the tasks of removed services still \
+            use the secret, the command waits for those tasks to stop, for at most --timeout.
 
-            The credential of a secret with hooks stays valid, unless --retire is given. At a terminal the command asks. \
-            A driver's credentials are retired, unless --retire=false is given, and the other secrets of its set are removed too.
+            If the secret has hooks, its credential stays valid unless you pass --retire; on a terminal, the command \
+            asks whether to retire it. If the secret has a driver, its credentials are retired unless you pass \
+            --retire=false, and the other secrets of its set are removed too.
 
-            Each manager then replaces its log key, so that nothing on its disk opens the value. The command waits up to \
-            5 seconds for that, and names the managers that have not done it yet.
+            Each manager then replaces its log key, so that nothing on its disk can decrypt the value. The command \
+            waits up to 5 seconds for that, and lists the managers that have not done it yet.
             """,
         examples: [
             Example("conclave secret rm db-password", "Remove a secret with all its versions"),
@@ -130,9 +131,9 @@ enum SecretRemoval {
         throw Failure(
             error.isEmpty ? .timedOut : .conflict, "secret \(secret.name) was not removed",
             why: "the retire hook of version \(version.number) "
-                + (error.isEmpty ? "has not ended" : "failed \(error)"),
+                + (error.isEmpty ? "has not finished" : "failed \(error)"),
             try: (secret.boundServices.first.map { "make sure that \($0.service) runs, then " } ?? "")
-                + "this command again; the managers go on trying the hook"
+                + "this command again; the managers keep retrying the hook"
                 + (secret.isObtained
                     ? ". To leave the credential valid: conclave secret rm --retire=false \(secret.name)" : ""))
     }

@@ -1,11 +1,11 @@
 import Bytes
 import Model
 
-/// What an editor has added to a value of one line, and a program will take for a part of the password.
+/// Bytes that an editor has added to a one-line value, and that a program would treat as part of the password.
 enum StrayBytes {
     case byteOrderMark, carriageReturn, utf16
 
-    /// `nil`: nothing was added, or the value has several lines, or is no text.
+    /// `nil`: nothing was added, or the value has several lines, or is not text.
     init?(_ value: UnsafeRawBufferPointer) {
         let isWide = unsafe value.starts(with: [0xff, 0xfe]) || value.starts(with: [0xfe, 0xff])
         let end = unsafe value.count - value.reversed().prefix { $0 == 0x0a || $0 == 0x0d || isWide && $0 == 0 }.count
@@ -24,7 +24,7 @@ enum StrayBytes {
 
     var advice: String {
         switch self {
-        case .byteOrderMark: "begins with a byte order mark, which is kept; tail -c +4 removes it"
+        case .byteOrderMark: "starts with a byte order mark, which is kept; tail -c +4 removes it"
         case .carriageReturn: "ends with a carriage return, which is kept; tr -d '\\r\\n' removes the line end"
         case .utf16: "is in UTF-16, and is kept so; iconv -f UTF-16 -t UTF-8 converts it"
         }

@@ -5,11 +5,13 @@ import Wire
 /// `--template-driver` of `secret create` and `config create`.
 enum TemplateFlag {
     static let flag = Flag.text(
-        "template-driver", nil, "string", "With golang, the content is a template that is filled in for each task")
+        "template-driver", nil, "string",
+        "Template driver; with golang, the content is a Go template that is filled in for each task")
 
     static let refusedInUpdate = [
         "template-driver":
-            "a template stays one without it; to make one of a plain object, create it under another name"
+            "a template stays a template without this option; to turn a plain object into one, create it under "
+            + "another name"
     ]
 
     static func driver(_ session: Session) -> Driver? {

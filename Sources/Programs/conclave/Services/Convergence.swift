@@ -21,7 +21,7 @@ struct Convergence {
     private let reference: String
     /// Whether the user asked for a rollback, which is then not a failure.
     private let isRollback: Bool
-    /// Whether the user forced an update, which runs a scheduled job out of turn.
+    /// Whether the user forced an update, which runs a scheduled job outside its schedule.
     private let isForced: Bool
     private let isScaled: Bool
     /// The number of that run; the schedule may begin the next one at any time.
@@ -150,7 +150,7 @@ struct Convergence {
         return forcedRun
     }
 
-    /// Takes the verdict back if a node could not open one of the service's ports.
+    /// Withdraws the successful outcome if a node could not open one of the service's ports.
     private mutating func checkPorts(of service: Service, _ tasks: [ShownTask], _ session: Session) throws(Failure) {
         guard !service.ports.isEmpty else { return }
         guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {

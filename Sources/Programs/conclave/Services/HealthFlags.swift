@@ -5,9 +5,9 @@ import Model
 enum HealthFlags {
     static let all: [Flag] = [
         .text("health-cmd", nil, "string", "Command that checks whether a task is healthy"),
-        .text("health-interval", nil, "duration", "Time between two health checks"),
+        .text("health-interval", nil, "duration", "Time between health checks, such as 30s"),
         .number("health-retries", nil, "Number of failed checks in a row that make a task unhealthy"),
-        .text("health-start-interval", nil, "duration", "Time between two health checks while a task starts"),
+        .text("health-start-interval", nil, "duration", "Time between health checks during the start period"),
         .text(
             "health-start-period", nil, "duration", "Time after a task's start during which failed checks do not count"),
         .text("health-timeout", nil, "duration", "How long one health check may take"),

@@ -7,8 +7,9 @@ import Wire
 enum HoldWatch {
     /// - Returns: the exit code; failures have already been reported.
     static func awaitOrder(of names: [String], _ session: Session) throws(Failure) -> Int32 {
-        Output.leaveOnInterrupt(saying: "\nThe deploy goes on. See `conclave stack services` and `conclave status`.\n")
-        var (left, told, failed) = (names, [String: String](), [ShownService]())
+        Output.leaveOnInterrupt(
+            saying: "\nThe deploy continues. See `conclave stack services` and `conclave status`.\n")
+        var (left, printed, failed) = (names, [String: String](), [ShownService]())
         let missing = try session.poll(for: try session.openEndedTimeout(), firstPause: .milliseconds(10)) {
             (ask) throws(Failure) in
             guard case .services(let list)? = try ask(.listServices(ListObjects { $0.references = left })).result else {
@@ -20,13 +21,15 @@ enum HoldWatch {
             guard failed.isEmpty, !held.isEmpty else { return nil }
             let lines = held.compactMap { shown in shown.holdReason?.fault.map { (shown.service?.name ?? "", $0.text) }
             }
-            for (name, why) in lines where told.updateValue(why, forKey: name) != why && !session.parsed.has("quiet") {
+            for (name, why) in lines where printed.updateValue(why, forKey: name) != why && !session.parsed.has("quiet")
+            {
                 session.printNote("\(name) waits: \(why)")
             }
             return lines.first.map { "\($0) waits: \($1)" } ?? ""
         }
         if let missing {
-            throw Failure(.timedOut, "the deploy is not over yet, and goes on", why: missing, try: "conclave status")
+            throw Failure(
+                .timedOut, "the deploy has not finished yet, and continues", why: missing, try: "conclave status")
         }
         for shown in failed { session.reportFailure(failure(of: shown)) }
         return failed.isEmpty ? 0 : Failure(.unspecified, "").code.exitCode

@@ -8,15 +8,15 @@ enum ModeFlags {
 
     static let mode = Flag.text(
         "mode", nil, "string",
-        "A fixed number of tasks (replicated), or one on every node (global); the tasks of a replicated-job or "
-            + "global-job run to their end"
+        "Service mode: replicated (a fixed number of tasks), global (one task on every node), or "
+            + "replicated-job or global-job, whose tasks run to completion"
     ).offering([.words(modes)])
 
     static let job: [Flag] = [
-        .number("max-concurrent", nil, "Tasks of a replicated job that run at a time (default all)"),
-        .text("schedule", nil, "cron", "Run the job at these times, such as \"30 3 * * *\" or @hourly"),
+        .number("max-concurrent", nil, "Number of a replicated job's tasks to run at the same time (default all)"),
+        .text("schedule", nil, "cron", "Run the job on this cron schedule, such as \"30 3 * * *\" or @hourly"),
         .text("time-zone", nil, "string", "Time zone of the schedule, such as Europe/Berlin (default UTC)"),
-        .truth("skip-running", nil, "Leave out a scheduled run while the last one goes on"),
+        .truth("skip-running", nil, "Skip a scheduled run if the previous run has not finished"),
     ]
 
     /// Gives a new service its mode; a schedule alone makes it a replicated job.

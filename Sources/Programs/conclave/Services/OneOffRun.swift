@@ -17,18 +17,20 @@ struct OneOffRun {
         discussion: """
             Run a command once, with the image, networks, secrets and volumes of a service.
 
-            A command takes the place of the service's; an image's entry point stays. Its task publishes no port, answers to \
-            none of the service's names, has no health check, and is never restarted. It keeps the values that it starts with. \
-            conclave shows its output, and exits with its exit code. Ctrl-C stops the task. \
-            It has no standard input; for a shell, use "conclave exec".
+            The command replaces the service's command; the image's entry point still applies. The task publishes no \
+            ports, is not reachable under the service's DNS names, has no health check, and is never restarted. It \
+            keeps the versions of secrets that it started with.
+
+            conclave shows the task's output, and exits with its exit code. Ctrl-C stops the task. The task has no \
+            standard input; for a shell, use "conclave exec".
             """,
         examples: [Example("conclave service run shop_app ./manage.py migrate", "Run a migration by hand")],
         flags: [
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
-            .text("entrypoint", nil, "command", "Entry point in place of the image's"),
-            .text("user", "u", "string", "User to run the command as"),
-            .text("workdir", "w", "string", "Working directory"),
+            .text("entrypoint", nil, "command", "Override the image's entry point"),
+            .text("user", "u", "string", "User to run the command as: USER or USER:GROUP, by name or number"),
+            .text("workdir", "w", "string", "Working directory of the command"),
             .truth("rm", nil, "Has no effect: the task is always removed"),
         ],
         arguments: [Argument("SERVICE", offering: [.services]), Argument("COMMAND", .rest)]
@@ -47,7 +49,7 @@ struct OneOffRun {
 
     /// The signal that has asked the command to end; 0: none.
     private static nonisolated(unsafe) var interruption: Int32 = 0
-    /// How long a task may find no node, as while another leaves its room.
+    /// How long a task may stay without a node, for example while another task frees the resources that it needs.
     private static let pendingLimit = Duration.seconds(15)
 
     private let job: String
@@ -89,7 +91,7 @@ struct OneOffRun {
         if task.container == nil { task.logging = nil }
         task.restart = RestartPolicy { $0.condition = .none }
         for place in task.networks.indices { task.networks[place].aliases = [] }
-        // A proxy that reads labels must not take the task for one of the service.
+        // A proxy that reads labels must not mistake this task for one of the service's.
         let stack = service.spec?.labels[StackLabel.namespace]
         task.container?.labels = StringMap()
         task.container?.labels[StackLabel.namespace] = stack
@@ -145,7 +147,7 @@ struct OneOffRun {
             return .now < pendingEnd ? last.status?.error : nil
         }
         guard unsafe Self.interruption == 0 else { return unsafe 128 + Self.interruption }
-        if let missing { throw Failure(.timedOut, "the command was stopped, since its time is over", why: missing) }
+        if let missing { throw Failure(.timedOut, "the command was stopped, because it timed out", why: missing) }
         if let code = last.status?.exitCode { return code }
         guard last.state != .complete else { return 0 }
         let why = last.status.map { $0.fault?.revealed ?? $0.message } ?? ""

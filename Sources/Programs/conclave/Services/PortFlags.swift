@@ -10,7 +10,8 @@ enum PortFlags {
         "published": [], "target": [], "protocol": [.words(["tcp", "udp"])], "mode": [.words(["ingress", "host"])],
     ])
     private static let endpointMode = Flag.choice(
-        "endpoint-mode", nil, ["vip", "dnsrr"], "Whether its name gives one virtual address, or its tasks' addresses")
+        "endpoint-mode", nil, ["vip", "dnsrr"],
+        "Whether the service's name resolves to one virtual IP address (vip) or to its tasks' addresses (dnsrr)")
 
     static let create: [Flag] = [
         .list("publish", "p", "port", "Publish a port: \(syntax)").offering([fields]), endpointMode,

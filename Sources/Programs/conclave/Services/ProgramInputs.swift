@@ -97,7 +97,7 @@ enum ProgramInputs {
         return merged([], variables(lines + words))
     }
 
-    /// Whether a shell or Compose would take less of this line for its value.
+    /// Whether a shell or Compose would strip part of this line from the value.
     private static func isDoubtful(_ line: String) -> Bool {
         let value = line.utf8.drop { $0 != UInt8(ascii: "=") }.dropFirst()
         guard let first = value.first, let last = value.last else { return false }

@@ -8,11 +8,11 @@ enum ReactionFlags {
     static let all: [Flag] = [
         .list(
             "verify", nil, "command",
-            "Check new secrets and configs before a task gets them: a command, builtin:certificate, or none"
+            "Check to run on new secrets and configs before a task gets them: a command, builtin:certificate, or none"
         ).offering([.words([Reaction.certificateCheck, "none"])]),
         .text(
             "on-change", nil, "action",
-            "What follows a change of secrets and configs: signal:NAME, exec:COMMAND, restart or none"
+            "Action to run after a secret or config changes: signal:NAME, exec:COMMAND, restart or none"
         ).offering([.words(["signal:HUP", "restart", "none"])]),
         timeout,
     ]
@@ -22,10 +22,10 @@ enum ReactionFlags {
     static let discussion = """
         When a secret or config changes, --verify runs in the task first. It finds the new files at the paths that the \
         program uses, and in $CONCLAVE_SECRETS and $CONCLAVE_CONFIGS, while the program still sees the old ones. If it \
-        succeeds, the files change and --on-change follows, once for all files that changed together. A command with \
-        shell syntax runs in /bin/sh. The fields verify= and on-change= of a --secret or --config replace the service's \
-        for that file. With env=NAME, a secret or config is a variable, and a change restarts the tasks; --verify then \
-        runs in the old task, with the new variable.
+        succeeds, the files are replaced and the --on-change action runs, once for all files that changed together. A \
+        command with shell syntax runs in /bin/sh. The fields verify= and on-change= of a --secret or --config \
+        override these options for that file. With env=NAME, a secret or config is passed as an environment variable, \
+        and a change restarts the tasks; --verify then runs in the old task, with the new variable.
         """
 
     /// Applies the given options, after the program's references are complete.

@@ -6,7 +6,7 @@ enum RefusedFlags {
 
     /// The options refused by `service update`, where lists have the suffixes `-add` and `-rm`.
     static let update: [String: String] = all.reduce(
-        into: ["mode": "a service keeps its mode", "name": "a service keeps its name"]
+        into: ["mode": "a service's mode can't be changed", "name": "a service's name can't be changed"]
     ) { flags, flag in
         for suffix in flag.isList ? ["-add", "-rm"] : [""] { flags[flag.name + suffix] = flag.reason }
     }

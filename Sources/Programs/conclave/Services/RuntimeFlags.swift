@@ -9,22 +9,25 @@ import Wire
 enum RuntimeFlags {
     static let create: [Flag] =
         [
-            .list("dns", nil, "list", "DNS server for names that are not the cluster's"),
+            .list("dns", nil, "list", "Address of a DNS server for names outside the cluster"),
             .list("dns-search", nil, "list", "DNS search domain"),
             .list("dns-option", nil, "list", "DNS option, such as ndots:2"),
-            .list("sysctl", nil, "list", "Kernel setting of the containers, as NAME=value"),
-            .list("device", nil, "list", "Device of the host, as PATH[:TARGET][:rwm]").offering([.absolutePaths]),
+            .list("sysctl", nil, "list", "Kernel parameter (sysctl) of the containers, as NAME=value"),
+            .list("device", nil, "list", "Host device to add to the containers, as PATH[:TARGET][:rwm]").offering([
+                .absolutePaths
+            ]),
         ] + shared
 
     static let update: [Flag] =
         [
-            .list("dns-add", nil, "list", "Add a DNS server"), .list("dns-rm", nil, "list", "Remove a DNS server"),
+            .list("dns-add", nil, "list", "Add a DNS server by its address"),
+            .list("dns-rm", nil, "list", "Remove a DNS server by its address"),
             .list("dns-search-add", nil, "list", "Add a DNS search domain"),
             .list("dns-search-rm", nil, "list", "Remove a DNS search domain"),
-            .list("dns-option-add", nil, "list", "Add a DNS option"),
+            .list("dns-option-add", nil, "list", "Add a DNS option, such as ndots:2"),
             .list("dns-option-rm", nil, "list", "Remove a DNS option"),
-            .list("sysctl-add", nil, "list", "Add or change a kernel setting, as NAME=value"),
-            .list("sysctl-rm", nil, "list", "Remove a kernel setting by its name"),
+            .list("sysctl-add", nil, "list", "Add or change a kernel parameter (sysctl), as NAME=value"),
+            .list("sysctl-rm", nil, "list", "Remove a kernel parameter (sysctl) by its name"),
             .list("device-add", nil, "list", "Add or change a device, as PATH[:TARGET][:rwm]")
                 .offering([.absolutePaths]),
             .list("device-rm", nil, "list", "Remove a device by its path"),
@@ -35,7 +38,7 @@ enum RuntimeFlags {
             .offering([.words(["json-file", "local", "journald", "syslog", "fluentd", "gelf", "none"])]),
         .list("log-opt", nil, "list", "Option of the log driver, as key=value"),
         .text("shm-size", nil, "bytes", "Size of /dev/shm, such as 256m"),
-        .text("oom-score-adj", nil, "int", "How readily the containers are killed for memory, from -1000 to 1000"),
+        .text("oom-score-adj", nil, "int", "Tune the host's OOM preferences for the containers, from -1000 to 1000"),
     ]
 
     /// Applies the given options to a task's spec; the rest is unchanged.

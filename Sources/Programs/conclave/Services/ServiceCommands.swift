@@ -11,8 +11,8 @@ enum ServiceCommands {
         discussion: """
             Manage services.
 
-            A service runs a container image or a program of the host, either as a fixed number of tasks or as one task on \
-            every node. Each task gets the secrets and configs that its service names.
+            A service runs a container image or a host program, either as a fixed number of tasks or as one task on \
+            every node. Each task gets the secrets and configs that its service lists.
             """,
         commands: [
             ServiceCreate.verb, inspect, LogsCommand.command, list, tasks, remove, ServiceUpdate.rollback,

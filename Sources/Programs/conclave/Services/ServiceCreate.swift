@@ -9,13 +9,13 @@ enum ServiceCreate {
         discussion: """
             Create a service.
 
-            Each task runs IMAGE as a container or, with --process, PROGRAM of the host in a sandbox. The command prints \
-            the service's ID and then shows progress until all tasks run. --detach skips the wait, and --timeout limits \
-            it. Ctrl-C stops waiting but does not stop the service.
+            Each task runs IMAGE as a container or, with --process, the host program PROGRAM in a sandbox. The command \
+            prints the service's ID and then shows progress until all tasks run. --detach skips the wait, and \
+            --timeout limits it. Ctrl-C stops waiting but does not stop the service.
 
-            A service restarts its program whenever the program ends. The tasks of a job (--mode replicated-job or \
+            A service restarts its program whenever the program exits. The tasks of a job (--mode replicated-job or \
             global-job) run until they have succeeded once, and the command waits for that. A job with --schedule runs \
-            at those times instead, and the command says when that is next.
+            at those times instead, and the command prints the time of its next run.
 
             \(ReactionFlags.discussion)
 
@@ -27,17 +27,19 @@ enum ServiceCreate {
                 "conclave service create --name web --secret db nginx:latest",
                 "Run a container that reads /run/secrets/db"
             ),
-            Example("conclave service create --name web --process -- /usr/bin/app", "Run a program of the host"),
+            Example("conclave service create --name web --process -- /usr/bin/app", "Run a host program"),
             Example(
                 "conclave service create --name agent --mode global --process -- agent", "Run one task on every node"),
-            Example("conclave service create --name web -p 8080:80 nginx:latest", "Answer at port 8080 of every node"),
+            Example(
+                "conclave service create --name web -p 8080:80 nginx:latest",
+                "Publish port 80 as port 8080 on every node"),
             Example("conclave service create --name tidy --schedule @daily app tidy", "Run a job every midnight"),
         ],
         flags: [
             .text("name", nil, "string", "Name of the service"),
             ModeFlags.mode,
             .number("replicas", nil, "Number of tasks (default 1)"),
-            .truth("process", nil, "Run a program of the host, in a sandbox"),
+            .truth("process", nil, "Run a program that is installed on the host, in a sandbox, instead of an image"),
             .list(
                 "secret", nil, "secret",
                 "Secret to use: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
@@ -50,16 +52,25 @@ enum ServiceCreate {
                 Offer.reference(to: .configs)),
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
-            .list("env-file", nil, "list", "Read environment variables from a file").offering([.files]), Flags.label,
+            .list("env-file", nil, "list", "Read environment variables from a file of NAME=value lines").offering([
+                .files
+            ]), Flags.label,
             .list("container-label", nil, "list", "Label of the containers, as key or key=value"),
-            .list("constraint", nil, "list", "Where tasks may run, such as node.labels.zone==a"),
-            .list("placement-pref", nil, "pref", "Label to spread tasks over, such as spread=node.labels.zone"),
-            .list("mount", nil, "mount", "Mount, such as type=bind,source=/a,target=/b,readonly").offering([.mount]),
-            .list("network", nil, "network", "Network: a name, name=,alias=, or none, host or bridge").offering([
+            .list(
+                "constraint", nil, "list", "Placement constraint that a node must match, such as node.labels.zone==a"),
+            .list(
+                "placement-pref", nil, "pref",
+                "Placement preference that spreads tasks over the values of a label, such as spread=node.labels.zone"),
+            .list("mount", nil, "mount", "Attach a filesystem mount, such as type=bind,source=/a,target=/b,readonly")
+                .offering([.mount]),
+            .list(
+                "network", nil, "network",
+                "Network to attach: NAME, name=NAME,alias=ALIAS, or one of none, host and bridge"
+            ).offering([
                 .networks, .builtInNetworks,
             ]),
-            .list("ulimit", nil, "ulimit", "Resource limit, as nofile=SOFT:HARD"),
-            .list("group", nil, "list", "Additional group for the tasks' user"),
+            .list("ulimit", nil, "ulimit", "Ulimit, as NAME=SOFT[:HARD], such as nofile=1024:4096"),
+            .list("group", nil, "list", "Additional Unix group for the tasks' user, by name or number"),
             .list("add-host", nil, "list", "Additional entry in /etc/hosts, as HOST:ADDRESS"), Flags.detach,
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag,
         ] + PortFlags.create + RuntimeFlags.create + SpecFlags.all, refused: RefusedFlags.create,

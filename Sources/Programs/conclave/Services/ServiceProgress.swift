@@ -32,7 +32,7 @@ struct ServiceProgress {
         case underWay
         /// All tasks run, and must keep running for this long to count as stable.
         case running(verifyMilliseconds: UInt64)
-        /// A job needs no more waiting; with the sentence that says so.
+        /// A job needs no more waiting; carries the message to print.
         case finished(String)
         /// The service will not converge.
         case failed(String, why: String)
@@ -136,25 +136,25 @@ struct ServiceProgress {
     {
         let task = shown.task ?? StoredTask()
         let head = task.slot == 0 ? node(shown, nodeNames) : "\(task.slot)/\(total)"
-        var told = task
+        var described = task
         if task.awaitsRetry, task.status?.error.isEmpty != false {
             let earlier = tasks.compactMap(\.task).drop { $0.id != task.id }.dropFirst()
-            told = earlier.first { $0.name == task.name } ?? task
+            described = earlier.first { $0.name == task.name } ?? task
         }
-        var reason = TaskListing.reason(told, now: .max)
-        if reason.isEmpty, told.state == .complete { reason = "the program ended with exit code 0" }
-        if reason.isEmpty, told.state == .starting,
-            (told.status?.health ?? told.spec?.program?.health)?.test.first ?? "NONE" != "NONE"
+        var reason = TaskListing.reason(described, now: .max)
+        if reason.isEmpty, described.state == .complete { reason = "the program ended with exit code 0" }
+        if reason.isEmpty, described.state == .starting,
+            (described.status?.health ?? described.spec?.program?.health)?.test.first ?? "NONE" != "NONE"
         {
             reason = "waiting for the health check to pass"
         }
         var line = Line(
-            head: head, state: told.state, reason: reason, nextTry: TaskListing.nextTry(of: task, now: now),
+            head: head, state: described.state, reason: reason, nextTry: TaskListing.nextTry(of: task, now: now),
             task: task.id)
-        line.cause = told.status?.fault?.reason ?? .unspecified
-        if told.state == .failed || told.state == .rejected {
-            line.node = tasks.first { $0.task?.id == told.id }?.nodeName ?? ""
-            line.hasFailedProgram = told.status?.exitCode != nil
+        line.cause = described.status?.fault?.reason ?? .unspecified
+        if described.state == .failed || described.state == .rejected {
+            line.node = tasks.first { $0.task?.id == described.id }?.nodeName ?? ""
+            line.hasFailedProgram = described.status?.exitCode != nil
         }
         return line
     }
@@ -163,14 +163,15 @@ struct ServiceProgress {
         let (name, policy) = (service.spec?.name ?? "", service.spec?.task?.restart ?? RestartPolicy())
         if lines.contains(where: { $0.state == .pending && $0.cause == .noContainerRunner }) {
             return
-                "an image needs Docker or Podman on a node; to run a program of the host, create the service with --process"
+                "an image needs Docker or Podman on a node; to run a host program, create the service with --process"
         }
         if lines.contains(where: { $0.state == .pending && $0.cause == .volumeAway }) {
             return "the task waits for its data; \"conclave volume ls\" shows where that is"
         }
         if lines.contains(where: { $0.state == .pending && $0.cause.isOfNode }) {
             return
-                "a node that suits the task has a problem, which \"conclave status\" explains; the task starts once it is mended"
+                "a node that suits the task has a problem, which \"conclave status\" explains; the task starts "
+                + "once it is fixed"
         }
         if lines.contains(where: { $0.state == .pending && !$0.reason.isEmpty }) {
             return
@@ -178,7 +179,7 @@ struct ServiceProgress {
         }
         guard !isUpdating else { return "" }
         if lines.contains(where: { $0.state == .complete }), ![.none, .onFailure].contains(policy.condition) {
-            return "a service restarts its program whenever it ends: use --mode replicated-job for a job"
+            return "a service restarts its program whenever it exits: use --mode replicated-job for a job"
         }
         guard let failed = lines.first(where: { $0.state == .failed || $0.state == .rejected }) else { return "" }
         let limit =

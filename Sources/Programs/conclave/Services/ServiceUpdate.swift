@@ -10,10 +10,11 @@ enum ServiceUpdate {
         discussion: """
             Change a service.
 
-            A change that affects the tasks replaces them, at the pace that the --update-* options set. Changing a secret's \
-            value needs no service update: use "conclave secret update". To run another program, put its command line \
-            after "--". Without --detach the command waits for the update, and exits with code 11 if the update was rolled \
-            back. A change that affects a job's tasks runs the job again; a scheduled job runs out of turn only with --force.
+            A change that affects the tasks replaces them, at the pace that the --update-* options set. Changing a \
+            secret's value needs no service update: use "conclave secret update". To run another program, put its \
+            command line after "--". Without --detach the command waits for the update, and exits with code 11 if the \
+            update was rolled back. A change that affects a job's tasks runs the job again; a scheduled job runs \
+            outside its schedule only with --force.
             """,
         examples: [
             Example("conclave service update --secret-add db --env-rm DEBUG web", "Use one more secret"),
@@ -24,8 +25,9 @@ enum ServiceUpdate {
             Example("conclave service update --force web", "Restart all tasks"),
         ],
         flags: [
-            .number("replicas", nil, "Number of tasks"), .text("image", nil, "string", "Image of the tasks"),
-            .text("args", nil, "command", "Arguments of the program"),
+            .number("replicas", nil, "Number of tasks to run"),
+            .text("image", nil, "string", "Image that the tasks run, such as nginx:latest"),
+            .text("args", nil, "command", "Arguments of the program, as one string that is split like a shell command"),
             .list(
                 "secret-add", nil, "secret",
                 "Add or change a secret: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
@@ -38,29 +40,34 @@ enum ServiceUpdate {
             )
             .offering(Offer.reference(to: .configs)),
             .list("config-rm", nil, "list", "Remove a config by its name or ID").offering([.configs]),
-            .list("env-add", nil, "list", "Add or change an environment variable"),
+            .list("env-add", nil, "list", "Add or change an environment variable, as NAME=value"),
             .list("env-rm", nil, "list", "Remove an environment variable by its name"),
             .list("label-add", nil, "list", "Add or change a label, as key=value"),
             .list("label-rm", nil, "list", "Remove a label by its key"),
-            .list("container-label-add", nil, "list", "Add or change a label of the containers"),
+            .list("container-label-add", nil, "list", "Add or change a label of the containers, as key=value"),
             .list("container-label-rm", nil, "list", "Remove a label of the containers by its key"),
-            .list("constraint-add", nil, "list", "Add a constraint"),
-            .list("constraint-rm", nil, "list", "Remove a constraint"),
-            .list("placement-pref-add", nil, "pref", "Spread tasks over the values of a node label"),
-            .list("placement-pref-rm", nil, "pref", "Stop spreading tasks over a label"),
-            .list("mount-add", nil, "mount", "Add or change a mount").offering([.mount]),
-            .list("mount-rm", nil, "list", "Remove a mount by its target"),
-            .list("network-add", nil, "network", "Add a network").offering([.networks, .builtInNetworks]),
-            .list("network-rm", nil, "list", "Remove a network").offering([.networks, .builtInNetworks]),
+            .list("constraint-add", nil, "list", "Add a placement constraint, such as node.labels.zone==a"),
+            .list("constraint-rm", nil, "list", "Remove a placement constraint, written as it was added"),
+            .list("placement-pref-add", nil, "pref", "Add a placement preference, such as spread=node.labels.zone"),
+            .list("placement-pref-rm", nil, "pref", "Remove a placement preference, such as spread=node.labels.zone"),
+            .list("mount-add", nil, "mount", "Add or change a mount, such as type=bind,source=/a,target=/b,readonly")
+                .offering([.mount]),
+            .list("mount-rm", nil, "list", "Remove a mount by its target path"),
+            .list("network-add", nil, "network", "Add a network: NAME, or name=NAME,alias=ALIAS").offering([
+                .networks, .builtInNetworks,
+            ]),
+            .list("network-rm", nil, "list", "Remove a network by its name").offering([.networks, .builtInNetworks]),
             .list("ulimit-add", nil, "ulimit", "Add or change a ulimit, as nofile=SOFT:HARD"),
             .list("ulimit-rm", nil, "list", "Remove a ulimit by its name, such as nofile"),
             .list("group-add", nil, "list", "Give the tasks' user an additional Unix group"),
             .list("group-rm", nil, "list", "Remove an additional Unix group from the tasks' user"),
-            .list("host-add", nil, "list", "Add a line of /etc/hosts, as HOST:ADDRESS"),
-            .list("host-rm", nil, "list", "Remove a line of /etc/hosts"),
+            .list("host-add", nil, "list", "Add an entry to /etc/hosts, as HOST:ADDRESS"),
+            .list("host-rm", nil, "list", "Remove an entry from /etc/hosts, as HOST:ADDRESS"),
             .truth("force", nil, "Replace the tasks even if nothing changes; run a job again"),
-            .truth("no-deps", nil, "Drop the depends_on of its stack file, so that a deploy that is held back goes on"),
-            .truth("rollback", nil, "Go back to the previous spec"), Flags.revision, Flags.detach,
+            .truth(
+                "no-deps", nil,
+                "Ignore depends_on from the service's stack file, so that a deploy that is held back can continue"),
+            .truth("rollback", nil, "Roll back to the previous spec"), Flags.revision, Flags.detach,
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
         ] + PortFlags.update + RuntimeFlags.update + SpecFlags.all, refused: RefusedFlags.update,
         arguments: [
@@ -102,14 +109,14 @@ enum ServiceUpdate {
     }
 
     static let rollback: Verb = Verb(
-        "rollback", "Go back to the previous spec of a service",
+        "rollback", "Roll a service back to its previous spec",
         discussion: """
-            Go back to the previous spec of a service.
+            Roll a service back to its previous spec.
 
-            The previous spec is the last one that has worked. The two are swapped, so a second rollback undoes the first. \
-            Secrets and configs keep their versions; "conclave stack rollback" takes them back too. A rollback is refused if \
-            the previous spec uses a secret or config that has been removed, or if the last update was already rolled back \
-            automatically.
+            The previous spec is the last one that worked. It is swapped with the current spec, so a second rollback \
+            undoes the first. Secrets and configs keep their versions; "conclave stack rollback" rolls those back too. \
+            A rollback is refused if the previous spec uses a secret or config that has been removed, or if the last \
+            update was already rolled back automatically.
             """,
         flags: [Flags.revision, Flags.detach, .truth("quiet", "q", "Show no progress")],
         arguments: [Argument("SERVICE", offering: [.services])]

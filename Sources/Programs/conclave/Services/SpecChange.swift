@@ -36,7 +36,7 @@ enum SpecChange {
         if parsed.arguments.count > 1 {
             guard task.container == nil else {
                 throw Failure(
-                    .invalid, "the service runs an image, not a program of the host", try: "--args or --image")
+                    .invalid, "the service runs an image, not a host program", try: "--args or --image")
             }
             program.command = [parsed.arguments[1]]
             program.arguments = Array(parsed.arguments.dropFirst(2))
@@ -127,7 +127,7 @@ enum SpecChange {
         } else {
             for flag in ["image", "container-label-add", "container-label-rm", "entrypoint"] where parsed.isGiven(flag)
             {
-                throw Failure(.invalid, "--\(flag) is for images; the service runs a program of the host")
+                throw Failure(.invalid, "--\(flag) is for images; the service runs a host program")
             }
         }
         try changeItems(&task.networks, by: \.network, "network", session, ProgramInputs.network)

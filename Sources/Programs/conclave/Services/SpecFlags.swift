@@ -12,25 +12,27 @@ enum SpecFlags {
             .text("workdir", "w", "string", "Working directory of the tasks"),
             .text("hostname", nil, "string", "Host name that the tasks see"),
             .text("entrypoint", nil, "command", "Override the image's entry point"),
-            .truth("tty", "t", "Give the tasks a terminal"),
+            .truth("tty", "t", "Allocate a pseudo-terminal for each task"),
             .truth("init", nil, "Run a small init as process 1, which forwards signals"),
             .truth("read-only", nil, "Mount the root file system read-only"),
             .list("cap-add", nil, "list", "Add a Linux capability, such as NET_BIND_SERVICE, or ALL"),
-            .list("cap-drop", nil, "list", "Drop a Linux capability"),
+            .list("cap-drop", nil, "list", "Drop a Linux capability, such as NET_RAW, or ALL"),
             .text("limit-cpu", nil, "decimal", "CPU cores that a task may use, such as 0.5"),
             .text("limit-memory", nil, "bytes", "Memory that a task may use, such as 512m"),
             .number("limit-pids", nil, "Maximum number of processes in a task"),
-            .text("reserve-cpu", nil, "decimal", "CPU cores to reserve on the node for each task"),
-            .text("reserve-memory", nil, "bytes", "Memory to reserve on the node for each task"),
+            .text("reserve-cpu", nil, "decimal", "CPU cores to reserve on the node for each task, such as 0.5"),
+            .text("reserve-memory", nil, "bytes", "Memory to reserve on the node for each task, such as 512m"),
             .number("replicas-max-per-node", nil, "Maximum number of tasks on one node; 0 means no limit"),
             .choice(
                 "restart-condition", nil, ["none", "on-failure", "any"],
-                "When to restart a task that has ended; by default always, or for a job on failure"),
-            .text("restart-delay", nil, "duration", "Delay before the first restart; the delay doubles up to 5m"),
+                "When to restart a task that has exited; by default always, or on failure for a job"),
+            .text(
+                "restart-delay", nil, "duration",
+                "Delay before the first restart, such as 5s; it doubles after each failure, up to 5m"),
             .number("restart-max-attempts", nil, "Number of restarts before giving up"),
             .text("restart-window", nil, "duration", "How long a task must run before its restart count is reset"),
             .text("stop-grace-period", nil, "duration", "How long a task may take to stop before it is killed"),
-            .text("stop-signal", nil, "string", "Signal that stops a task").offering([
+            .text("stop-signal", nil, "string", "Signal that stops a task, such as SIGTERM").offering([
                 .words(["SIGHUP", "SIGINT", "SIGKILL", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2"])
             ]),
             .choice(
@@ -38,10 +40,14 @@ enum SpecFlags {
                 "Whether tasks keep running when their node loses contact with the managers"),
             .choice(
                 "docker-api", nil, ["default", "discover", "engine"],
-                "What the tasks get at Docker's socket; discover only reads the cluster, without the engine"),
+                """
+                Access through Docker's socket: with default, a task that mounts the socket can read the cluster \
+                and use the node's engine; with discover, it can only read the cluster; with engine, it gets the \
+                engine's own socket
+                """),
             .choice(
                 "volume-policy", nil, VolumePolicy.allCases.map(\.rawValue),
-                "Whether a task waits for the node with its volume, or moves without the data"),
+                "Whether a task waits for the node that has its volume, or moves to another node without the data"),
             secretMemory,
         ] + ModeFlags.job + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
 

@@ -15,7 +15,7 @@ enum UpdateFlags {
             .text("\(prefix)-monitor", nil, "duration", "How long \(what) watches a new task for failure"),
             .text(
                 "\(prefix)-max-failure-ratio", nil, "decimal",
-                "Share of new tasks, from 0 to 1, that may fail during \(what)"),
+                "Fraction of new tasks, from 0 to 1, that may fail during \(what)"),
             .choice(
                 "\(prefix)-order", nil, ["stop-first", "start-first"],
                 "Whether \(what) stops the old task or starts the new task first"),

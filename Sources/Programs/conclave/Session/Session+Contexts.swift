@@ -24,7 +24,7 @@ extension Session {
         return isSet(ContextSource.variable) ? ContextSource.scheme : ContextFiles().selected.map(host) ?? socket
     }
 
-    /// The permits of a user who is no administrator; `nil`: the command may do everything.
+    /// The permits of a user who is not an administrator; `nil`: the command may do everything.
     func limitingPermits() throws(Failure) -> [Permit]? {
         guard contextName != nil else { return nil }
         return try client().localStatus().limitingPermits

@@ -66,7 +66,7 @@ extension Session {
         var behind: [MemberStatus]?
         _ = try? poll(for: .seconds(5), firstPause: .milliseconds(20)) { (ask) throws(Failure) in
             let status = try ClusterStatus(leaders: try ask(.getStatus(GetStatus())))
-            // Only an administrator is told how far the members are.
+            // Only an administrator's status includes the members' progress.
             let members = status.limitingPermits == nil ? status.members.filter(isBehind) : []
             behind = members
             return members.contains(where: \.isInTouch) ? members.names : nil
@@ -82,7 +82,7 @@ extension ClusterStatus {
     init(leaders reply: Reply) throws(Failure) {
         guard case .status(let status)? = reply.result else { throw .unexpected }
         guard !status.locked else { throw .locked }
-        // Only an administrator is told of the keys.
+        // Only an administrator's status includes the keys.
         guard status.keys != nil || status.limitingPermits != nil else {
             throw status.role == .manager
                 ? Failure(.unavailable, "the leader has not listed the cluster's keys yet", try: "conclave status")

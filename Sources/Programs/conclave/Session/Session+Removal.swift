@@ -18,12 +18,12 @@ extension Session {
             return try askDaemon(operation).index
         } catch {
             guard error.code == .conflict else { throw error }
-            var isTold = false
+            var isAnnounced = false
             // Polls with reads: each refused removal would add an entry to the log.
             while ContinuousClock.now < limit, case let users = try servicesUsing(operation), !users.isEmpty {
                 if hasService(of: users) { throw error }
-                if !isTold { printNote("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
-                isTold = true
+                if !isAnnounced { printNote("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
+                isAnnounced = true
                 usleep(100_000)
             }
             return try askDaemon(operation).index
@@ -39,7 +39,8 @@ extension Session {
         }
     }
 
-    /// Waits briefly until no manager's disk opens the secrets that were removed, and names the managers whose disks do.
+    /// Waits briefly until the removed secrets can't be decrypted from any manager's disk, and warns about the managers
+    /// where they still can.
     ///
     /// - Parameter index: the entry of the last removal; zero: no secret was removed.
     func awaitPurge(through index: Index) {
@@ -47,13 +48,13 @@ extension Session {
         printWarning(Self.purgeWarning(behind: awaitMembers { $0.purged < index }))
     }
 
-    /// - Parameter members: those that have not purged their disks; `nil`: not known.
+    /// - Parameter members: the managers that have not purged their disks; `nil`: not known.
     /// - Returns: empty if there is nothing to warn about.
     static func purgeWarning(behind members: [MemberStatus]?) -> String {
         guard members?.isEmpty != true else { return "" }
         let disks = members.map { "can still be opened from the disks of \($0.names)" }
-        return "what was removed \(disks ?? "may still be on the managers' disks"); "
-            + "each erases it by itself as soon as it can; conclave status shows it"
+        return "the removed data \(disks ?? "may still be on the managers' disks"); each manager erases it as "
+            + "soon as it can, and conclave status shows the progress"
     }
 
     /// The names of the services that use the object that `operation` removes.
@@ -64,7 +65,8 @@ extension Session {
         case .deleteConfig(let delete): return try ConfigCommands.findConfig(delete.reference, self).services
         case .deleteNetwork(let delete):
             let shown = try NetworkCommands.findNetwork(delete.reference, self)
-            // Only services that exist are named. No service can have this name.
+            // The reply lists only existing services, so this placeholder, which is not a valid service name, stands
+            // for the rest.
             return shown.services.isEmpty && shown.tasks > 0 ? ["former services"] : shown.services
         default: return []
         }

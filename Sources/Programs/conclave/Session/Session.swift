@@ -11,7 +11,7 @@ final class Session {
     let parsed: Parsed<Handler>
     /// Read once, so that all ages of one table agree; nanoseconds since 1970.
     let now: Int64
-    /// Commands that report on the daemon itself say at once that it is away.
+    /// Commands that report on the daemon itself fail at once if it is down, instead of waiting for its restart.
     var awaitsRestart = true
     /// Whether a manager may answer from its own copy of the state.
     var isStale: Bool

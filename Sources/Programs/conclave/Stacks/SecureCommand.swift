@@ -11,23 +11,28 @@ struct SecureCommand {
     private typealias Credential = StackCredentials.Credential
 
     static let command: Verb = Verb(
-        "secure", "Move the plain passwords of a stack into secrets",
+        "secure", "Move the plain-text passwords of a stack into secrets",
         discussion: """
-            Move the plain passwords of a stack into secrets.
+            Move the plain-text passwords of a stack into secrets.
 
-            The command finds likely credentials in the variables that the compose files, their env_file and the .env give \
-            to tasks, and names them without their values. At a terminal it asks for each. It stores them as secrets, and \
-            writes compose.secure.yml beside compose.yml, with which every task gets the same variables. Your files are not \
-            changed, and nothing is deployed.
+            The command looks for likely credentials among the environment variables that tasks get from the compose \
+            files, their env_file entries and .env, and lists them without their values. On a terminal it asks about \
+            each one. It stores the credentials as secrets, and writes compose.secure.yml next to compose.yml; with \
+            the new file, every task gets the same variables as before. Your files are not changed, and nothing is \
+            deployed.
             """,
         examples: [
-            Example("conclave stack secure -c compose.yml --dry-run shop", "Only list what it finds"),
-            Example("conclave stack secure -c compose.yml --also LICENCE shop", "Move one more variable"),
+            Example("conclave stack secure -c compose.yml --dry-run shop", "Only list the credentials that it finds"),
+            Example(
+                "conclave stack secure -c compose.yml --also LICENCE shop",
+                "Also move a variable that it did not detect"),
         ],
         flags: [
-            StackCommands.files, StackCommands.ignore, .truth("yes", "y", "Do not ask; move all that is found"),
-            .list("skip", nil, "list", "A variable that stays as it is"),
-            .list("also", nil, "list", "A variable that is a credential, whatever its name"), Flags.dryRun,
+            StackCommands.files, StackCommands.ignore,
+            .truth("yes", "y", "Move every credential that is found, without asking"),
+            .list("skip", nil, "list", "Name of a variable to leave as it is"),
+            .list("also", nil, "list", "Name of a variable to move even though it does not look like a credential"),
+            Flags.dryRun,
         ], arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in try SecureCommand(session).secureStack() }
 
@@ -95,7 +100,7 @@ struct SecureCommand {
             throw Failure(
                 .invalid,
                 "--\(flag) names a variable that "
-                    + (flag == "skip" ? "is no likely credential" : "no task has, or that is empty"),
+                    + (flag == "skip" ? "does not look like a credential" : "no task has, or that is empty"),
                 try: "conclave stack secure --dry-run lists the names")
         }
     }
@@ -231,9 +236,10 @@ struct SecureCommand {
         session.print(
             """
 
-            Every task gets the same variables from: conclave stack deploy \(paths.map { "-c \($0.printable)" }.joined(separator: " "))\(ignore) \(stack.printable)
+            Every task gets the same variables from: conclave stack deploy \
+            \(paths.map { "-c \($0.printable)" }.joined(separator: " "))\(ignore) \(stack.printable)
 
-            The old values still lie in \(places.joined(separator: "; ")); and in any copy of these.
+            The old values are still in \(places.joined(separator: "; ")); and in any copy of these.
             After the deploy, remove them from the files, and replace each value: change it at its server, then run
             "conclave secret update NAME". A database's login can rotate by itself, with a driver in the new file.
             """)

@@ -31,15 +31,18 @@ enum StackCommands {
         discussion: """
             Deploy a new stack, or update an existing one.
 
-            Several compose files are merged, and later files override earlier ones. Variables come from the environment, \
-            then from a .env file beside the first compose file. Secrets and configs whose files changed get new versions, which \
-            reach the running tasks together, in one rollout. If any part of the stack is refused, nothing is changed.
+            Several compose files are merged, and later files override earlier ones. Variables come from the \
+            environment, then from a .env file beside the first compose file. Secrets and configs whose files changed \
+            get new versions, which reach the running tasks together, in one rollout. If any part of the stack is \
+            refused, nothing is changed.
 
-            A service gets its new tasks and files once its drivers have given their values, and once the services in its \
-            depends_on are healthy or have completed. The cluster keeps that order, whether or not this command waits.
+            A service gets its new tasks and files once its drivers have supplied their values, and once the services \
+            in its depends_on are healthy or have completed. The cluster keeps that order, whether or not this command \
+            waits.
 
-            A service whose image name is unchanged keeps its image. --resolve-image always updates the services whose \
-            tags have moved, changed looks up only new names, and never leaves new names unpinned.
+            By default, a service whose image name is unchanged keeps its image. "--resolve-image always" also updates \
+            the services whose tags now point to another image; "changed" looks up only new image names; "never" looks \
+            up nothing, so new names are not pinned to a digest.
             """,
         examples: [
             Example("conclave stack deploy -c compose.yml shop", "Create services named shop_web, shop_db and so on"),
@@ -49,9 +52,11 @@ enum StackCommands {
             files, ignore, CommandValues.allowFlag,
             .truth("prune", nil, "Remove services that are no longer in the compose files"),
             .truth("wait", nil, "Wait until the tasks run"),
-            .truth("detach", "d", "Do not wait (the default); --detach=false is --wait"),
+            .truth("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, ImageResolution.flag, Flags.dryRun,
-            .truth("force", nil, "Allow an older value of a secret, an ended certificate or an exposed value"),
+            .truth(
+                "force", nil,
+                "Allow an older value of a secret, an expired certificate, or a value that a compromised node held"),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]
@@ -84,13 +89,16 @@ enum StackCommands {
     }
 
     private static let rollback: Verb = Verb(
-        "rollback", "Take back the last deploy of a stack",
+        "rollback", "Roll back the last deploy of a stack",
         discussion: """
-            Take back the last deploy of a stack: its services, configs and secrets go back together, or none does.
-            After several deploys that have not worked, the stack returns to what it was before the first of them. No migration runs \
-            again, and no credential of a driver or a hook is taken back. The command names all that stays as it is.
+            Roll back the last deploy of a stack. Its services, configs and secrets are rolled back together, or not \
+            at all.
+
+            After several failed deploys in a row, the stack returns to its state before the first of them. Migrations \
+            do not run again, and credentials from a driver or a hook are not rolled back. The command lists \
+            everything that it leaves unchanged.
             """,
-        examples: [Example("conclave stack rollback shop", "Go back, and wait until the tasks run")],
+        examples: [Example("conclave stack rollback shop", "Roll back, and wait until the tasks run")],
         flags: [Flags.detach, .truth("quiet", "q", "Show no progress")] + RolloutFlags.pace,
         arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in

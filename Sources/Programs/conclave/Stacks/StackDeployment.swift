@@ -19,7 +19,7 @@ struct StackDeployment {
     /// The secrets whose drivers are asked to run again.
     private var repeated: Set<String> = []
     private var outputs = CommandValues()
-    /// A dry run takes the objects that exist and have a command to be unchanged.
+    /// A dry run assumes that existing objects whose content comes from a command are unchanged.
     private var uncompared = Names()
 
     init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
@@ -64,7 +64,7 @@ struct StackDeployment {
         let held = after.services.filter(\.isHeld).map(\.name)
         if !held.isEmpty, !session.parsed.has("wait") {
             session.printNote(
-                "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait follows that")
+                "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait waits for them")
         }
         if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.sources == after.sources,
             before.configs == after.configs
@@ -85,7 +85,7 @@ struct StackDeployment {
         }
     }
 
-    /// A deploy removes no secret, so one that has left the files goes on getting new values.
+    /// A deploy removes no secret, so a secret that is no longer in the files keeps getting new values.
     private func noteLeftDrivers(in names: Names) {
         let declared = Set(definition.secrets.map { $0.name.lowercased() })
         for (name, spec) in names.sources.sorted(by: { $0.key < $1.key })
@@ -124,8 +124,8 @@ struct StackDeployment {
         guard let first = names.first else { return nil }
         let files = paths.map { "-c \($0 == "-" ? "FILE" : $0)" }.joined(separator: " ")
         return
-            "\(first)\(names.count > 1 ? " and \(names.count - 1) more" : "") may be in plain text for all who inspect the service; "
-            + "to move that into secrets: conclave stack secure \(files) \(stack)"
+            "\(first)\(names.count > 1 ? " and \(names.count - 1) more" : "") may be in plain text for anyone "
+            + "who inspects the service; to move that into secrets: conclave stack secure \(files) \(stack)"
     }
 
     /// Shows what deploying would do; returns the exit code.

@@ -13,7 +13,8 @@ struct StackDrivers {
     private(set) var items: [StackDefinition.Item] = []
     private var held: [String: Secret] = [:]
     private var awaited: Set<String> = []
-    /// The secrets that are left to the cluster's order, and whose run must be asked for although their settings stay.
+    /// The secrets whose drivers run in the deploy's order, and must be run again although their settings are
+    /// unchanged.
     private(set) var repeated: Set<String> = []
     private let session: Session
 
@@ -95,7 +96,7 @@ struct StackDrivers {
         return rollouts
     }
 
-    /// Undoes the step as far as possible, once it or the rest of the deploy has been refused.
+    /// Undoes the step as far as possible, after it or the rest of the deploy was refused.
     func takeBackSecrets() {
         let ordered = orderedSecrets
         for item in items.reversed() {
@@ -106,7 +107,7 @@ struct StackDrivers {
             }
             guard old == nil || awaited.contains(item.name) else { continue }
             if let old, hasNewValue(since: old) {
-                session.printNote("secret \(item.name) keeps its new settings, since they have given a value")
+                session.printNote("secret \(item.name) keeps its new settings, since they produced a value")
             } else {
                 RotationWatch(session: session).takeBack(item.name, to: old)
             }

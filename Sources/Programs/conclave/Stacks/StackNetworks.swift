@@ -15,7 +15,8 @@ struct StackNetworks {
         areStored = try session.hasLevel(FeatureLevel.networks)
     }
 
-    /// The networks to send as pieces. One that is more than a bridge is always sent, so that an earlier level refuses it.
+    /// The networks to send as pieces. A network that needs more than a bridge is always sent, so that a cluster at an
+    /// earlier level refuses it.
     func deployable(_ networks: [NetworkSpec]) -> [NetworkSpec] {
         guard !areStored else { return networks }
         let demanding = networks.filter { $0.driver == "overlay" || $0.isInternal || !$0.subnet.isEmpty }

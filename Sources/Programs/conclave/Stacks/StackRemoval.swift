@@ -3,16 +3,20 @@ import Model
 import Text
 import Wire
 
-/// `conclave stack rm`: removes each object of a stack after those that need it, so against the order of a deploy.
+/// `conclave stack rm`: removes each object of a stack after the objects that need it, in the reverse order of a
+/// deploy.
 struct StackRemoval {
     static let command: Verb = Verb(
         "rm", aliases: ["remove", "down"], "Remove stacks",
         discussion: """
-            Remove stacks. A service is removed after those that depend on it, and a database after its driver has retired \
-            its logins. Secrets, configs and networks follow once no task uses them. A network that another service uses \
-            stays, and so do volumes, secrets made by x-generate, and secrets that the last deploy called external.
+            Remove stacks.
+
+            A service is removed after the services that depend on it, and a database after its driver has retired its \
+            logins. Secrets, configs and networks are removed once no task uses them. The command keeps volumes, \
+            networks that another service uses, secrets created by x-generate, and secrets that the last deploy \
+            declared as external.
             """,
-        flags: [.truth("detach", "d", "Do not wait for tasks to end; what they still use is not removed")],
+        flags: [.truth("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed")],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0
@@ -42,7 +46,7 @@ struct StackRemoval {
 
     let session: Session
 
-    /// Removes a stack's objects. One that can't be removed stops only the removal of the servers that it needs.
+    /// Removes a stack's objects. If an object can't be removed, only the servers that it needs are kept.
     ///
     /// - Parameter secretRemoved: raised to the last entry that removed a secret.
     /// - Returns: the exit code; failures have already been reported.
@@ -68,7 +72,7 @@ struct StackRemoval {
             !permits.contains(where: { $0.role >= .deploy && $0.covers(stack) }),
             let first = objects.first
         {
-            // One refusal says it all.
+            // Report one refusal, instead of one for each object.
             _ = try session.askDaemon(first.operation)
         }
         var limit = try nextLimit()
@@ -123,7 +127,7 @@ struct StackRemoval {
             var object = Removable(
                 kind: "secret", name: secret.name, operation: .deleteSecret(.named(secret.id.description)))
             let servers = secret.boundServices.map { "service \($0.service)" }
-            // A server that starts with the secret has gone by then, and has taken its passwords along.
+            // A server that itself uses the secret is removed first, and its passwords disappear with it.
             let isServersOwn = left.contains { servers.contains($0.key) && $0.needs.contains(object.key) }
             object.needs = Set(secretKeys(secret.rotationSpec.seedNames) + (isServersOwn ? [] : servers)).subtracting([
                 object.key

@@ -9,11 +9,11 @@ enum ExecCommand {
         discussion: """
             Run a program inside a running task, on any node.
 
-            TASK is a task's name, such as web.1, its ID, or a prefix of its ID. All words after TASK are passed to the \
-            program, and conclave exits with the program's exit code.
+            TASK is a task's name, such as web.1, its ID, or a prefix of its ID. All words after TASK are passed to \
+            the program, and conclave exits with the program's exit code.
 
             conclave does not wait for processes that the program leaves in the background. Redirect their output: the \
-            output of exec is closed shortly after the program ends.
+            output of exec is closed shortly after the program exits.
             """,
         examples: [
             Example("conclave exec web.1 cat /run/secrets/db-password", "Read a secret as the task sees it"),
@@ -26,7 +26,7 @@ enum ExecCommand {
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
             .text("user", "u", "string", "User to run the program as: USER or USER:GROUP, by name or number"),
-            .text("workdir", "w", "string", "Working directory"),
+            .text("workdir", "w", "string", "Working directory of the program"),
         ],
         arguments: [Argument("TASK", offering: [.tasks]), Argument("PROGRAM"), Argument("ARG", .rest)]
     ) { session throws(Failure) in

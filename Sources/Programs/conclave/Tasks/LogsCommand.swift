@@ -11,12 +11,14 @@ enum LogsCommand {
         discussion: """
             Show the output of all tasks of a service, or of one task, from any node.
 
-            Lines are in order of time, the newest last; with --follow, those of different tasks are shown as they arrive. Control characters reach your \
-            terminal unchanged. --follow continues until the service is removed: it survives a change of leader and a \
-            restart of the daemon, and includes tasks that start later and nodes that come back.
+            Lines are sorted by time, the newest last; with --follow, lines from different tasks are shown as they \
+            arrive. Control characters reach your terminal unchanged. --follow continues until the service is removed: \
+            it survives a change of leader and a restart of the daemon, and includes tasks that start later and nodes \
+            that come back.
 
-            A node keeps at least the last 8 MiB of each task's output, also for a while after the task has ended. A line's \
-            timestamp is at most a second late, unless the node's daemon was down when the line was written.
+            A node keeps at least the last 8 MiB of each task's output, and keeps it for a while after the task has \
+            stopped. A line's timestamp is at most a second late, unless the node's daemon was down when the line was \
+            written.
             """,
         examples: [
             Example(
@@ -31,7 +33,7 @@ enum LogsCommand {
     static let ofStack: Verb = Verb(
         "logs", "Show the output of a stack's services",
         discussion: """
-            Show the output of all services that a stack has now, as "conclave service logs" shows that of one.
+            Show the output of all services that are currently in a stack, in the same way as "conclave service logs".
             """,
         examples: [Example("conclave stack logs --follow --tail 10 shop", "Follow all services")],
         flags: flags, refused: refused, arguments: [Argument("STACK", offering: [.stacks])]
@@ -48,8 +50,10 @@ enum LogsCommand {
     private static let refused = ["details": "log lines have no details other than their time and task"]
     private static let flags: [Flag] = [
         .truth("follow", "f", "Keep showing new output"),
-        .text("tail", "n", "string", "Lines to show from the end of each task's output", standard: "all"),
-        .text("since", nil, "string", "Show lines since a time (2026-11-23T18:53:07Z) or an age (42m)"),
+        .text(
+            "tail", "n", "string", "Number of lines to show from the end of each task's output, or \"all\"",
+            standard: "all"),
+        .text("since", nil, "string", "Show lines since this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
         .truth("timestamps", "t", "Show when each line was written"),
         .truth("raw", nil, "Do not put the task's name before each line"),
         .truth("no-task-ids", nil, "Do not show task IDs"),
@@ -81,7 +85,8 @@ enum LogsCommand {
         return output.code
     }
 
-    /// A node says that a running task's output is not kept; of a task that has ended, it knows only the empty file.
+    /// A node reports that a running task's output is not kept, but for a task that has ended it only sees an empty
+    /// file.
     private static func explainSilence(of reference: String, _ session: Session) throws(Failure) {
         let spec =
             (try? ServiceCommands.findService(reference, session))?.spec?.task

@@ -122,7 +122,7 @@ enum TaskListing {
     /// The reason why a task waits or failed; for a retry, when it will start.
     static func reason(_ task: StoredTask, now: Int64) -> String {
         let status = task.status ?? TaskStatus()
-        // A task that went with its node or host has no error of its own.
+        // A task that was lost with its node or host has no error of its own.
         guard status.state != .orphaned, !status.endedWithHost else {
             return status.error.isEmpty ? status.message : status.error
         }

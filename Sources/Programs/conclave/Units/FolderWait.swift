@@ -12,20 +12,22 @@ struct FolderWait {
     let session: Session
 
     static let runDirectoryFlag = Flag.text(
-        "run-dir", nil, "path", "Where to look for the folder while the daemon is down", standard: "/run/conclave")
+        "run-dir", nil, "path", "The daemon's run directory, in which to look for the folder while the daemon is down",
+        standard: "/run/conclave")
 
     private static let attempt = Duration.seconds(3)
 
     /// Returns the folder's path. Each new reason to wait is printed, and shown by `systemctl status`.
     ///
-    /// - Throws: at once what no waiting mends, such as an unknown grant; after `limit`, the last reason.
+    /// - Throws: at once for a failure that waiting can't fix, such as an unknown grant; after `limit`, the last
+    ///   reason.
     func awaitFolder(limit: Duration) throws(Failure) -> String {
         let host = try Self.checkLocal(session)
         try GrantPosition(grant: grant).checkNames()
         let (client, deadline) = (
             ClusterClient(undialled: host, timeout: Self.attempt * 2), ContinuousClock.now + limit
         )
-        var told = ""
+        var lastReason = ""
         while true {
             do throws(Failure) { return try claimFolder(client, waiting: min(Self.attempt, limit)) } catch {
                 let isPassing = [.unavailable, .locked, .timedOut, .unknownOutcome].contains(error.code)
@@ -33,8 +35,8 @@ struct FolderWait {
                 let reason = [error.message, error.why].filter { !$0.isEmpty }.joined(separator: ": ").printable
                 ServiceManager.notify("STATUS=\(reason)")
                 guard isPassing, .now < deadline else { throw error }
-                if reason != told { session.printNote("waiting for grant \(grant): \(reason)") }
-                told = reason
+                if reason != lastReason { session.printNote("waiting for grant \(grant): \(reason)") }
+                lastReason = reason
                 _ = client.loop.run(until: { false }, limit: .milliseconds(500))
             }
         }

@@ -9,20 +9,21 @@ import Text
 /// The commands of `conclave grant` for the services of systemd. They run on the unit's host, which may be a worker.
 enum UnitCommands {
     static let attach: Verb = Verb(
-        "attach", "Give a systemd service of this host a grant's files",
+        "attach", "Give a grant's files to a systemd service on this host",
         discussion: """
-            Give a systemd service of this host a grant's files, from its next start on.
+            Give a grant's files to a systemd service on this host, from the next time that it starts.
 
-            The command writes a drop-in and prints its path. The service then starts only when the files are there, and \
-            sees each new version at once. With --credentials it gets copies in $CREDENTIALS_DIRECTORY instead, which \
-            change only by a restart.
+            The command writes a drop-in file for the unit and prints its path. The service then starts only when the \
+            files are there, and sees each new version at once. With --credentials it gets copies in \
+            $CREDENTIALS_DIRECTORY instead, which change only when it restarts.
             """,
         examples: [
             Example("conclave grant attach --now db shop", "Restart shop.service with the files in /run/secrets")
         ],
         flags: [
-            .text("target", nil, "path", "Where the service sees the folder", standard: "/run/secrets"),
-            .truth("credentials", nil, "Use LoadCredential= instead of BindReadOnlyPaths="),
+            .text("target", nil, "path", "Path at which the service sees the files", standard: "/run/secrets"),
+            .truth(
+                "credentials", nil, "Pass the files as systemd credentials (LoadCredential=) instead of mounting them"),
             .truth("now", nil, "Also start or restart the service"), FolderWait.runDirectoryFlag,
         ], arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
@@ -30,7 +31,8 @@ enum UnitCommands {
         let target = parsed.text("target") ?? ""
         guard !parsed.has("credentials") || !parsed.isGiven("target") else {
             throw Failure(
-                .invalid, "--target and --credentials exclude each other", why: "systemd chooses the credentials' place"
+                .invalid, "--target and --credentials can't be used together",
+                why: "systemd chooses the credentials' place"
             )
         }
         try UnitDropIn.checkPath(target)
@@ -52,7 +54,7 @@ enum UnitCommands {
     }
 
     static let detach: Verb = Verb(
-        "detach", "Remove the drop-in that \"grant attach\" has written",
+        "detach", "Remove the drop-in file that \"grant attach\" wrote",
         flags: [.truth("now", nil, "Also restart the service, if it runs")],
         arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
@@ -70,10 +72,11 @@ enum UnitCommands {
     static let wait: Verb = Verb(
         "wait", "Wait until this host has a grant's files, and print their folder",
         discussion: """
-            Wait until this host has a grant's files, and print their folder. The unit conclave-grant@GRANT.service runs this.
+            Wait until this host has a grant's files, and print their folder. The unit conclave-grant@GRANT.service \
+            runs this.
 
-            An unknown grant, or a node outside the grant, is an error at once. For the daemon or a manager the command \
-            waits without a limit, unless --timeout is given.
+            The command fails at once if the grant does not exist or does not include this node. If the daemon or the \
+            managers are unavailable, it waits indefinitely, unless you pass --timeout.
             """,
         flags: [FolderWait.runDirectoryFlag], arguments: [Argument("GRANT", offering: [.grants])]
     ) { session throws(Failure) in

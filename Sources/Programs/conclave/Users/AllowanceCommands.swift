@@ -7,39 +7,53 @@ import Wire
 /// `conclave stack allow`, `disallow` and `allowances`.
 enum AllowanceCommands {
     private static let flags: [Flag] = [
-        .list("secret", nil, "secret", "Secret of another stack, or of none").offering([.secrets]),
-        .list("config", nil, "config", "Config of another stack, or of none").offering([.configs]),
-        .list("network", nil, "network", "Network of another stack, or bridge for the engine's own networks").offering([
-            .networks
-        ]),
-        .list("volume", nil, "name", "Volume without the stack's prefix, or a shared one; a last * stands for any text")
-            .offering([.volumes]),
-        .list("bind", nil, "path", "Path of the hosts, exactly; with :ro only for reading").offering([.absolutePaths]),
-        .list("port", nil, "port", "Published port, or a range such as 8000-8099"),
-        .list("driver", nil, "name", "Driver or hook, which runs on the leader and reaches any address"),
-        .list("subnet", nil, "range", "Range from which the stack's networks may choose their subnets"),
-        .truth("certificates", nil, "Certificates of the cluster's authority, for the full names of its own services"),
-        .list("certificate-name", nil, "name", "Further name in those certificates"),
-        .truth("host-programs", nil, "Programs of the host, in a sandbox"),
-        .truth("discover", nil, "A Docker socket that shows the names and labels of all stacks"),
-        .truth("root", nil, "Everything, so that the stack's deployers are root on every node"),
+        .list("secret", nil, "secret", "Name of a secret that does not belong to the stack").offering([.secrets]),
+        .list("config", nil, "config", "Name of a config that does not belong to the stack").offering([.configs]),
+        .list("network", nil, "network", "Name of another stack's network, or bridge for the engine's own networks")
+            .offering([
+                .networks
+            ]),
+        .list(
+            "volume", nil, "name",
+            "Name of a volume that is shared or lacks the stack's prefix; a trailing * matches any text"
+        )
+        .offering([.volumes]),
+        .list(
+            "bind", nil, "path", "Exact host path that may be bind-mounted; append :ro to allow only read-only mounts"
+        ).offering([.absolutePaths]),
+        .list("port", nil, "port", "Port that may be published, or a range such as 8000-8099"),
+        .list("driver", nil, "name", "Name of a driver or hook; it runs on the leader and can connect to any address"),
+        .list(
+            "subnet", nil, "range",
+            "Range from which the stack's networks may choose their subnets, such as 10.20.0.0/16"),
+        .truth(
+            "certificates", nil,
+            "Certificates from the cluster's authority for the full names of the stack's own services"),
+        .list("certificate-name", nil, "name", "Additional name that the stack's certificates may contain"),
+        .truth("host-programs", nil, "Running host programs, in a sandbox"),
+        .truth("discover", nil, "A read-only Docker socket, which shows the names and labels of all stacks"),
+        .truth("root", nil, "Everything, which makes the stack's deployers root on every node"),
     ]
     private static let stack = Argument("STACK", offering: [.stacks])
 
     static let allow: Verb = Verb(
-        "allow", "Let the deployers of a stack use something outside it",
+        "allow", "Allow a stack's deployers to use resources outside the stack",
         discussion: """
-            Let the deployers of a stack use something outside it, and print who can read more by that.
+            Allow a stack's deployers to use resources outside the stack, and print who can read additional secrets as \
+            a result.
 
-            A user with the role deploy may use only the stack's own objects, whose names begin with STACK_, and what the \
-            stack is allowed. While a service of the stack has more than that, the stack is not confined, and its deployers \
-            can only operate it. Administrators need no allowances.
+            A user with the deploy role can use only the stack's own objects, whose names start with STACK_, and the \
+            resources that you allow here. A stack that stays within these limits is called confined. While one of its \
+            services uses anything else, its deployers have only the rights of the operate role. Administrators need \
+            no allowances.
             """,
         examples: [
             Example("conclave stack allow shop --network proxy --port 443", "Allow a shared network and a port"),
-            Example("conclave stack allow shop --current", "Allow what runs now"),
+            Example("conclave stack allow shop --current", "Allow everything that the stack uses now"),
         ],
-        flags: flags + [.truth("current", nil, "What the stack's services use now, except the seeds of drivers")],
+        flags: flags + [
+            .truth("current", nil, "Everything that the stack's services use now, except the seeds of drivers")
+        ],
         arguments: [stack]
     ) { session throws(Failure) in
         var change = ChangeAllowances {
@@ -60,8 +74,8 @@ enum AllowanceCommands {
     static let disallow: Verb = Verb(
         "disallow", "Withdraw allowances of a stack",
         discussion: """
-            Withdraw allowances of a stack. Nothing that runs is stopped; while a service still needs one, the stack's \
-            deployers can only operate it.
+            Withdraw allowances of a stack. Running services are not stopped, but while one of them still needs a \
+            withdrawn allowance, the stack's deployers have only the rights of the operate role.
             """,
         flags: flags, arguments: [stack]
     ) { session throws(Failure) in
@@ -73,7 +87,7 @@ enum AllowanceCommands {
     }
 
     static let list: Verb = Verb(
-        "allowances", "List what stacks are allowed, and whether they are confined",
+        "allowances", "List the allowances of stacks, and whether each stack stays within them",
         flags: [Flags.listFormat, Flags.full],
         arguments: [Argument("STACK", .any, offering: [.stacks])]
     ) { session throws(Failure) in
@@ -102,7 +116,7 @@ enum AllowanceCommands {
                 : session.parsed.has(kind.word) ? [Allowance(kind)] : []
         }
         guard !all.isEmpty || mayBeNone else {
-            throw Failure(.invalid, "no allowance is named", try: "\(session.parsed.path) --help")
+            throw Failure(.invalid, "no allowance was given", try: "\(session.parsed.path) --help")
         }
         return all
     }

@@ -9,9 +9,9 @@ enum ConsoleCommand {
         discussion: """
             Serve the console on this machine's loopback address, with your own rights, and print its address.
 
-            It shows stacks, services, secrets and logs. With the role operate you can scale, restart, rotate and steer \
-            rollouts there, each after a confirmation. It never takes a value or a spec. The address has a random token, so \
-            don't share it.
+            It shows stacks, services, secrets and logs. With the operate role you can also scale and restart \
+            services, rotate secrets and control rollouts, each after a confirmation. The console never accepts a \
+            value or a spec. The address contains a random token, so don't share it.
             """,
         flags: [.number("port", "p", "Port to serve on; by default a free one")]
     ) { session throws(Failure) in

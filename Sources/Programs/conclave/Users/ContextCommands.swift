@@ -11,10 +11,11 @@ enum ContextCommands {
     static let group: Verb = Verb(
         "context", "Choose among the clusters that you have logged in to",
         discussion: """
-            Choose among the clusters that you have logged in to. The context "default" is the control socket of this host.
+            Choose among the clusters that you have logged in to. The context "default" is the control socket of this \
+            host.
 
-            The first of these that is set decides: --host, --context, CONCLAVE_HOST, CONCLAVE_CONTEXT, \
-            CONCLAVE_CREDENTIAL, and the context in use.
+            A command connects according to the first of these that is set: --host, --context, CONCLAVE_HOST, \
+            CONCLAVE_CONTEXT, CONCLAVE_CREDENTIAL, and the context selected with "conclave context use".
             """,
         commands: [list, use, update, export, remove])
 
@@ -64,10 +65,14 @@ enum ContextCommands {
         discussion: """
             Change the addresses at which a context reaches the managers.
 
-            A context follows the managers' own addresses, until it is given others: a DNS name, a load balancer or a tunnel.
+            A context keeps track of the managers' own addresses automatically, unless you give it fixed ones, such as \
+            a DNS name, a load balancer or a tunnel.
             """,
         flags: [
-            LoginFlags.address, .truth("follow", nil, "Follow the managers' own addresses from the next connection on"),
+            LoginFlags.address,
+            .truth(
+                "follow", nil,
+                "Drop the fixed addresses, and track the managers' own addresses from the next connection on"),
         ],
         arguments: [Argument("CONTEXT", .optional, offering: [.contexts])]
     ) { session throws(Failure) in
@@ -86,12 +91,17 @@ enum ContextCommands {
     private static let export: Verb = Verb(
         "export", "Print a context with its key, as the value of CONCLAVE_CREDENTIAL",
         discussion: """
-            Print a context with its key, as the value of CONCLAVE_CREDENTIAL. Whoever has it is that user.
+            Print a context with its key, as the value of CONCLAVE_CREDENTIAL. Anyone who has this value can act as \
+            that user.
 
-            With --cluster, print only the public value of \(LoginCommand.clusterVariable) for CI jobs that log in with tokens. \
-            Export both again after "conclave swarm ca --rotate": the earlier values still trust the old root.
+            With --cluster, print only the public value of \(LoginCommand.clusterVariable) for CI jobs that log in \
+            with tokens. Export both again after "conclave swarm ca --rotate": the earlier values still trust the old \
+            root.
             """,
-        flags: [.truth("cluster", nil, "Print the cluster's public value, without a key"), LoginFlags.address],
+        flags: [
+            .truth("cluster", nil, "Print only the public value that identifies the cluster, without a key"),
+            LoginFlags.address,
+        ],
         arguments: [Argument("CONTEXT", .optional, offering: [.contexts])]
     ) { session throws(Failure) in
         let form: UserContext.Form = session.parsed.has("cluster") ? .cluster : .credential
@@ -113,7 +123,7 @@ enum ContextCommands {
 
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Delete contexts with their keys",
-        discussion: "Delete contexts with their keys. Logging in again takes a new invitation.",
+        discussion: "Delete contexts with their keys. Logging in again requires a new invitation.",
         arguments: [Argument("CONTEXT", .several, offering: [.contexts])]
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { name throws(Failure) in
@@ -132,6 +142,6 @@ enum ContextCommands {
     static func warnOfVariables(_ session: Session) {
         let names = ["CONCLAVE_HOST", "CONCLAVE_CONTEXT", ContextSource.variable]
         guard let name = names.first(where: { environmentVariable($0)?.isEmpty == false }) else { return }
-        session.printWarning("\(name) is set, and counts before the context in use")
+        session.printWarning("\(name) is set, and takes precedence over the context in use")
     }
 }

@@ -17,12 +17,13 @@ enum LoginCommand {
     static let command: Verb = Verb(
         "login", "Log in to a cluster with an invitation, or with a CI job's token",
         discussion: """
-            Log in to a cluster with an invitation, which "conclave user add" has printed. Paste it, or give it on standard \
-            input. The command draws a key, and saves it as a context in ~/.config/conclave/contexts. Later commands use that \
-            context, unless this account can open a control socket.
+            Log in to a cluster with an invitation from "conclave user add". Paste the invitation, or pass it on \
+            standard input. The command generates a key, and saves it as a context in ~/.config/conclave/contexts. \
+            Later commands use that context, unless this account can open a control socket.
 
-            With --oidc, a job of GitHub Actions or GitLab CI logs in for an hour. The cluster is named by the variable \
-            \(clusterVariable). GitHub is asked for the token; on GitLab it is the variable \(JobToken.variable).
+            With --oidc, a job of GitHub Actions or GitLab CI logs in for an hour. The variable \(clusterVariable) \
+            identifies the cluster. On GitHub the command requests the token itself; on GitLab it reads the token from \
+            the variable \(JobToken.variable).
 
             To log in to a registry, use docker login, and then --with-registry-auth.
             """,
@@ -42,7 +43,8 @@ enum LoginCommand {
         try ContextFiles.checkName(name)
         if let held = try? files.readContext(name), held.clusterID != context.clusterID || held.user != context.user {
             throw Failure(
-                .conflict, "context \(name) is another login", try: "another --name, or conclave context rm \(name)")
+                .conflict, "context \(name) already holds another login",
+                try: "another --name, or conclave context rm \(name)")
         }
         try files.checkWritable()
         var generator = SecureGenerator()

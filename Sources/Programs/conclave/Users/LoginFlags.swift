@@ -8,18 +8,19 @@ import Store
 import Text
 import Wire
 
-/// The options that say how a user logs in, and the text that is handed to it.
+/// The options that choose how a user logs in, and the text that is handed to the user.
 enum LoginFlags {
     static let address = Flag.list(
-        "address", nil, "host", "Address at which the user reaches a manager, if not its own")
-    static let handover: [Flag] = [.truth("key", nil, "Print a credential for CI in place of an invitation"), address]
+        "address", nil, "host",
+        "Address at which the user reaches a manager, as HOST or HOST:PORT (default the managers' own addresses)")
+    static let handover: [Flag] = [.truth("key", nil, "Print a credential for CI instead of an invitation"), address]
     static let identities: [Flag] = [
-        .text("github", nil, "id", "Accept the OIDC tokens of the GitHub repository with this number"),
-        .text("gitlab", nil, "id", "Accept the OIDC tokens of the GitLab project with this number"),
+        .text("github", nil, "id", "Accept the OIDC tokens of the GitHub repository with this numeric ID"),
+        .text("gitlab", nil, "id", "Accept the OIDC tokens of the GitLab project with this numeric ID"),
         .list("ref", nil, "ref", "Branch or tag whose jobs are accepted, such as refs/heads/main or 'refs/tags/v*'"),
-        .text("environment", nil, "name", "Accept only jobs of this environment"),
-        .text("issuer", nil, "url", "Issuer of the tokens, for a GitHub or GitLab of your own"),
-        .text("service", nil, "service", "Service whose tasks act as the user").offering([.services]),
+        .text("environment", nil, "name", "Accept only jobs that run in the deployment environment with this name"),
+        .text("issuer", nil, "url", "URL of the token issuer, for a self-hosted GitHub or GitLab"),
+        .text("service", nil, "service", "Name of a service whose tasks act as this user").offering([.services]),
     ]
 
     static func addIdentity(to change: inout ChangeUser, _ session: Session) throws(Failure) {
@@ -39,9 +40,10 @@ enum LoginFlags {
         }
     }
 
-    /// Makes the change, with an invitation or a key unless the user has another way in, and prints what the user needs.
+    /// Makes the change, with an invitation or a key unless the user has another way in, and prints what the user
+    /// needs.
     ///
-    /// The secret is drawn here. The cluster gets only its hash or its public half.
+    /// The secret is generated here. The cluster gets only its hash or its public half.
     static func handOver(_ wanted: ChangeUser, _ session: Session) throws(Failure) -> Int32 {
         var (change, generator) = (wanted, SecureGenerator())
         let form: UserContext.Form =

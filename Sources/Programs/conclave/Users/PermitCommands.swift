@@ -8,9 +8,9 @@ import Wire
 /// `conclave permit`.
 enum PermitCommands {
     static let roles = """
-        Each role includes those before it. "view" sees states, versions and events. "operate" scales, restarts, rotates \
-        and steers rollouts. "deploy" changes specs and values, reads logs and runs programs in tasks, so it can read the \
-        stack's secrets. "admin" may do everything, in the whole cluster.
+        "view" can see states, versions and events. "operate" can also scale and restart services, rotate secrets and \
+        control rollouts. "deploy" can also change specs and values, read logs and run programs in tasks, so it can \
+        read the stack's secrets. "admin" can do everything, in the whole cluster.
         """
 
     static let group: Verb = Verb(
@@ -18,21 +18,21 @@ enum PermitCommands {
         commands: [add, list, remove])
 
     static let scope: [Flag] = [
-        .list("stack", nil, "stack", "Stack that the role is for").offering([.stacks]),
-        .truth("all-stacks", nil, "The role is for all stacks, also later ones"),
+        .list("stack", nil, "stack", "Name of the stack that the role applies to").offering([.stacks]),
+        .truth("all-stacks", nil, "Apply the role to all stacks, including future ones"),
     ]
     static let terms: [Flag] = [
-        .truth("logs", nil, "Add logs and error texts to view or operate"),
-        .text("expires", nil, "time", "When the permit ends: a date, a time, or a duration such as 8h"),
+        .truth("logs", nil, "Let the view or operate role also read logs and error texts"),
+        .text("expires", nil, "time", "When the permit expires: a date, a time, or a duration such as 8h"),
     ]
 
     private static let user = Argument("USER", offering: [.users])
     private static let roleWords = Offer.words(UserRole.all.map(\.word))
 
     private static let add: Verb = Verb(
-        "add", "Give a user a role, and print the secrets that this opens",
+        "add", "Give a user a role, and print the secrets that the user can then read",
         discussion: """
-            Give a user a role, and print the secrets that this opens. The user's other permits stay.
+            Give a user a role, and print the secrets that the user can then read. The user's other permits are kept.
 
             \(roles)
             """,
@@ -50,8 +50,8 @@ enum PermitCommands {
     }
 
     private static let remove: Verb = Verb(
-        "rm", aliases: ["remove"], "Take a role from a user, or all its roles on a stack",
-        examples: [Example("conclave permit rm bob --stack shop", "Take all of bob's roles on shop")], flags: scope,
+        "rm", aliases: ["remove"], "Remove one of a user's roles, or all of the user's roles on a stack",
+        examples: [Example("conclave permit rm bob --stack shop", "Remove all of bob's roles on shop")], flags: scope,
         arguments: [user, Argument("ROLE", .optional, offering: [roleWords])]
     ) { session throws(Failure) in
         var change = ChangeUser { $0.name = session.parsed.arguments[0] }
@@ -62,7 +62,8 @@ enum PermitCommands {
     }
 
     private static let list: Verb = Verb(
-        "ls", aliases: ["list"], "List the permits of all users, or of some", flags: [Flags.listFormat, Flags.full],
+        "ls", aliases: ["list"], "List the permits of all users, or of the given users",
+        flags: [Flags.listFormat, Flags.full],
         arguments: [Argument("USER", .any, offering: [.users])]
     ) { session throws(Failure) in
         var listing = Listing([
@@ -104,7 +105,7 @@ enum PermitCommands {
         guard !stacks.contains("") else { throw session.invalid("", "stack", "give the name of a stack") }
         let isForAll = session.parsed.has("all-stacks")
         guard role == .admin || isForAll == stacks.isEmpty else {
-            throw Failure(.invalid, "say which stacks the role is for", try: "either --stack STACK or --all-stacks")
+            throw Failure(.invalid, "specify which stacks the role is for", try: "either --stack STACK or --all-stacks")
         }
         let expires = try session.expiryOption() ?? .zero
         return (stacks.isEmpty ? [""] : stacks).map { stack in

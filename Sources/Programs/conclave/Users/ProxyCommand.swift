@@ -10,17 +10,18 @@ enum ProxyCommand {
     static let command: Verb = Verb(
         "proxy", "Let the docker command, Ansible or Terraform act as you",
         discussion: """
-            Serve Docker's API on a socket of this machine, with the rights of your context. Only your account can open it, \
-            and the managers decide each request.
+            Serve Docker's API on a socket of this machine, with the rights of your context. Only your account can \
+            open the socket, and the managers authorize each request.
 
-            With a command, run that with DOCKER_HOST set, and end with it. Without one, print the value for DOCKER_HOST and \
-            keep serving.
+            If you give a command, the proxy runs it with DOCKER_HOST set, and exits when it does. Otherwise the proxy \
+            prints the value for DOCKER_HOST and keeps serving.
             """,
         examples: [Example("conclave proxy -- docker stack deploy -c shop.yml shop", "Deploy with the docker command")],
         flags: [
-            .text("listen", nil, "path", "Socket to serve on; by default one in XDG_RUNTIME_DIR").offering([
-                .absolutePaths
-            ])
+            .text("listen", nil, "path", "Path of the socket to serve on (default a socket in XDG_RUNTIME_DIR)")
+                .offering([
+                    .absolutePaths
+                ])
         ],
         arguments: [Argument("COMMAND", .rest)]
     ) { session throws(Failure) in

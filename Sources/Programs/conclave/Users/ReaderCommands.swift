@@ -6,23 +6,26 @@ import Wire
 /// `conclave secret who-can` and `conclave user can`.
 enum ReaderCommands {
     private static let otherWays = """
-        Not listed: root and the engine's group on those nodes, members of the control socket's group, whoever has a backup \
-        and its key, whoever can push a service's image, and a task that escapes its container or reaches a service of its \
-        host.
+        Not listed: root and the engine's group on those nodes, members of the control socket's group, anyone who has \
+        a backup and its key, anyone who can push a service's image, and a task that escapes its container or reaches \
+        a service of its host.
         """
 
     static let whoCan: Verb = Verb(
         "who-can", "List who can read a secret, and who once could",
         discussion: """
-            List the users and nodes that can read a secret by any path, and those that could read a version that is still kept.
+            List the users and nodes that can read a secret by any path, and those that could read a version that is \
+            still kept.
 
-            Whoever deploys a stack can read its secrets and those that it is allowed, and also those of a stack with which \
-            it shares a volume or a path. Whoever reads a service's logs can read what its program prints.
+            Anyone who can deploy a stack can read its secrets, the secrets that it is allowed to use, and the secrets \
+            of any stack with which it shares a volume or a host path. Anyone who can read a service's logs can read \
+            whatever its program prints.
 
             \(otherWays)
             """,
         flags: [
-            Flags.listFormat, Flags.full, .truth("quiet", "q", "Show only the names of those who can read it now"),
+            Flags.listFormat, Flags.full,
+            .truth("quiet", "q", "Show only the names of the users and nodes that can read the secret now"),
         ],
         arguments: [Argument("SECRET", offering: [.secrets])]
     ) { session throws(Failure) in
@@ -35,7 +38,8 @@ enum ReaderCommands {
     static let can: Verb = Verb(
         "can", "List the secrets that a user can read, or once could",
         flags: [
-            Flags.listFormat, Flags.full, .truth("quiet", "q", "Show only the names of those that it can read now"),
+            Flags.listFormat, Flags.full,
+            .truth("quiet", "q", "Show only the names of the secrets that the user can read now"),
         ],
         arguments: [Argument("NAME", offering: [.users])]
     ) { session throws(Failure) in
@@ -78,7 +82,7 @@ enum ReaderCommands {
 
     // MARK: - After a change
 
-    /// Says what a new permit or allowance lets users read.
+    /// Prints what a new permit or allowance lets users read.
     static func showAdded(in reply: Reply, _ session: Session) {
         guard case .readers(let list)? = reply.result else { return }
         let byUser = Dictionary(grouping: list.readers, by: \.name)
@@ -94,13 +98,13 @@ enum ReaderCommands {
         }
     }
 
-    /// The services that the user has created or changed, as far as the audit trail tells.
+    /// The services that the user has created or changed, as far as the audit trail shows.
     static func lastSpecs(of user: User, _ session: Session) throws(Failure) -> [String] {
         var names: Set<String> = []
         _ = try AuditCommands.readTrail(ReadAudit { $0.since = user.created }, session) { record in
             guard record.refusal == 0, ["service.create", "service.update", "service.remove"].contains(record.action)
             else { return }
-            // Another's update may only have scaled the service, so only its removal takes it off the list.
+            // Another user's update may only have scaled the service, so only its removal takes it off the list.
             if record.action == "service.remove" {
                 names.remove(record.name)
             } else if record.actor.hasPrefix(user.name + "@") {

@@ -12,33 +12,33 @@ enum UserCommands {
         discussion: """
             Manage the people, CI jobs and services that use the cluster.
 
-            A user has a role on a stack, and reaches the managers' port from any machine, without root. Whoever can open a \
-            manager's control socket stays an administrator, so nobody can be locked out.
+            A user has a role on a stack, and connects to the managers' port from any machine, without root. Anyone \
+            who can open a manager's control socket remains an administrator, so nobody can be locked out.
             """,
         commands: [add, invite, update, list, inspect, ReaderCommands.can, remove, resume])
 
     private static let named = Argument("NAME", offering: [.users])
 
     private static let add: Verb = Verb(
-        "add", aliases: ["create"], "Add a user, and print how it logs in",
+        "add", aliases: ["create"], "Add a user, and print the login instructions",
         discussion: """
-            Add a user, and print how it logs in.
+            Add a user, and print the login instructions.
 
-            A person gets an invitation for "conclave login", which works once and for a day. With --key, the output is a \
-            credential for the variable CONCLAVE_CREDENTIAL of a CI job. With --github or --gitlab, a job logs in with its \
-            OIDC token, and the output is the public value of CONCLAVE_CLUSTER. With --service, that service's tasks on \
-            managers get the role through their Docker socket.
+            A person gets an invitation for "conclave login", which can be used once, within a day. With --key, the \
+            output is a credential for the variable CONCLAVE_CREDENTIAL of a CI job. With --github or --gitlab, a job \
+            logs in with its OIDC token, and the output is the public value of CONCLAVE_CLUSTER. With --service, that \
+            service's tasks on managers get the role through their Docker socket.
 
             \(PermitCommands.roles)
             """,
         examples: [
             Example("conclave user add ann --role deploy --stack shop", "Let a person deploy one stack"),
-            Example("conclave user add bob --role view --stack shop --logs", "Let a person read its logs"),
+            Example("conclave user add bob --role view --stack shop --logs", "Let a person read that stack's logs"),
             Example(
                 "conclave user add ci --role deploy --stack shop --key",
-                "Let a CI job deploy it"),
+                "Let a CI job deploy that stack"),
         ],
-        flags: [.choice("role", nil, UserRole.all.map(\.word), "Role of the user")] + PermitCommands.scope
+        flags: [.choice("role", nil, UserRole.all.map(\.word), "Role to give the user")] + PermitCommands.scope
             + PermitCommands.terms
             + LoginFlags.handover + LoginFlags.identities,
         arguments: [Argument("NAME")]
@@ -57,9 +57,10 @@ enum UserCommands {
     private static let invite: Verb = Verb(
         "invite", "Print a new invitation for a user, or a new credential",
         discussion: """
-            Print a new invitation for a user, as for a second machine, or with --key a new credential for CI.
+            Print a new invitation for a user, for example to log in from a second machine. With --key, print a new \
+            credential for CI instead.
 
-            The user's other keys stay; "conclave user update --key-rm" removes one.
+            The user's other keys stay valid; "conclave user update --key-rm" removes one.
             """,
         flags: LoginFlags.handover + [
             .text("expires", nil, "time", "When the key expires: a date, a time, or a duration such as 90d")
@@ -72,7 +73,9 @@ enum UserCommands {
     private static let update: Verb = Verb(
         "update", "Remove a user's key, or change which CI jobs or which service act as the user",
         examples: [Example("conclave user update --key-rm 3fa9 ann", "Lock out a lost laptop")],
-        flags: [.text("key-rm", nil, "key", "Remove a key by its first digits, which user inspect shows")]
+        flags: [
+            .text("key-rm", nil, "key", "Remove a key by its first digits, as \"conclave user inspect\" shows them")
+        ]
             + LoginFlags.identities + [LoginFlags.address],
         arguments: [named]
     ) { session throws(Failure) in
@@ -134,10 +137,10 @@ enum UserCommands {
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove users, and list the secrets to rotate",
         discussion: """
-            Remove users. Their connections end at once, with all their logs and programs.
+            Remove users. Their connections are closed at once, including log streams and exec sessions.
 
             The command lists the secrets whose values the user may still know, and the services that the user has \
-            changed: a spec can hand a value to its author for as long as it runs.
+            changed: a service can pass values to the author of its spec for as long as it runs.
             """,
         arguments: [Argument("NAME", .several, offering: [.users])]
     ) { session throws(Failure) in
@@ -158,8 +161,8 @@ enum UserCommands {
         discussion: """
             Let users in again after a restore or a recovery.
 
-            An earlier state may have users and keys that were removed since, so all users are suspended. Compare \
-            "conclave user ls" with what it should be, and remove those first.
+            The restored state may contain users and keys that were removed later, so all users are suspended. Check \
+            "conclave user ls", and remove any such users and keys before you resume the others.
             """,
         flags: [.truth("all", "a", "Resume all users")], arguments: [Argument("NAME", .any, offering: [.users])]
     ) { session throws(Failure) in

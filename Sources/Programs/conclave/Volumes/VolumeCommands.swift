@@ -7,11 +7,13 @@ import Wire
 /// `conclave volume`.
 enum VolumeCommands {
     static let group: Verb = Verb(
-        "volume", "See and change where the data of volumes lives",
+        "volume", "Show and change which nodes hold the data of volumes",
         discussion: """
-            See and change where the data of volumes lives.
-            A named volume is on one node's disk, and a task that has it to itself stays with it. Conclave copies no data, \
-            and removes no volume: use docker volume or podman volume on the node for that.
+            Show and change which nodes hold the data of volumes.
+
+            A named volume is stored on one node's disk. A task that is the only user of a volume always runs on that \
+            node. Conclave never copies data or removes volumes; use "docker volume" or "podman volume" on the node \
+            for that.
             """,
         commands: [list, move], refusedCommands: DockerHabits.volume)
 
@@ -19,8 +21,10 @@ enum VolumeCommands {
         "ls", aliases: ["list"], "List the named volumes on the nodes' disks",
         discussion: """
             List the named volumes on the nodes' disks.
-            HOME is the node where the volume's task last ran, and to which it returns. A volume that several replicas name \
-            has no home. FOUND ON lists the nodes whose engines have a volume of that name; they look every ten seconds.
+
+            HOME is the node on which the volume's task last ran, and to which it returns. A volume that several \
+            replicas use has no home. FOUND ON lists the nodes whose engines have a volume of that name; nodes check \
+            that every ten seconds.
             """,
         flags: [Flags.filter(["name": [.volumes]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
@@ -48,12 +52,13 @@ enum VolumeCommands {
     }
 
     private static let move: Verb = Verb(
-        "move", "Name the node with a volume's data, or accept an empty volume",
+        "move", "Set the node that holds a volume's data, or accept an empty volume",
         discussion: """
-            Name the node with a volume's data, or accept an empty volume.
-            No data is copied: the command only says where the volume's task runs from now on, and stops that task if it runs \
-            elsewhere. The node must have a volume of that name, unless you give --empty. With --empty and no node, the task \
-            starts on any node that suits it.
+            Set the node that holds a volume's data, or accept an empty volume.
+
+            No data is copied. The command only sets where the volume's task runs from now on, and stops that task if \
+            it is running elsewhere. The node must have a volume of that name, unless you pass --empty. With --empty \
+            and no node, the task starts on any suitable node.
             """,
         examples: [
             Example("conclave volume move shop_db w2", "Use the copy that you have made on w2"),
