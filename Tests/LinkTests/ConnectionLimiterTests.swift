@@ -48,9 +48,9 @@ struct ConnectionLimiterTests {
 
     @Test func `warnings about many addresses are logged up to a limit, and again after a minute`() {
         var limiter = ConnectionLimiter()
-        let crowd = (0..<2 * ConnectionLimiter.maxTold).map { SocketAddress.tcp(host: "198.51.100.\($0)", port: 1) }
+        let crowd = (0..<2 * ConnectionLimiter.maxLogged).map { SocketAddress.tcp(host: "198.51.100.\($0)", port: 1) }
         let logged = crowd.count { limiter.isWorthLogging("refused", of: $0, at: .zero) }
-        #expect(logged == ConnectionLimiter.maxTold)
+        #expect(logged == ConnectionLimiter.maxLogged)
         must(limiter.isWorthLogging("refused", of: one, at: Moment(milliseconds: 60_000)))
     }
 

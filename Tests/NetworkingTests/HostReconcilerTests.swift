@@ -204,12 +204,12 @@ extension ObservedHost {
                 Routing(scene.plan, host).steps
             )
             #expect(HostRecord(HostRecord(text).text) == HostRecord(text))
-            var trial = PathTrial(scene.plan, host, checking: [])
-            trial.readRoutes(text)
-            trial.readTransfer(text)
-            trial.drops = FirewallDrop.all(inTrace: text, port: 7377)
-            found += trial.drops.count
-            let commands = trial.report.faults.compactMap { $0.advice.split(separator: ": ").last }
+            var survey = PathSurvey(scene.plan, host, checking: [])
+            survey.readRoutes(text)
+            survey.readTransfer(text)
+            survey.drops = FirewallDrop.all(inTrace: text, port: 7377)
+            found += survey.drops.count
+            let commands = survey.report.faults.compactMap { $0.advice.split(separator: ": ").last }
             #expect(!commands.joined().contains { "$;`\n".contains($0) }, "\(text)")
         }
         #expect(found > 0)

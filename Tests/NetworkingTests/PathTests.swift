@@ -23,15 +23,15 @@ import Wire
     private mutating func run(_ times: ClosedRange<UInt64>, trace: String = "", losing: (PathProbe) -> Bool) -> [Fault]
     {
         for now in stride(from: times.lowerBound, through: times.upperBound, by: 5) {
-            guard var trial = watch.beginTurn(scene.plan, host, at: now) else { continue }
+            guard var survey = watch.beginTurn(scene.plan, host, at: now) else { continue }
             let searches = watch.searchesCauses(at: now)
-            trial.takeAnswers(trial.openProbes.filter { !losing($0) })
+            survey.takeAnswers(survey.openProbes.filter { !losing($0) })
             if searches {
-                trial.measureSizes()
-                trial.takeAnswers(trial.openProbes.filter { !losing($0) })
-                trial.drops = FirewallDrop.all(inTrace: trace, port: 7377)
+                survey.measureSizes()
+                survey.takeAnswers(survey.openProbes.filter { !losing($0) })
+                survey.drops = FirewallDrop.all(inTrace: trace, port: 7377)
             }
-            watch.finishTurn(trial, hasSearched: searches, at: now)
+            watch.finishTurn(survey, hasSearched: searches, at: now)
         }
         return watch.faults(at: times.upperBound)
     }
@@ -110,15 +110,15 @@ import Wire
     }
 
     @Test func `a rule that takes a network's addresses is found, though the probes pass`() {
-        var trial = PathTrial(scene.plan, host, checking: [])
-        trial.takeAnswers(trial.openProbes)
+        var survey = PathSurvey(scene.plan, host, checking: [])
+        survey.takeAnswers(survey.openProbes)
         let routes = [
             #""dst":"10.1.0.10","dev":"cnb000000000001""#, #""dst":"198.18.0.3","dev":"conclave-wg""#,
             #""dst":"10.1.0.20","dev":"tun0","table":"52""#, #""dst":"10.1.0.20","dev":"conclave-vx","mark":4194306"#,
         ]
-        trial.readRoutes("[]\n" + routes.map { "[{\($0)}]\n" }.joined())
-        #expect(trial.report.paths.map(\.brokenStep) == ["", "route"])
-        #expect(trial.report.faults.first?.advice.hasSuffix(": ip rule add priority 1 to 10.1.0.0/24 goto 90") == true)
+        survey.readRoutes("[]\n" + routes.map { "[{\($0)}]\n" }.joined())
+        #expect(survey.report.paths.map(\.brokenStep) == ["", "route"])
+        #expect(survey.report.faults.first?.advice.hasSuffix(": ip rule add priority 1 to 10.1.0.0/24 goto 90") == true)
     }
 
     @Test(arguments: [(UInt64(50), 1), (200, 4)])
@@ -129,9 +129,9 @@ import Wire
         var tried: Set<UInt32> = []
         for turn in 0..<turns {
             let next = watch.beginTurn(scene.plan, host, at: UInt64(turn) * 10)
-            let trial = try #require(next)
-            #expect(trial.openProbes.count <= ProbeList.mostProbes)
-            tried.formUnion(trial.peers.map(\.number))
+            let survey = try #require(next)
+            #expect(survey.openProbes.count <= ProbeList.mostProbes)
+            tried.formUnion(survey.peers.map(\.number))
         }
         #expect(tried.count == nodes - 1)
     }
@@ -144,6 +144,6 @@ import Wire
         scene.circumstances.checked = peers
         #expect(!scene.plan.isNeeded && scene.plan.hasIngress)
         #expect(
-            PathTrial(scene.plan, host, checking: peers.map(\.nodeID)).report.paths.map(\.name) == ["n1", "n2", "n3"])
+            PathSurvey(scene.plan, host, checking: peers.map(\.nodeID)).report.paths.map(\.name) == ["n1", "n2", "n3"])
     }
 }

@@ -30,7 +30,7 @@ import Wire
     private func tell(_ world: inout World, _ task: StoredTask, _ digest: String, isFetched: Bool = true) {
         world.observed[task.id]?.imageDigest = "docker.io/library/app@\(digest)"
         world.observed[task.id]?.imageFetched = isFetched
-        world.news.insert(task.id)
+        world.changedTasks.insert(task.id)
         world.plan()
     }
 
@@ -59,7 +59,7 @@ import Wire
         for task in old where isFetched {
             world.observed[task.id]?.nextRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
             world.observed[task.id]?.nextDigest = Self.second
-            world.news.insert(task.id)
+            world.changedTasks.insert(task.id)
         }
         world.pass(milliseconds: isFetched ? 20_000 : 1_300_000)
         #expect(world.running.map(\.image) == Array(repeating: isFetched ? "app:2@\(Self.second)" : "app:2", count: 2))

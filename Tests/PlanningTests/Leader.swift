@@ -113,7 +113,7 @@ struct Leader {
         let output = CheckOutput(
             of: run.secret, failure: verdict?.code.map { _ in "no" }, verdict?.code, files, hiding: [],
             stores: [world.store])
-        if world.store.rotationRules.isNews(output.check, of: run.secret) {
+        if world.store.rotationRules.differsFromStored(output.check, of: run.secret) {
             var result = HookResult { ($0.secretID, $0.version) = (run.call.secret, run.call.version) }
             (result.since, result.credentialCheck) = (run.call.since, output.check)
             world.run(.hookResult(result))

@@ -116,7 +116,7 @@ struct ReplacementTests {
         world.settle()
         let task = try #require(world.store.allTasks.first)
         world.observed[task.id]?.health = HealthCheck { ($0.test, $0.intervalMilliseconds) = (["CMD"], 65_000) }
-        world.news.insert(task.id)
+        world.changedTasks.insert(task.id)
         world.elect(2)
         world.settle(1200)
         #expect(world.store.task(task.id)?.isActive == true)

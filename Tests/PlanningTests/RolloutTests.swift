@@ -21,7 +21,7 @@ import Wire
         let plans = world.running.map { task in
             world.ledger[task.id] = reported.ledger[task.id]
             return world.planner.plan(
-                world.store, observed: world.observed, ledger: world.ledger, news: [task.id], at: world.now)
+                world.store, observed: world.observed, ledger: world.ledger, changedTasks: [task.id], at: world.now)
         }
         #expect(plans.dropLast().allSatisfy { $0.isEmpty && $0.lookedTasks == 1 })
         #expect(plans.last?.rollouts.map(\.state) == [.monitoring])
@@ -33,7 +33,8 @@ import Wire
         var reported = world
         reported.report()
         let rules = [world.ledger, reported.ledger].map { ledger in
-            _ = world.planner.plan(world.store, observed: world.observed, ledger: ledger, news: [], at: world.now)
+            _ = world.planner.plan(
+                world.store, observed: world.observed, ledger: ledger, changedTasks: [], at: world.now)
             return world.planner.brokenInvariant(world.store, observed: world.observed, ledger: ledger, at: world.now)
         }
         #expect(rules.map { $0?.prefix(2) } == [nil, "O7"])
@@ -162,7 +163,7 @@ import Wire
         for task in world.running {
             world.ledger[task.id]?[0].version = 1
             world.ledger[task.id]?[0].attempt = attempt
-            world.news.insert(task.id)
+            world.changedTasks.insert(task.id)
         }
         world.plan()
         #expect(world.rollout.troubles.last?.fault?.reason == .rollbackFailed)

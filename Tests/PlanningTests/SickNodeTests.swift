@@ -25,7 +25,7 @@ struct SickNodeTests {
                     }
                     return line
                 }
-                world.news.insert(task.id)
+                world.changedTasks.insert(task.id)
             }
             world.plan()
         }

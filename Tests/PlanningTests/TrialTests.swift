@@ -119,7 +119,7 @@ struct TrialTests {
         var world = updating { $0.monitorMilliseconds = 1 }
         world.overdue = Set(world.running.map(\.nodeID))
         world.pass(milliseconds: 3000)
-        world.news = Set(world.running.map(\.id))
+        world.changedTasks = Set(world.running.map(\.id))
         world.plan()
         #expect(try #require(world.wakeAt) > world.now.adding(milliseconds: 100) && updatedSlots(world) == [1])
     }

@@ -13,7 +13,7 @@ extension World {
             var line = HeldVersion { ($0.source, $0.version, $0.attempt) = (given.source, given.next, given.attempt) }
             line.stage = stage
             ledger[task.id] = [line]
-            news.insert(task.id)
+            changedTasks.insert(task.id)
         }
         settle()
     }

@@ -55,7 +55,7 @@ extension World {
                 }
                 return line
             }
-            news.insert(task.id)
+            changedTasks.insert(task.id)
         }
         plan()
     }

@@ -34,7 +34,7 @@ struct World {
     /// The version that the task of each slot reports to have opened last.
     var opened: [UInt64] = []
     var demands: [NodeID: GrantDemands] = [:]
-    var news: Set<TaskID> = []
+    var changedTasks: Set<TaskID> = []
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
     /// Every program fails as soon as it runs.
@@ -106,7 +106,7 @@ struct World {
     private mutating func register() {
         for (node, time) in unheard where time <= now {
             unheard[node] = nil
-            news.formUnion(store.tasks(on: node).map(\.id))
+            changedTasks.formUnion(store.tasks(on: node).map(\.id))
         }
     }
 
@@ -166,7 +166,7 @@ extension World {
         }
         silent.insert(Self.node(number))
         for task in store.tasks(on: Self.node(number)) where observed.removeValue(forKey: task.id) != nil {
-            news.insert(task.id)
+            changedTasks.insert(task.id)
         }
     }
 
@@ -270,11 +270,11 @@ extension World {
     mutating func plan() {
         for _ in 0..<100 {
             let plan = planner.plan(
-                store, observed: reported, ledger: ledger, demands: demands, news: news,
+                store, observed: reported, ledger: ledger, demands: demands, changedTasks: changedTasks,
                 isSilent: (overdue ?? []).contains,
                 at: now)
             if let rule = planner.brokenInvariant(store, observed: reported, ledger: ledger, at: now) { fault(rule) }
-            news = []
+            changedTasks = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }
             guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
@@ -335,7 +335,7 @@ extension World {
         }
         if status.state == .running { processes[task.nodeID, default: []].insert(task.id) }
         observed[task.id] = status
-        news.insert(task.id)
+        changedTasks.insert(task.id)
         return nil
     }
 
@@ -350,13 +350,13 @@ extension World {
             status.imageDigest = seen.imageDigest
             status.imageFetched = seen.imageFetched
         }
-        news.insert(task.id)
+        changedTasks.insert(task.id)
         processes[task.nodeID]?.remove(task.id)
         return status
     }
 
     /// Whether a leader would call the planner: something changed, or its wake-up is due.
-    private var isPlanDue: Bool { store.index != seen || !news.isEmpty || wakeAt.map { $0 <= now } ?? false }
+    private var isPlanDue: Bool { store.index != seen || !changedTasks.isEmpty || wakeAt.map { $0 <= now } ?? false }
 
     mutating func setClock(_ time: Timestamp) {
         latest = max(latest, now)

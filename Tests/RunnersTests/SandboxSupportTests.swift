@@ -20,7 +20,7 @@ struct SandboxSupportTests {
     private func triedNode(hasAppArmor: Bool = false) throws -> TestNode {
         let node = try TestNode(bubblewrap: "\(scratch.path)/bwrap", hasAppArmor: hasAppArmor)
         var isOver = false
-        node.runner.support.beginTrials(in: "\(scratch.path)/trial", as: 65534, patience: .seconds(600)) {
+        node.runner.support.beginSelfTests(in: "\(scratch.path)/trial", as: 65534, patience: .seconds(600)) {
             isOver = true
         }
         node.wait { isOver }

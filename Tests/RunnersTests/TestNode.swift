@@ -15,7 +15,7 @@ final class TestNode: RunnerNode<ProcessRunner> {
             options.registry = DaemonRegistry("\(scratch.path)/registry")
             options.allowsRoot = allowsRoot
             options.hasAppArmor = hasAppArmor
-            options.trialPause = .milliseconds(200)
+            options.selfTestPause = .milliseconds(200)
             if let bubblewrap { options.bubblewrap = [bubblewrap] }
             return ProcessRunner(host: host, options: options)
         }

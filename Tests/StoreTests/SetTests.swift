@@ -15,8 +15,8 @@ import Wire
         steps.append(RolloutStep { ($0.source, $0.name, $0.from, $0.to) = (.config(id), name, 1, 2) })
     }
     let cert = try hand.store.findConfig("cert")
-    #expect(hand.store.rolloutRules.wayBack(of: cert).isEmpty)
+    #expect(hand.store.rolloutRules.rollbackSteps(of: cert).isEmpty)
     let rollout = Rollout { ($0.id, $0.state, $0.steps) = (RolloutID(high: 1, low: 1), .completed, steps) }
     hand.store.rollouts[rollout.id] = rollout
-    #expect(hand.store.rolloutRules.wayBack(of: cert).map { "\($0.name)@\($0.to)" } == ["cert@1", "key@1"])
+    #expect(hand.store.rolloutRules.rollbackSteps(of: cert).map { "\($0.name)@\($0.to)" } == ["cert@1", "key@1"])
 }

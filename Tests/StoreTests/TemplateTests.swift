@@ -23,7 +23,7 @@ import Wire
         let id = try hand.task(of: "web")
         let task = try #require(hand.store.task(id))
         #expect(task.frozen.map(\.secretID) == [references[0].secretID, references[2].secretID])
-        #expect(hand.store.untoldTasks(of: .secret(references[0].secretID)).isEmpty)
+        #expect(hand.store.unnotifiedTasks(of: .secret(references[0].secretID)).isEmpty)
         let assigned = hand.store.assignedVersions(hand.store.versions(for: task), of: task).versions
         #expect(assigned.map(\.isTemplate) == [false, false, true] && assigned[2].named == [0])
     }

@@ -30,8 +30,8 @@ package struct NetworkView: Equatable, Sendable {
     }
 
     /// In a view, `lost` is the state only of a task that took traffic before.
-    private static func state(_ told: EndpointState, after known: EndpointState?) -> EndpointState {
-        switch told {
+    private static func state(_ reported: EndpointState, after known: EndpointState?) -> EndpointState {
+        switch reported {
         case .unspecified: known ?? .unready
         case .lost: known == .ready || known == .lost ? .lost : .unready
         case .ready: .ready

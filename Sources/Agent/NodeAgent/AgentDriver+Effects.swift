@@ -188,7 +188,7 @@ extension AgentDriver {
 
     /// Publishes a task's newest files. A failed write is reported once, and retried until it succeeds or newer files
     /// arrive.
-    private func publishFiles(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isTold: Bool = false) {
+    private func publishFiles(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isReported: Bool = false) {
         guard let newest = unshown[id], newest.generation == generation, let launch = launches[id] else { return }
         do throws(SystemError) {
             try taskFiles.publishFiles(
@@ -196,10 +196,10 @@ extension AgentDriver {
             refreshMounts(id, generation)
         } catch {
             let isLate = error.code != ENOSPC || tries >= Self.quickTries
-            if isLate, !isTold { reportUnpublished(id, generation, error) }
+            if isLate, !isReported { reportUnpublished(id, generation, error) }
             let pause = min(60, max(1, tries - Self.quickTries))
             environment.time.after(.seconds(pause)) { [weak self] in
-                self?.publishFiles(id, generation, tries: tries + 1, isTold: isTold || isLate)
+                self?.publishFiles(id, generation, tries: tries + 1, isReported: isReported || isLate)
             }
         }
     }

@@ -35,7 +35,7 @@ extension AgentDriver {
             task.userBase = impliedUserBase
             assignment.changes[index].thing = .task(task)
         }
-        tellOpens()
+        reportOpens()
         stepAgent(.assigned(assignment))
     }
 

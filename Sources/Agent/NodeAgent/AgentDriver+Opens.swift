@@ -28,13 +28,13 @@ extension AgentDriver: OpenEvents {
 
     /// The report of an open waits a moment, so that it does not slow down the rotation of the node's other tasks.
     private func countOpens(_ versions: [SourceVersion], in id: TaskID) {
-        if untoldOpens.isEmpty { environment.time.after(.milliseconds(100)) { [weak self] in self?.tellOpens() } }
-        for version in versions { untoldOpens[id, default: []][version.source] = version }
+        if unreportedOpens.isEmpty { environment.time.after(.milliseconds(100)) { [weak self] in self?.reportOpens() } }
+        for version in versions { unreportedOpens[id, default: []][version.source] = version }
     }
 
     /// Also called before each assignment: the leader must learn of an open before it learns of a later swap.
-    func tellOpens() {
-        for (id, versions) in exchange(&untoldOpens, with: [:]).sorted(by: { $0.key < $1.key }) {
+    func reportOpens() {
+        for (id, versions) in exchange(&unreportedOpens, with: [:]).sorted(by: { $0.key < $1.key }) {
             stepAgent(.runner(id, .opened(versions)))
         }
     }

@@ -97,7 +97,7 @@ package final class AgentDriver {
     /// The opens about which an engine is being asked.
     var unjudged: [TaskID: [SourceVersion]] = [:]
     /// The opens that count, and that the agent has yet to be told of.
-    var untoldOpens: [TaskID: [SourceVersion]] = [:]
+    var unreportedOpens: [TaskID: [SourceVersion]] = [:]
 
     // Faults of the node.
     /// How often in a row the node could not carry out each task's action.

@@ -3,7 +3,7 @@ import Model
 /// Decides when a node reports that it has no leader: after a few seconds, then at doubling intervals, and once more
 /// when the leader is back. An ordinary election is not reported.
 package struct LeaderWatch {
-    package enum News: Equatable {
+    package enum Notice: Equatable {
         /// The node has had no session for this long.
         case missing(Duration)
         /// The node has a session again, after this long without one.
@@ -20,7 +20,7 @@ package struct LeaderWatch {
     package init() {}
 
     /// Records whether there is a session at `now`, which never goes back, and returns the news to report, if any.
-    package mutating func observeSession(hasSession: Bool, at now: Moment) -> News? {
+    package mutating func observeSession(hasSession: Bool, at now: Moment) -> Notice? {
         let since = missingSince ?? now
         guard !hasSession else {
             missingSince = nil

@@ -27,20 +27,20 @@ package struct EventLogger {
     /// Only `leaderChanges`, `taskFailures`, `nodesLost` and `joinsRefused` are set.
     package private(set) var counts = NodeCounts()
     /// Entries up to here were in the log at the start: an earlier process has told them.
-    private let told: Index
+    private let loggedIndex: Index
     /// The last leader that was told; `nil` after its loss was told.
     private var leader: NodeID?
     /// When this manager last heard from a leader; `nil` after the loss was told.
     private var ledAt: Moment?
     /// The managers that are not heard: since when, and whether that was told.
-    private var missing: [NodeID: (since: Moment, isTold: Bool)] = [:]
+    private var missing: [NodeID: (since: Moment, isLogged: Bool)] = [:]
     /// The lines of the current second, by level, including those that were left out.
     private var lineCounts: [LogLevel: Int] = [:]
     private var rateLimitEnd = Moment.zero
 
     /// - Parameter last: the last entry of the log at the start.
     package init(after last: Index, at now: Moment) {
-        told = last
+        loggedIndex = last
         ledAt = now
     }
 
@@ -48,8 +48,8 @@ package struct EventLogger {
     package mutating func step(_ event: Event, _ view: some ManagerView) -> [Logger.Line] {
         var lines = resetRateLimits(at: view.now)
         switch event {
-        case .applied(let applied) where applied.index <= told: break
-        case .applied(let applied): lines += tellEntry(applied, view)
+        case .applied(let applied) where applied.index <= loggedIndex: break
+        case .applied(let applied): lines += describeEntry(applied, view)
         case .joinRefused(let address, let why):
             counts.joinsRefused += 1
             let fields = [("address", address), ("why", why)]
@@ -63,11 +63,11 @@ package struct EventLogger {
 // MARK: - Nodes, tasks and rollouts
 
 extension EventLogger {
-    private mutating func tellEntry(_ applied: Applied, _ view: some ManagerView) -> [Logger.Line] {
+    private mutating func describeEntry(_ applied: Applied, _ view: some ManagerView) -> [Logger.Line] {
         var lines: [Logger.Line] = []
         for record in applied.audited where passRateLimit(record.level) { lines.append(record.line) }
         for change in applied.changes where change.isNewState {
-            if let line = tellNewState(change, view.store), passRateLimit(line.level) { lines.append(line) }
+            if let line = describeNewState(change, view.store), passRateLimit(line.level) { lines.append(line) }
         }
         // A manager that catches up tells of the past, which the time of its lines would not show.
         guard !lines.isEmpty, view.store.time.adding(milliseconds: 5000) < view.wallClock else { return lines }
@@ -75,7 +75,7 @@ extension EventLogger {
         return lines.map { Logger.Line($0.level, $0.text, $0.fields + [("happened", time)]) }
     }
 
-    private mutating func tellNewState(_ change: Change, _ store: ReplicatedStore) -> Logger.Line? {
+    private mutating func describeNewState(_ change: Change, _ store: ReplicatedStore) -> Logger.Line? {
         switch change.object {
         case .node(let id):
             guard let status = store.node(id)?.status else { return nil }
@@ -138,14 +138,14 @@ extension EventLogger {
         missing = [:]
         for manager in view.identity.managers {
             var fields: [(String, String)] { [("node", manager.nodeID.description), ("address", manager.address)] }
-            var absence = before[manager.nodeID] ?? (since: now, isTold: false)
+            var absence = before[manager.nodeID] ?? (since: now, isLogged: false)
             guard !view.isReachable(manager.nodeID) || silent.contains(manager.nodeID) else {
-                guard absence.isTold else { continue }
+                guard absence.isLogged else { continue }
                 lines.append(Logger.Line(.info, "manager \(manager.shownName) is reachable again", fields))
                 continue
             }
-            if !absence.isTold, now - absence.since >= Self.grace {
-                absence.isTold = true
+            if !absence.isLogged, now - absence.since >= Self.grace {
+                absence.isLogged = true
                 lines.append(Logger.Line(.warning, "manager \(manager.shownName) is unreachable", fields))
             }
             missing[manager.nodeID] = absence

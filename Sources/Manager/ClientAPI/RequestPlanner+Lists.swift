@@ -94,7 +94,7 @@ extension RequestPlanner {
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
             shown.services = Self.shortened(store.users(of: secret.source))
             guard !list.references.isEmpty else { return shown }
-            shown.set = store.rolloutRules.wayBack(of: secret)
+            shown.set = store.rolloutRules.rollbackSteps(of: secret)
             let exposures = store.exposures(of: secret.id)
             shown.exposures = exposures.prefix(fitting: Page.bytes * 4)
             shown.exposedNodes = UInt64(exposures.count)
@@ -134,7 +134,7 @@ extension RequestPlanner {
             var shown = ShownConfig { $0.config = bare }
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: config, observed)
             shown.services = Self.shortened(store.users(of: config.source))
-            if !list.references.isEmpty { shown.set = store.rolloutRules.wayBack(of: config) }
+            if !list.references.isEmpty { shown.set = store.rolloutRules.rollbackSteps(of: config) }
             return shown
         }
         return answer

@@ -149,7 +149,7 @@ struct AssignmentPlan {
     private mutating func addFiles(of task: StoredTask) {
         guard let versions = due[task.id], !versions.isEmpty else { return }
         addContents(versions, of: task.id)
-        guard versions.isNews(after: sent.versions[task.id], for: task) || owesSpec(task) else { return }
+        guard versions.needsSending(after: sent.versions[task.id], for: task) || owesSpec(task) else { return }
         directions.append(.ready(AssignmentChange(.versions(store.assignedVersions(versions, of: task)))))
     }
 

@@ -16,7 +16,7 @@ extension Dispatcher {
             while sessions.isDue(node), !isDown(node, store) {
                 if sessions[node]?.outgoing == nil {
                     guard pacing.admitAssignment(of: node) else { return }
-                    if takeNews(of: node, store) { sessions[node]?.isDirty = true }
+                    if takeVersionChanges(of: node, store) { sessions[node]?.isDirty = true }
                     guard sessions.isDue(node) else { return }
                 }
                 flushAssignment(node, store, time, &effects)
@@ -55,7 +55,7 @@ extension Dispatcher {
         }
     }
 
-    /// Notes the tasks that may be due other versions; `takeNews` looks at them when their nodes have their turn.
+    /// Notes the tasks that may be due other versions; `takeVersionChanges` looks at them when their nodes have their turn.
     private mutating func noticeVersions(_ store: ReplicatedStore) {
         for (task, node) in pacing.takePlacements(store.placements(using:)) {
             sessions[node]?.unchecked.insert(task)
@@ -64,18 +64,19 @@ extension Dispatcher {
     }
 
     /// Whether a node's assignment must be planned again: a batch of one task must not cost a plan for every node.
-    private mutating func takeNews(of node: NodeID, _ store: ReplicatedStore) -> Bool {
+    private mutating func takeVersionChanges(of node: NodeID, _ store: ReplicatedStore) -> Bool {
         guard let unchecked = sessions[node]?.unchecked else { return false }
         sessions[node]?.unchecked = []
         return sessions[node]?.isDirty == true
             || unchecked.contains { id in
-                store.sharedTask(id).map { hasNews(for: $0.value, on: node, store) } ?? false
+                store.sharedTask(id).map { hasVersionChange(for: $0.value, on: node, store) } ?? false
             }
     }
 
     @inline(never)
-    private func hasNews(for task: StoredTask, on node: NodeID, _ store: ReplicatedStore) -> Bool {
-        task.needsValues && store.versions(for: task).isNews(after: sessions[node]?.sent.versions[task.id], for: task)
+    private func hasVersionChange(for task: StoredTask, on node: NodeID, _ store: ReplicatedStore) -> Bool {
+        task.needsValues
+            && store.versions(for: task).needsSending(after: sessions[node]?.sent.versions[task.id], for: task)
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.

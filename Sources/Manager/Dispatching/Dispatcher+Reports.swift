@@ -52,7 +52,7 @@ extension Dispatcher {
                 if known?.state != status.state || known?.folder != status.folder
                     || known?.nextRevision != status.nextRevision
                 {
-                    news.insert(task.id)
+                    changedTasks.insert(task.id)
                 }
             }
         }
@@ -79,21 +79,21 @@ extension Dispatcher {
     private func stampStatus(
         _ status: inout TaskStatus, _ task: StoredTask, _ known: TaskStatus?, isNew: Bool, _ time: Timestamp
     ) {
-        let told = status
+        let asReported = status
         status.since = time
         if let known, known.state == status.state {
             status.since = known.since
-        } else if !isNew, status.state >= .running, told.since != .zero {
+        } else if !isNew, status.state >= .running, asReported.since != .zero {
             let earliest = task.isTakenBack ? task.meta?.created : task.status?.since
-            status.since = min(max(told.since, earliest ?? .zero), time)
+            status.since = min(max(asReported.since, earliest ?? .zero), time)
         }
         status.started = .zero
         guard status.state.hasEnded else { return }
         // The task's running time decides whether it was healthy, also for a later leader.
         if let known, known.state == .running {
             status.started = known.since
-        } else if told.started != .zero {
-            let ran = told.since.rawValue - min(told.started.rawValue, told.since.rawValue)
+        } else if asReported.started != .zero {
+            let ran = asReported.since.rawValue - min(asReported.started.rawValue, asReported.since.rawValue)
             status.started = Timestamp(rawValue: status.since.rawValue - min(ran, status.since.rawValue))
         }
     }
@@ -124,7 +124,7 @@ extension Dispatcher {
             version.recordedFault = version.recordedFault?.bounded
             replaceHeldLine(version, of: task.id)
             let allowsRestart = version.stage == .verified && task.frozen[version.source] != nil
-            if version.isVerdict || allowsRestart { news.insert(task.id) }
+            if version.isVerdict || allowsRestart { changedTasks.insert(task.id) }
         }
     }
 }

@@ -196,19 +196,19 @@ extension Dispatcher {
         return awaited[node] == nil ? .absent : .awaited
     }
 
-    /// - Parameter told: tasks that the node is just reporting again.
-    mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
+    /// - Parameter reported: tasks that the node is just reporting again.
+    mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but reported: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             directory.noticeTask(task)
-            if !told.contains(task.id), setObserved(nil, of: task.id) { news.insert(task.id) }
-            if setHeld(nil, of: task.id) { news.insert(task.id) }
+            if !reported.contains(task.id), setObserved(nil, of: task.id) { changedTasks.insert(task.id) }
+            if setHeld(nil, of: task.id) { changedTasks.insert(task.id) }
         }
     }
 
     /// Tasks whose observation changed since the last call.
     package mutating func takeChangedTasks() -> Set<TaskID> {
-        defer { news = [] }
-        return news
+        defer { changedTasks = [] }
+        return changedTasks
     }
 
     func nextWake() -> Moment? { pacing.nextWake.map { min($0, firstLapse ?? $0) } ?? firstLapse }

@@ -22,11 +22,11 @@ extension Dispatcher {
             // The task's node must hear of the stop in the same assignment, or before.
             markDirty(old.nodeID)
             if hasReadyTask[old.serviceID] == false {
-                tell(old.nodeID, Withdrawal(old.taskID, .last))
+                sendWithdrawal(old.nodeID, Withdrawal(old.taskID, .last))
             } else if withdrawals.count < Self.maxWithdrawals {
                 let asked = viewers.filter { sessions[$0]?.feed?.sees(change.old) == true }
                 withdrawals[old.taskID] = (old.nodeID, asked)
-                for node in asked { tell(node, Withdrawal(old.taskID, .asked)) }
+                for node in asked { sendWithdrawal(node, Withdrawal(old.taskID, .asked)) }
             }
         }
     }
@@ -35,7 +35,7 @@ extension Dispatcher {
         for task in answers.map(\.taskID) where withdrawals[task]?.asked.remove(node) != nil {
             guard let open = withdrawals[task], open.asked.isEmpty else { continue }
             withdrawals[task] = nil
-            tell(open.node, Withdrawal(task, .done))
+            sendWithdrawal(open.node, Withdrawal(task, .done))
         }
     }
 
@@ -45,7 +45,7 @@ extension Dispatcher {
         return exchange(&session.withdrawals, with: []).map { .ready(AssignmentChange(.withdrawal($0))) }
     }
 
-    private mutating func tell(_ node: NodeID, _ withdrawal: Withdrawal) {
+    private mutating func sendWithdrawal(_ node: NodeID, _ withdrawal: Withdrawal) {
         guard sessions[node]?.channel != nil else { return }
         sessions[node]?.withdrawals.append(withdrawal)
         unsettled.insert(node)

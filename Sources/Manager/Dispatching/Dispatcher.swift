@@ -116,7 +116,7 @@ package struct Dispatcher {
     /// The statuses that agents reported for tasks that have not ended.
     package internal(set) var observed: [TaskID: TaskStatus] = [:]
     /// Tasks whose observation changed, or that confirmed or refused a version, since the planner last asked.
-    var news: Set<TaskID> = []
+    var changedTasks: Set<TaskID> = []
     /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
     /// The running tasks in `observed`.
@@ -181,7 +181,9 @@ package struct Dispatcher {
         case .applied(let node, let channel, let applied):
             guard requireSession(node, channel, applied.session, &effects) else { break }
             recordHeldVersions(applied.held, of: node, store)
-            if applied.held.contains(where: { $0.isVerdict || news.contains($0.taskID) }) { effects.append(.replan) }
+            if applied.held.contains(where: { $0.isVerdict || changedTasks.contains($0.taskID) }) {
+                effects.append(.replan)
+            }
         case .reported(let node, let channel, let report):
             self.reportReceived(node, channel, report, store, time, &effects)
         case .channelLost(let node, let channel):

@@ -123,7 +123,7 @@ extension [SourceVersion] {
     /// Whether an agent that was sent `sent` must be sent these. An attempt that is forgotten asks nothing of it.
     ///
     /// A folder must learn that a trial is over, or it would verify the version for a consumer that comes months later.
-    func isNews(after sent: [SourceVersion]?, for task: StoredTask) -> Bool {
+    func needsSending(after sent: [SourceVersion]?, for task: StoredTask) -> Bool {
         guard let sent, sent.count == count else { return true }
         return zip(self, sent).contains {
             $0.version != $1.version || $0.previous != $1.previous || $0.next != $1.next || $0.attempt > $1.attempt

@@ -36,7 +36,7 @@ extension Leadership {
 
     private func commitCheck(_ check: CredentialCheck, of run: HookRun, _ ending: HookPacer.Ending) {
         let (call, store) = (run.call, manager.store)
-        guard let secret = store.secret(call.secret), store.rotationRules.isNews(check, of: secret) else {
+        guard let secret = store.secret(call.secret), store.rotationRules.differsFromStored(check, of: secret) else {
             return stepHooks(.ended(call, ending))
         }
         if check.outcome != .unspecified {

@@ -157,7 +157,7 @@ extension Leadership {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
-            news: dispatcher.takeChangedTasks(),
+            changedTasks: dispatcher.takeChangedTasks(),
             zones: manager.zones, isSilent: { self.dispatcher.isSilent($0, at: self.manager.now) },
             at: manager.wallClock)
         if let reportViolation,

@@ -71,7 +71,7 @@ package final class Member {
     /// This leader's proposals in the log, by index, until an entry of that index is applied: perhaps another leader's.
     private var waiting: [UInt64: (term: Term, done: (Result<Applied, Failure>) -> Void)] = [:]
     /// The index of the last snapshot whose sending to each member was logged.
-    private var snapshotsTold: [MemberID: Index] = [:]
+    private var loggedSnapshots: [MemberID: Index] = [:]
     private var reads: [UInt64: (Result<Index, Failure>) -> Void] = [:]
     private var changes: [UInt64: (Result<Index, Failure>) -> Void] = [:]
 
@@ -363,7 +363,7 @@ extension Member {
                 return snapshotSent(to: member, nil)
             }
             // Logged once: a follower that can't store the snapshot is offered it every second.
-            if snapshotsTold.updateValue(mark.index, forKey: member) != mark.index {
+            if loggedSnapshots.updateValue(mark.index, forKey: member) != mark.index {
                 logger.info("sending a snapshot", ["to": "\(member)", "index": "\(mark.index)"])
             }
             transfers.sendSnapshot(mark, term: consensus.term, over: channel) { [weak self] isSettled in

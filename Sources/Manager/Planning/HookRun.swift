@@ -147,14 +147,15 @@ package struct HookRun: Sendable {
             "CONCLAVE_SERVICES=\(services.joined(separator: " "))",
             "CONCLAVE_HANDLES=\(handles.joined(separator: "\n"))",
         ]
-        let trial = namesInUse.isEmpty ? [] : ["\(CertificateContract.namesInUse)=\(namesInUse.joined(separator: " "))"]
+        let namesVariable =
+            namesInUse.isEmpty ? [] : ["\(CertificateContract.namesInUse)=\(namesInUse.joined(separator: " "))"]
         let certified = authority.map {
             [
                 "\(CertificateContract.bundle)=\($0.bundle)",
                 "\(CertificateContract.identity)=\(secret.identity(in: cluster))",
             ]
         }
-        return fixed + lists + trial + (certified ?? [])
+        return fixed + lists + namesVariable + (certified ?? [])
             + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
 

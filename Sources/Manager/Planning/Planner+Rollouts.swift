@@ -9,8 +9,9 @@ extension Planner {
     ///
     /// - Parameters:
     ///   - created: the tasks that the plan creates.
-    ///   - news: as for `plan`.
-    mutating func planRollouts(_ view: PlanView, created: [StoredTask], news: Set<TaskID>?, _ plan: inout Plan) {
+    ///   - changedTasks: as for `plan`.
+    mutating func planRollouts(_ view: PlanView, created: [StoredTask], changedTasks: Set<TaskID>?, _ plan: inout Plan)
+    {
         // A rollout that this plan has no time for misses the news, and so loses its wait.
         var waits = rolloutWaits
         rolloutWaits = [:]
@@ -22,9 +23,9 @@ extension Planner {
             guard plan.rolloutBytes < PlanLimits.rolloutBytes, looked < PlanLimits.lookedTasks else {
                 return (plan.isPartial, nextRollout) = (true, id)
             }
-            if let news, var wait = waits.removeValue(forKey: id) {
-                looked += news.count
-                if wait.lasts(after: news, view) {
+            if let changedTasks, var wait = waits.removeValue(forKey: id) {
+                looked += changedTasks.count
+                if wait.lasts(after: changedTasks, view) {
                     wait.isReused = true
                     rolloutWaits[id] = wait
                     if let wake = wait.wakeAt { plan.wake(at: wake) }

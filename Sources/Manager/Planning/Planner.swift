@@ -49,16 +49,16 @@ package struct Planner: Sendable {
     ///
     /// - Parameters:
     ///   - observed: the statuses that agents reported for tasks that have not ended; newer than the store.
-    ///   - news: the tasks whose status or lines of the ledger changed since the last call; `nil`: any may have.
+    ///   - changedTasks: the tasks whose status or lines of the ledger changed since the last call; `nil`: any may have.
     ///   - zones: the time zones of schedules; `nil`: only UTC.
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
-        demands: [NodeID: GrantDemands] = [:], news: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil,
+        demands: [NodeID: GrantDemands] = [:], changedTasks: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil,
         isSilent: @escaping (NodeID) -> Bool = { _ in false }, at time: Timestamp
     ) -> Plan {
         noticeStoreChanges(store)
-        noticeObservations(news, observed, store)
+        noticeObservations(changedTasks, observed, store)
         due.formUnion(store.grants(concernedBy: demands, after: self.demands))
         self.demands = demands
         for (service, wake) in wakes where wake <= time { due.insert(service) }
@@ -74,7 +74,7 @@ package struct Planner: Sendable {
         generator = orchestrator.generator
         var plan = orchestrator.plan
         scheduleWaitingTasks(orchestrator, view, &plan)
-        planRollouts(view, created: orchestrator.created, news: news, &plan)
+        planRollouts(view, created: orchestrator.created, changedTasks: changedTasks, &plan)
         planReleases(view, &plan)
         for wake in wakes.values { plan.wake(at: wake) }
         precondition(
@@ -191,14 +191,14 @@ extension Planner {
     }
 
     private mutating func noticeObservations(
-        _ news: Set<TaskID>?, _ observed: [TaskID: TaskStatus], _ store: ReplicatedStore
+        _ changedTasks: Set<TaskID>?, _ observed: [TaskID: TaskStatus], _ store: ReplicatedStore
     ) {
-        guard let news else {
+        guard let changedTasks else {
             due.formUnion(store.allServices.map(\.id))
             return
         }
         // Ended tasks show up as changes of the store.
-        for id in news {
+        for id in changedTasks {
             guard let task = store.sharedTask(id) else { continue }
             let service = task.value.serviceID
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false

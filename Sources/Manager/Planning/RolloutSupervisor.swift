@@ -69,10 +69,10 @@ struct RolloutSupervisor {
     /// The progress to commit; `nil`: there is none now.
     mutating func decideRollout() -> RolloutProgress? {
         if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
-        let isNews =
+        let hasChanged =
             progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
             || !progress.troubles.isEmpty
-        guard isNews else { return nil }
+        guard hasChanged else { return nil }
         progress.unreachable = unreachableTasks
         return progress
     }

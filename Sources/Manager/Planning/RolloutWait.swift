@@ -18,20 +18,20 @@ struct RolloutWait: Sendable {
 
     /// Whether the supervisor would still have nothing to decide, given that the rollout's part of the store is
     /// unchanged.
-    mutating func lasts(after news: Set<TaskID>, _ view: PlanView) -> Bool {
+    mutating func lasts(after changedTasks: Set<TaskID>, _ view: PlanView) -> Bool {
         if let wakeAt, wakeAt <= view.time { return false }
         if hasSilentNode { return false }
-        var hasNews = false
-        for id in news {
+        var isAffected = false
+        for id in changedTasks {
             guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }
-            hasNews = true
+            isAffected = true
             switch view.deliveryStatus(of: sources, by: task.value) {
             case .failed, .obstructed: return false
             case .confirmed: behind.remove(id)
             case .behind: break
             }
         }
-        return !hasNews || !behind.isEmpty
+        return !isAffected || !behind.isEmpty
     }
 }
 

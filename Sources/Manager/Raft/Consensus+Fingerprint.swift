@@ -50,7 +50,7 @@ package struct Fingerprint: Equatable, Sendable {
         mix(message.full)
         mix(message.entries.count)
         for entry in message.entries { mix(entry) }
-        for told in message.positions { mix(told.position) }
+        for reported in message.positions { mix(reported.position) }
     }
 
     package mutating func mix(_ batch: Consensus.Batch) {
@@ -115,7 +115,7 @@ extension Consensus {
 
 extension Progress {
     fileprivate func mix(into print: inout Fingerprint) {
-        for number in [id.rawValue, match.rawValue, next.rawValue, toldCommit.rawValue, life, snapshotBase.rawValue] {
+        for number in [id.rawValue, match.rawValue, next.rawValue, sentCommit.rawValue, life, snapshotBase.rawValue] {
             print.mix(number)
         }
         print.mix(flow == .probe ? 0 : flow == .replicate ? 1 : 2)

@@ -72,13 +72,13 @@ extension Consensus {
 
     /// Records the members' committed positions, and forgets former members.
     mutating func learnPositions(_ positions: [MemberPosition]) {
-        for told in positions {
-            let slot = known.firstIndex { $0.member >= told.member } ?? known.count
-            if slot < known.count, known[slot].member == told.member {
+        for reported in positions {
+            let slot = known.firstIndex { $0.member >= reported.member } ?? known.count
+            if slot < known.count, known[slot].member == reported.member {
                 // Committed positions only grow: the greater report is the later one, whichever member sent it.
-                known[slot].position = max(known[slot].position, told.position)
-            } else if configuration.contains(told.member) {
-                known.insert((told.member, told.position), at: slot)
+                known[slot].position = max(known[slot].position, reported.position)
+            } else if configuration.contains(reported.member) {
+                known.insert((reported.member, reported.position), at: slot)
             }
         }
         let members = configuration

@@ -61,8 +61,8 @@ extension Consensus {
             let previous = progress[slot].next - 1
             guard let previousTerm = log.term(at: previous) else { return replicateSnapshot(to: slot, &effects) }
             let hasEntries = previous < log.last && !progress[slot].isFull(settings)
-            let tellsCommit = min(commit, previous) > progress[slot].toldCommit
-            guard hasEntries || progress[slot].isDue || tellsCommit else { return }
+            let hasNewCommit = min(commit, previous) > progress[slot].sentCommit
+            guard hasEntries || progress[slot].isDue || hasNewCommit else { return }
             var message = RaftMessage(.append, from: id, to: progress[slot].id, term: term)
             message.index = previous
             message.logTerm = previousTerm
@@ -94,8 +94,8 @@ extension Consensus {
             return
         }
         guard answer.index <= log.last else { return }
-        let isNews = progress[slot].advanceMatch(answer.index)
-        guard isNews || progress[slot].match == answer.index else { return }
+        let hasAdvanced = progress[slot].advanceMatch(answer.index)
+        guard hasAdvanced || progress[slot].match == answer.index else { return }
         switch progress[slot].flow {
         case .probe: progress[slot].becomeReplicating()
         case .snapshot:
@@ -103,7 +103,7 @@ extension Consensus {
             if progress[slot].match >= log.base { progress[slot].becomeReplicating() }
         case .replicate: break
         }
-        if isNews, successor?.member == answer.from { handOverIfCaughtUp(&effects) }
+        if hasAdvanced, successor?.member == answer.from { handOverIfCaughtUp(&effects) }
     }
 
     private mutating func appendRefused(_ answer: RaftMessage, at slot: Int) {

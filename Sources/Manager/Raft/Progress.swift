@@ -30,7 +30,7 @@ struct Progress {
     /// The next append goes out even if it is empty, and even if the window is full.
     var isDue = false
     /// The commit index last sent to the member.
-    var toldCommit = Index.zero
+    var sentCommit = Index.zero
     /// The last heartbeat round that the member answered.
     var round: UInt64 = 0
     var window = Window()
@@ -54,7 +54,7 @@ struct Progress {
     /// Records a sent append: its last index, the weight of its entries if it has any, and the leader's commit.
     mutating func appendSent(through last: Index, bytes: Int, commit: Index) {
         isDue = false
-        toldCommit = max(toldCommit, min(commit, last))
+        sentCommit = max(sentCommit, min(commit, last))
         switch flow {
         case .probe: isPaused = true
         case .replicate where last >= next:
@@ -68,7 +68,7 @@ struct Progress {
         flow = .probe
         isPaused = false
         next = max(index, match.next)
-        toldCommit = .zero
+        sentCommit = .zero
         window.reset()
     }
 

@@ -173,8 +173,9 @@ public struct RaftMessage: Message {
         guard positions.count <= Consensus.Settings.maxMembers else {
             throw .invalid(field: 17, "there are no more than 64 members")
         }
-        for told in positions {
-            guard told.member != .none, told.term.rawValue < LogPosition.bound, told.index.rawValue < LogPosition.bound
+        for reported in positions {
+            guard reported.member != .none, reported.term.rawValue < LogPosition.bound,
+                reported.index.rawValue < LogPosition.bound
             else {
                 throw .invalid(field: 17, "a position is that of a member, and no term or index is so large")
             }

@@ -47,13 +47,13 @@ extension Persistence {
         guard case .none = own, pause == 0 else { return false }
         if isSnapshotDueForRotation { return true }
         guard incomingSnapshot == nil else { return false }
-        let news = applied - (named?.index ?? .zero)
+        let newEntries = applied - (named?.index ?? .zero)
         if isSpoilt { return true }
-        guard news > 0 else { return false }
+        guard newEntries > 0 else { return false }
         if isFull || failures > 0 || appliedBytes >= max(Self.largeBytes, weight) { return true }
-        guard weight >= Self.heavyBytes else { return news >= snapshotEntries && appliedBytes >= weight / 2 }
+        guard weight >= Self.heavyBytes else { return newEntries >= snapshotEntries && appliedBytes >= weight / 2 }
         // However small an entry is, applying it at a start takes as long as loading a kilobyte or two.
-        return news / 4 >= snapshotEntries && (appliedBytes >= weight / 2 || news >= weight / 2048)
+        return newEntries / 4 >= snapshotEntries && (appliedBytes >= weight / 2 || newEntries >= weight / 2048)
     }
 
     /// Whether the newest snapshot can no longer be read, so that its state is only in memory.
@@ -62,8 +62,8 @@ extension Persistence {
     mutating func takeSnapshotIfDue(_ effects: inout [Effect]) {
         guard isSnapshotDue() else { return }
         own = .taking
-        let news = Int(clamping: applied - (named?.index ?? .zero))
-        entryBytes = max(appliedBytes / max(1, news), failures > 0 ? entryBytes : 1)
+        let newEntries = Int(clamping: applied - (named?.index ?? .zero))
+        entryBytes = max(appliedBytes / max(1, newEntries), failures > 0 ? entryBytes : 1)
         appliedBytes = 0
         effects.append(.take)
     }
@@ -91,8 +91,8 @@ extension Persistence {
     mutating func dueMark() -> LogMark? {
         guard case .taken(var mark) = own else { return nil }
         let isBetter = isSpoilt || hasNewKey(mark) && named.map(hasNewKey) == false
-        let isNews = mark.index > named?.index ?? .zero || isBetter && mark.index == named?.index
-        guard isNews, !waiting.contains(where: { $0.snapshot != nil }) else {
+        let isNewer = mark.index > named?.index ?? .zero || isBetter && mark.index == named?.index
+        guard isNewer, !waiting.contains(where: { $0.snapshot != nil }) else {
             // A leader's snapshot has overtaken it.
             own = .none
             return nil

@@ -146,12 +146,12 @@ extension ReplicatedStore {
     /// - Throws: the refusal that the command would get.
     package func previewing(_ proposal: Proposal, sealed: Bytes) throws(Failure) -> (ReplicatedStore, [Change]) {
         guard let command = proposal.command else { return (self, []) }
-        var trial = self
+        var draft = self
         let at = ApplyContext(
             index: index.next, time: proposal.time, actor: proposal.actor, sealed: sealed,
             footprintBytes: Int(StoreLimits.footprintBytes), level: level, isPreview: true)
-        _ = try trial.executeIfPermitted(command, at)
-        return (trial, trial.changes)
+        _ = try draft.executeIfPermitted(command, at)
+        return (draft, draft.changes)
     }
 
     mutating func raiseLevel(_ command: RaiseLevel, _ at: ApplyContext) throws(Failure) -> Outcome {

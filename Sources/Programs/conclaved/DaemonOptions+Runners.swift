@@ -16,7 +16,7 @@ extension DaemonOptions {
 
     var containerOptions: ContainerRunner.Options {
         var options = ContainerRunner.Options(stateDirectory: stateDirectory)
-        options.trialFolder = "\(runDirectory)/engine-trial"
+        options.selfTestFolder = "\(runDirectory)/engine-trial"
         if engine == "none" { options.sockets = [] }
         if let socket = SocketAddress(engine) { options.sockets = [socket] }
         return options

@@ -20,7 +20,7 @@ extension Diagnose {
         try? host.files.makeDirectory(folder, mode: 0o711)
         defer { try? host.files.removeTree(folder) }
         do throws(RunnerError) {
-            facts["memory"] = try TrialTask.tryMount(in: "\(folder)/trial", host: host)
+            facts["memory"] = try SelfTestTask.tryMount(in: "\(folder)/trial", host: host)
         } catch {
             facts["memory"] = ""
             facts["unmountable"] = "\(error)"
@@ -34,7 +34,7 @@ extension Diagnose {
     private static func trySandbox(in folder: String, _ options: DaemonOptions, on host: LinuxEnvironment) -> String {
         let support = SandboxSupport(host: host, options: options.processOptions)
         var isOver = false
-        support.beginTrials(in: "\(folder)/trial", as: options.taskUsers.range.lowerBound, patience: patience * 2) {
+        support.beginSelfTests(in: "\(folder)/trial", as: options.taskUsers.range.lowerBound, patience: patience * 2) {
             isOver = true
         }
         guard host.loop.run(until: { isOver }, limit: patience) else { return "a trial of the sandbox does not end" }
@@ -50,10 +50,10 @@ extension Diagnose {
             return unsafe access(path, F_OK) == 0
         }
         guard isExpected else { return ("", "") }
-        let trial = EngineTrial(sockets: sockets, folder: folder, host: host)
+        let trial = EngineSelfTest(sockets: sockets, folder: folder, host: host)
         defer { withExtendedLifetime(trial) {} }
-        var outcome: EngineTrial.Outcome?
-        trial.runTrial { outcome = $0 }
+        var outcome: EngineSelfTest.Outcome?
+        trial.runSelfTest { outcome = $0 }
         _ = host.loop.run(until: { outcome != nil }, limit: patience)
         guard let outcome else { return ("", "the engine does not answer") }
         return (outcome.engine ?? "", outcome.failure ?? "")

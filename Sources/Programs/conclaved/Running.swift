@@ -72,7 +72,7 @@ final class Running {
             if let refusal { Main.exitWithFailure(refusal, logger) }
             // The node's first description is then true. The wait is short, since running tasks need their lease renewed.
             // The user is one that every host has: a service may name its own where `--task-uids` can't be used.
-            sandboxSupport.beginTrials(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(1)) {
+            sandboxSupport.beginSelfTests(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(1)) {
                 [self] in
                 awaitEngineSearch { [self] in
                     do throws(Failure) { try beginServing(daemon) } catch { Main.exitWithFailure(error, logger) }

@@ -14,37 +14,37 @@ package struct ConnectionLimiter {
     static let maxOpening = 64
     static let rememberedOpenings = 8192
     static let generation = Duration.seconds(30)
-    /// A sentence about an address is logged at most once in this period, and at most `maxTold` such lines in all.
-    static let tellEvery = Duration.seconds(60)
-    static let maxTold = 32
+    /// A sentence about an address is logged at most once in this period, and at most `maxLogged` such lines in all.
+    static let logInterval = Duration.seconds(60)
+    static let maxLogged = 32
 
-    private struct Source {
+    private struct Bucket {
         var tokens: Double
         var at: Moment
         var opening = 0
     }
 
-    private var sources: [String: Source] = [:]
+    private var buckets: [String: Bucket] = [:]
     private var current: Set<Bytes> = []
     private var previous: Set<Bytes> = []
     private var generationStart: Moment?
-    private var told: [String: Moment] = [:]
+    private var loggedAt: [String: Moment] = [:]
 
     package init() {}
 
     /// Whether a connection may begin its handshake; if so, `handshakeEnded` must follow.
     package mutating func admitsConnection(_ address: SocketAddress, at now: Moment) -> Bool {
         guard case .tcp(let host, _) = address else { return true }
-        if sources.count > Self.maxAddresses { sources = sources.filter { $0.value.opening > 0 } }
-        var source = sources[host] ?? Source(tokens: Self.burst, at: now)
-        source.tokens = min(Self.burst, source.tokens + Double((now - source.at).milliseconds) / 1000 * Self.rate)
-        source.at = now
-        let isAdmitted = source.tokens >= 1 && source.opening < Self.maxOpening
+        if buckets.count > Self.maxAddresses { buckets = buckets.filter { $0.value.opening > 0 } }
+        var bucket = buckets[host] ?? Bucket(tokens: Self.burst, at: now)
+        bucket.tokens = min(Self.burst, bucket.tokens + Double((now - bucket.at).milliseconds) / 1000 * Self.rate)
+        bucket.at = now
+        let isAdmitted = bucket.tokens >= 1 && bucket.opening < Self.maxOpening
         if isAdmitted {
-            source.tokens -= 1
-            source.opening += 1
+            bucket.tokens -= 1
+            bucket.opening += 1
         }
-        sources[host] = source
+        buckets[host] = bucket
         return isAdmitted
     }
 
@@ -53,10 +53,10 @@ package struct ConnectionLimiter {
     /// - Parameter isKnown: the peer has authenticated, so its address gets the token back: a thousand nodes may share
     ///   an address, and all reconnect at once when the leader changes.
     package mutating func handshakeEnded(_ address: SocketAddress, isKnown: Bool = false) {
-        guard case .tcp(let host, _) = address, var source = sources[host], source.opening > 0 else { return }
-        source.opening -= 1
-        if isKnown { source.tokens = min(Self.burst, source.tokens + 1) }
-        sources[host] = source
+        guard case .tcp(let host, _) = address, var bucket = buckets[host], bucket.opening > 0 else { return }
+        bucket.opening -= 1
+        if isKnown { bucket.tokens = min(Self.burst, bucket.tokens + 1) }
+        buckets[host] = bucket
     }
 
     /// Whether an opening's ephemeral key is new; remembers it.
@@ -73,13 +73,13 @@ package struct ConnectionLimiter {
 
     /// Whether a sentence about an address is worth logging: a refused node tries again at once.
     package mutating func isWorthLogging(_ sentence: String, of address: SocketAddress, at now: Moment) -> Bool {
-        if told.count >= Self.maxTold { told = told.filter { now - $0.value < Self.tellEvery } }
-        guard told.count < Self.maxTold else { return false }
+        if loggedAt.count >= Self.maxLogged { loggedAt = loggedAt.filter { now - $0.value < Self.logInterval } }
+        guard loggedAt.count < Self.maxLogged else { return false }
         var host = "\(address)"
         if case .tcp(let name, _) = address { host = name }
         let key = "\(host) \(sentence)"
-        if let before = told[key], now - before < Self.tellEvery { return false }
-        told[key] = now
+        if let before = loggedAt[key], now - before < Self.logInterval { return false }
+        loggedAt[key] = now
         return true
     }
 }

@@ -81,8 +81,8 @@ struct StreamTable: Sendable {
 
     mutating func sentEnd(_ type: FrameType, _ stream: UInt32) {
         // A request carries END at once, but its stream stays open for the answer.
-        let isLastWord = [.execSignal, .logsEnd, .failure].contains(type)
-        if !isOurs(stream) || isLastWord { removeStream(stream) }
+        let isFinalFrame = [.execSignal, .logsEnd, .failure].contains(type)
+        if !isOurs(stream) || isFinalFrame { removeStream(stream) }
     }
 
     mutating func receivedEnd(_ type: FrameType, _ stream: UInt32) {

@@ -14,7 +14,7 @@ struct PlannerRate {
     private var bare = BareStore(nodes: nodes)
     private var planner = Planner(generator: SplitMix(seed: 1))
     private var observed: [TaskID: TaskStatus] = [:]
-    private var news: Set<TaskID> = []
+    private var changedTasks: Set<TaskID> = []
     private var store: ReplicatedStore { bare.store }
 
     static func run() {
@@ -81,7 +81,7 @@ struct PlannerRate {
         let service = ServiceID(high: UInt64(round) % Self.services + 1, low: 1)
         switch change {
         case .nothing: break
-        case .report: news = [store.tasks(of: service)[round % 100].id]
+        case .report: changedTasks = [store.tasks(of: service)[round % 100].id]
         case .failure:
             guard let task = store.tasks(of: service).first(where: { !$0.hasEnded }) else { return }
             let failed = TaskChange {
@@ -91,7 +91,7 @@ struct PlannerRate {
             }
             let command = ChangeTasks { $0.changes = [failed] }
             observed[task.id] = nil
-            news = [task.id]
+            changedTasks = [task.id]
             bare.apply(.changeTasks(command))
         case .scaling:
             var scale = UpdateService()
@@ -108,7 +108,7 @@ struct PlannerRate {
         case .loss:
             bare.observe(node, .down)
             for task in store.tasks(on: NodeID(high: node, low: 0)) where observed.removeValue(forKey: task.id) != nil {
-                news.insert(task.id)
+                changedTasks.insert(task.id)
             }
         }
     }
@@ -120,10 +120,10 @@ struct PlannerRate {
     private mutating func settle(_ time: inout UInt64, _ plans: inout Int) {
         while true {
             let begin = Clock.nanoseconds
-            let plan = planner.plan(store, observed: observed, news: news, at: bare.now)
+            let plan = planner.plan(store, observed: observed, changedTasks: changedTasks, at: bare.now)
             time += Clock.nanoseconds - begin
             plans += 1
-            news = []
+            changedTasks = []
             guard !plan.isEmpty else { if plan.isPartial { continue } else { break } }
             let command = ChangeTasks {
                 $0.changes = plan.changes
@@ -135,6 +135,6 @@ struct PlannerRate {
         for task in store.allTasks where !task.hasEnded && observed[task.id] == nil {
             observed[task.id] = bare.status(.running)
         }
-        _ = planner.plan(store, observed: observed, news: Set(observed.keys), at: bare.now)
+        _ = planner.plan(store, observed: observed, changedTasks: Set(observed.keys), at: bare.now)
     }
 }

@@ -168,9 +168,10 @@ final class SimulatedRotation {
     /// Returns whether there is more to plan.
     private func plan() -> Bool {
         timed {
-            let news = dispatcher.takeChangedTasks()
+            let changedTasks = dispatcher.takeChangedTasks()
             let plan = planner.plan(
-                bare.store, observed: dispatcher.observed, ledger: dispatcher.held, news: news, at: bare.now)
+                bare.store, observed: dispatcher.observed, ledger: dispatcher.held, changedTasks: changedTasks,
+                at: bare.now)
             if !plan.isEmpty { bare.apply(.changeTasks(plan.command)) }
             return !plan.isEmpty || plan.isPartial
         }

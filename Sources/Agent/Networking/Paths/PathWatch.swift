@@ -30,7 +30,7 @@ package struct PathWatch: Sendable {
     package init() {}
 
     /// The next trial; `nil`: none is due.
-    package mutating func beginTurn(_ plan: NetworkPlan, _ host: ObservedHost, at now: UInt64) -> PathTrial? {
+    package mutating func beginTurn(_ plan: NetworkPlan, _ host: ObservedHost, at now: UInt64) -> PathSurvey? {
         let needed = plan.peers.filter(\.isNeeded)
         let numbers = Set(needed.map(\.number) + (plan.isNeeded ? [0] : []))
         failing = failing.filter { numbers.contains($0.key) }
@@ -43,10 +43,10 @@ package struct PathWatch: Sendable {
         let next = (others.filter { $0.number > cursor } + others.filter { $0.number <= cursor })
             .prefix(CheckPaths.mostPeers - failed.count)
         cursor = next.last?.number ?? cursor
-        var trial = PathTrial(
+        var survey = PathSurvey(
             plan, host, peers: (failed + next).sorted { $0.number < $1.number }, triesPorts: plan.sharesPorts)
-        for peer in trial.peers { trial.receivedBefore[Base64.text(peer.publicKey)] = failing[peer.number]?.received }
-        return trial
+        for peer in survey.peers { survey.receivedBefore[Base64.text(peer.publicKey)] = failing[peer.number]?.received }
+        return survey
     }
 
     /// Whether the turn that begins now is to look for the causes of what fails.
@@ -56,17 +56,17 @@ package struct PathWatch: Sendable {
         return lastSearch.map { now >= $0 + (isOld ? 3 : 1) * Self.searchSeconds } ?? true
     }
 
-    package mutating func finishTurn(_ trial: PathTrial, hasSearched: Bool, at now: UInt64) {
-        let breaks = Dictionary(grouping: trial.breaks, by: \.number)
-        let keys = Dictionary(trial.peers.map { ($0.number, Base64.text($0.publicKey)) }) { first, _ in first }
+    package mutating func finishTurn(_ survey: PathSurvey, hasSearched: Bool, at now: UInt64) {
+        let breaks = Dictionary(grouping: survey.breaks, by: \.number)
+        let keys = Dictionary(survey.peers.map { ($0.number, Base64.text($0.publicKey)) }) { first, _ in first }
         if hasSearched { lastSearch = now }
-        for number in [0] + trial.peers.map(\.number) {
+        for number in [0] + survey.peers.map(\.number) {
             guard let found = breaks[number] else {
                 failing[number] = nil
                 continue
             }
             var state = failing[number] ?? Failing(since: now)
-            state.received = keys[number].flatMap { trial.receivedBefore[$0] }
+            state.received = keys[number].flatMap { survey.receivedBefore[$0] }
             if hasSearched { state.breaks = found }
             // The host's own steps are independent. A peer's path stays broken, for its last known cause.
             state.breaks.removeAll { known in known.peer == nil && !found.contains { $0.step == known.step } }

@@ -7,7 +7,7 @@ final class ContainerLogSaver {
     private let host: any Host
     private let file: LogFile
     private var done: ((EngineAnswer) -> Void)?
-    private var source: EngineLogs?
+    private var reader: EngineLogs?
     private var timer: (any Platform.Timer)?
     private var isBegun = false
 
@@ -23,7 +23,7 @@ final class ContainerLogSaver {
 
     func startSaving(_ engine: Engine, _ container: String, terminal: Bool) {
         timer = host.time.after(Self.timeout) { self.finishSaving(.done) }
-        source = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.handleLogEvent($0) }
+        reader = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.handleLogEvent($0) }
     }
 
     private func handleLogEvent(_ event: EngineLogs.Event) {
@@ -36,21 +36,21 @@ final class ContainerLogSaver {
 
     /// The first lines replace any that were saved before: an earlier agent may not have finished.
     private func saveLines(_ lines: [LogLine]) {
-        source?.pause()
+        reader?.pause()
         let isFirst = !isBegun
         isBegun = true
         host.work.diskJob { [file] in
             if isFirst { file.clear() }
             file.append(lines)
         } done: { [self] in
-            source?.resume()
+            reader?.resume()
         }
     }
 
     private func finishSaving(_ answer: EngineAnswer) {
         timer?.cancel()
-        source?.stopReading()
-        source = nil
+        reader?.stopReading()
+        reader = nil
         done?(answer)
         done = nil
     }

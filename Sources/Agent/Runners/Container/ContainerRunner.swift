@@ -23,7 +23,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         /// The daemon's state directory, which identifies it among the daemons that share an engine.
         package var stateDirectory: String
         /// Where the engine is tried when it refuses to start tasks; `nil`: it is not.
-        package var trialFolder: String?
+        package var selfTestFolder: String?
         /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true
         /// `false`: as on a kernel before 5.12.
@@ -57,7 +57,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let finder = finder ?? EngineFinder(host: host, options: options)
         self.finder = finder
         volumeWatch = VolumeWatch(finder: finder, time: host.time)
-        doubt = options.trialFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
+        doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
 

@@ -87,8 +87,8 @@ package final class Engine {
             switch result {
             case .success(let answer):
                 guard let version = negotiateVersion(answer) else {
-                    let (least, said) = (knownVersions.lowerBound, answer["ApiVersion"]?.string ?? "nothing")
-                    let reason = "container engine API version \(least) is required; the engine reports \(said)"
+                    let (least, reported) = (knownVersions.lowerBound, answer["ApiVersion"]?.string ?? "nothing")
+                    let reason = "container engine API version \(least) is required; the engine reports \(reported)"
                     return done(.failure(.refused(status: 200, reason)))
                 }
                 let parts = answer["Components"]?.array?.compactMap { $0["Name"]?.string } ?? []
@@ -134,7 +134,7 @@ package final class Engine {
         call = EngineCall(request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: silence) {
             event in
             switch event {
-            case .head(let said): head = said
+            case .head(let reported): head = reported
             case .body where head.isGood && !readsBody: break
             case .body(let bytes):
                 guard body.count + bytes.count <= maxBytes else {
@@ -157,8 +157,9 @@ package final class Engine {
     static func decodeResponse(_ head: HTTPHead, _ body: [UInt8]) -> Result<JSON, EngineError> {
         let json = body.allSatisfy { $0 <= 32 } ? JSON.null : try? JSON.read(body)
         guard head.isGood else {
-            let said = json?["message"]?.string ?? String(decoding: body.prefix(200), as: UTF8.self)
-            return .failure(.refused(status: head.status, (said.isEmpty ? "status \(head.status)" : said).asReason))
+            let reported = json?["message"]?.string ?? String(decoding: body.prefix(200), as: UTF8.self)
+            return .failure(
+                .refused(status: head.status, (reported.isEmpty ? "status \(head.status)" : reported).asReason))
         }
         return json.map { .success($0) } ?? .failure(.garbled("it is not JSON"))
     }

@@ -56,7 +56,7 @@ final class EngineLogs: LogReading {
 
     private func handleCallEvent(_ event: EngineCall.Event) {
         switch event {
-        case .head(let said): head = said
+        case .head(let received): head = received
         case .body(let bytes) where !head.isGood: refusal += bytes.slice(0..<min(bytes.count, room))
         case .body(let bytes):
             do {

@@ -11,7 +11,7 @@ struct LogCursor {
     /// The lowest number of a line that has not been delivered; 0: no line has been delivered.
     private(set) var next: UInt64
     /// The lowest number that the current source's next line can have.
-    private var told: UInt64 = 0
+    private var lowestNumber: UInt64 = 0
 
     init(next: UInt64 = 0) { self.next = next }
 
@@ -22,14 +22,14 @@ struct LogCursor {
     }
 
     /// Switches to a new source, which must begin no later than the first line at `time`.
-    mutating func beginReplay() { told = 0 }
+    mutating func beginReplay() { lowestNumber = 0 }
 
     /// Whether this line has not been delivered before.
     mutating func isNew(_ line: LogLine) -> Bool {
-        let number = max(told, line.time.rawValue)
-        told = number + 1
+        let number = max(lowestNumber, line.time.rawValue)
+        lowestNumber = number + 1
         guard number >= next else { return false }
-        next = told
+        next = lowestNumber
         return true
     }
 }

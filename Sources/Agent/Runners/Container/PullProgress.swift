@@ -36,12 +36,14 @@ struct PullProgress {
             line = []
             isLineTooLong = false
         }
-        guard !isLineTooLong, let said = try? JSON.read(line) else { return }
-        let words = (said["status"]?.string ?? "").split(separator: " ").map { String($0) }
+        guard !isLineTooLong, let progressLine = try? JSON.read(line) else { return }
+        let words = (progressLine["status"]?.string ?? "").split(separator: " ").map { String($0) }
         if words.count == 2, words[0] == "Digest:", ImageName.isDigest(words[1]) { digest = words[1] }
         // `error` is deprecated from API 1.48 on.
-        let detail = said["errorDetail"]?["message"]?.string
-        if let text = detail ?? said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
+        let detail = progressLine["errorDetail"]?["message"]?.string
+        if let text = detail ?? progressLine["error"]?.string ?? (head.isGood ? nil : progressLine["message"]?.string) {
+            error = text
+        }
     }
 
     /// The result of the pull; read once, at the end.

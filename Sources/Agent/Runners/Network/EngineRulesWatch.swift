@@ -33,7 +33,7 @@ final class EngineRulesWatch {
 
     /// - Parameter networks: the engine's, as it has just listed them.
     func lookIfDue(_ networks: [EngineNetwork], isPodman: Bool) {
-        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fence.isStanding else {
+        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fence.isNeeded else {
             return
         }
         (isLooking, dueAt) = (true, host.time.now + Self.pause)

@@ -21,8 +21,8 @@ package final class LinuxNetworks: TaskNetworks {
     let prober: NetworkHelper
     var reconciler: HostReconciler
     /// What the helpers were last told, and the ports that are known to be ours.
-    var toldNames: NameTable?
-    var toldPorts: PortRequest?
+    var writtenNames: NameTable?
+    var writtenPorts: PortRequest?
     var heldPorts: Set<HeldPort> = []
 
     let paths: PathProber
@@ -118,7 +118,7 @@ package final class LinuxNetworks: TaskNetworks {
         if !view.isKnown, let saved = try? host.files.read(viewPath, limit: 1 << 28) {
             view = (try? NetworkView(encoded: saved)) ?? NetworkView()
         }
-        toldPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
+        writtenPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
         ports.isIdle = { [weak self] in self?.relaysConnections == false }
         paths.changed = { [weak self] in self?.describeFaults() }
         paths.proberHangs = { [prober] in prober.replaceProcess() }
@@ -149,7 +149,7 @@ package final class LinuxNetworks: TaskNetworks {
 
     /// Whether an IPv6 client has a connection with a published port. It would end with the helper that relays it.
     private var relaysConnections: Bool {
-        let held = (toldPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
+        let held = (writtenPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
         return (SmallFile.text("/proc/net/tcp6") ?? "").split(separator: "\n").contains { line in
             let words = line.split(separator: " ")
             return words.count > 3 && words[3] == "01"

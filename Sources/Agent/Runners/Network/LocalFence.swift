@@ -15,7 +15,7 @@ final class LocalFence {
     init(host: any Host) { self.host = host }
 
     /// While it stands it is looked at in every tick, since a flush of the rules would open the networks.
-    var isStanding: Bool { neededAt != nil }
+    var isNeeded: Bool { neededAt != nil }
 
     /// Called before the engine is asked for such a network.
     func raise() {
@@ -40,7 +40,7 @@ final class LocalFence {
     func keep(_ chains: EngineChains, _ links: [String], _ networks: [EngineNetwork]) -> [Fault] {
         if links.contains(where: { $0.hasPrefix(HostNames.localPrefix) }) { neededAt = host.time.now }
         if neededAt.map({ host.time.now > $0 + Self.linger }) == true { neededAt = nil }
-        if chains.hasFence != isStanding { change(isStanding ? EngineChains.fence : EngineChains.fenceRemoval) }
+        if chains.hasFence != isNeeded { change(isNeeded ? EngineChains.fence : EngineChains.fenceRemoval) }
         var faults: [Fault] = []
         if let why = failure {
             faults.append(Fault(.linkFailed, text: "the table for local networks can't be set up: \(why)"))

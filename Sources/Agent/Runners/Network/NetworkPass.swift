@@ -85,8 +85,8 @@ final class NetworkPass {
         look { [self] state in
             perform(networks.reconciler.removal(of: plan, state)[...]) { [self] in
                 for helper in networks.helpers { helper.killProcess() }
-                networks.toldNames = nil
-                networks.toldPorts = nil
+                networks.writtenNames = nil
+                networks.writtenPorts = nil
                 networks.heldPorts = []
                 if failures.isEmpty { try? host.files.removeTree(networks.sharedFolder) }
                 finishPass()
@@ -168,16 +168,16 @@ final class NetworkPass {
             for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)]
             where try host.files.status(path) == nil {
                 try host.files.makeDirectory(path, mode: mode)
-                (networks.toldNames, networks.toldPorts) = (nil, nil)
+                (networks.writtenNames, networks.writtenPorts) = (nil, nil)
             }
-            if plan.names != networks.toldNames { try write(plan.names.text, to: "names") }
-            networks.toldNames = plan.names
+            if plan.names != networks.writtenNames { try write(plan.names.text, to: "names") }
+            networks.writtenNames = plan.names
         }
         attempt { () throws(SystemError) in
-            guard wanted != networks.toldPorts?.ports else { return }
+            guard wanted != networks.writtenPorts?.ports else { return }
             let request = PortRequest(serial: host.time.random() >> 1, ports: wanted)
             try write(request.text, to: "ports")
-            networks.toldPorts = request
+            networks.writtenPorts = request
         }
         attempt { () throws(SystemError) in
             networks.names.address = "\(plan.pool.ownAddress):\(HostNames.responderPort)"
@@ -201,7 +201,7 @@ final class NetworkPass {
 
     /// A port is published only once the helper holds it, or we would take it from a program of the host.
     private func awaitPorts(tries: Int, _ done: @escaping () -> Void) {
-        guard let request = networks.toldPorts, !request.ports.isEmpty else {
+        guard let request = networks.writtenPorts, !request.ports.isEmpty else {
             networks.heldPorts = []
             return done()
         }

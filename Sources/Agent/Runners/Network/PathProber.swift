@@ -21,7 +21,7 @@ final class PathProber {
     /// Since when no turn could be taken, in `seconds`.
     private var untriedSince: UInt64?
     /// The first is under way.
-    private var runs: [TrialRun] = []
+    private var runs: [SurveyRun] = []
 
     /// Longer than it takes to replace a prober that hangs.
     private static let patienceSeconds: UInt64 = 40
@@ -38,12 +38,12 @@ final class PathProber {
     func takeTurn(_ plan: NetworkPlan, _ state: ObservedHost) {
         guard !isBusy else { return }
         defer { updateFaults() }
-        guard let trial = watch.beginTurn(plan, state, at: seconds) else { return }
+        guard let survey = watch.beginTurn(plan, state, at: seconds) else { return }
         let searches = watch.searchesCauses(at: seconds)
-        queueRun(trial, plan, attempts: 1, searches: searches) { [self] in
-            guard let trial = $0 else { return missTurn() }
+        queueRun(survey, plan, attempts: 1, searches: searches) { [self] in
+            guard let survey = $0 else { return missTurn() }
             untriedSince = nil
-            watch.finishTurn(trial, hasSearched: searches, at: seconds)
+            watch.finishTurn(survey, hasSearched: searches, at: seconds)
             updateFaults()
         }
     }
@@ -68,7 +68,7 @@ final class PathProber {
             return done(
                 PathReport(failure: Failure(.unavailable, "other checks are under way", try: "again in a minute")))
         }
-        queueRun(PathTrial(plan, state, checking: nodes), plan, attempts: nodes.isEmpty ? 2 : 5, searches: true) {
+        queueRun(PathSurvey(plan, state, checking: nodes), plan, attempts: nodes.isEmpty ? 2 : 5, searches: true) {
             done($0?.report ?? PathReport(failure: Failure(.unavailable, "conclave-net does not answer")))
         }
     }
@@ -86,9 +86,9 @@ final class PathProber {
     }
 
     private func queueRun(
-        _ trial: PathTrial, _ plan: NetworkPlan, attempts: Int, searches: Bool, done: @escaping (PathTrial?) -> Void
+        _ survey: PathSurvey, _ plan: NetworkPlan, attempts: Int, searches: Bool, done: @escaping (PathSurvey?) -> Void
     ) {
-        let run = TrialRun(trial, host: host, folder: folder, attempts: attempts)
+        let run = SurveyRun(survey, host: host, folder: folder, attempts: attempts)
         if searches { run.tracing = (FirewallDrop.beginning(plan, port: port), port) }
         run.done = { [self] in
             runs.removeFirst()
@@ -103,13 +103,13 @@ final class PathProber {
     }
 }
 
-/// One `PathTrial` from its first probe to its causes.
-private final class TrialRun {
+/// One `PathSurvey` from its first probe to its causes.
+private final class SurveyRun {
     /// The command that has our packets traced, and the cluster's port; `nil`: no cause is looked for.
     var tracing: (beginning: HostCommand, port: UInt32)?
     /// Gets `nil` if the helper has not answered, which says nothing about the paths.
-    var done: ((PathTrial?) -> Void)?
-    private var trial: PathTrial
+    var done: ((PathSurvey?) -> Void)?
+    private var survey: PathSurvey
     private let host: any Host
     private let folder: String
     private var attempts: Int
@@ -120,14 +120,14 @@ private final class TrialRun {
     /// How often, and how far apart, the helper's answer is looked for.
     private static let polls = (count: 200, pause: Duration.milliseconds(25))
 
-    init(_ trial: PathTrial, host: any Host, folder: String, attempts: Int) {
-        (self.trial, self.host, self.folder, self.attempts) = (trial, host, folder, attempts)
+    init(_ survey: PathSurvey, host: any Host, folder: String, attempts: Int) {
+        (self.survey, self.host, self.folder, self.attempts) = (survey, host, folder, attempts)
     }
 
     func startRun() {
-        guard let query = trial.routeQuery else { return attempt() }
+        guard let query = survey.routeQuery else { return attempt() }
         programs.run(query) { [self] in
-            trial.readRoutes($0.output)
+            survey.readRoutes($0.output)
             attempt()
         }
     }
@@ -135,19 +135,19 @@ private final class TrialRun {
     private func attempt() {
         sendProbes { [self] in
             attempts -= 1
-            guard !trial.isAnswered, !isHelperSilent else { return finishRun() }
+            guard !survey.isAnswered, !isHelperSilent else { return finishRun() }
             readTransfer { [self] in if attempts > 0 { attempt() } else { searchCauses() } }
         }
     }
 
     private func readTransfer(then next: @escaping () -> Void) {
-        programs.run(trial.transferQuery) { [self] in
-            if $0.failure == nil { trial.readTransfer($0.output) }
+        programs.run(survey.transferQuery) { [self] in
+            if $0.failure == nil { survey.readTransfer($0.output) }
             next()
         }
     }
 
-    private func finishRun() { done.take()?(isHelperSilent ? nil : trial) }
+    private func finishRun() { done.take()?(isHelperSilent ? nil : survey) }
 
     // MARK: - Causes
 
@@ -163,7 +163,7 @@ private final class TrialRun {
                 host.work.job {
                     FirewallDrop.all(inTrace: output, port: port)
                 } done: { [self] drops in
-                    trial.drops = drops
+                    survey.drops = drops
                     programs.run(FirewallDrop.ending) { [self] _ in isTracing = false }
                 }
             }
@@ -172,14 +172,14 @@ private final class TrialRun {
 
     private func probeWhileTracing() {
         guard isTracing else { return readTransfer { [self] in finishRun() } }
-        trial.measureSizes()
+        survey.measureSizes()
         sendProbes { [self] in host.time.after(.milliseconds(200)) { [self] in probeWhileTracing() } }
     }
 
     // MARK: - The helper
 
     private func sendProbes(then next: @escaping () -> Void) {
-        let request = ProbeList(serial: host.time.random() >> 1, probes: trial.openProbes)
+        let request = ProbeList(serial: host.time.random() >> 1, probes: survey.openProbes)
         guard !request.probes.isEmpty, !isHelperSilent else { return host.time.atEndOfTurn(next) }
         let isWritten = (try? SmallFile.replace("\(folder)/probes", Array(request.text.utf8), mode: 0o644)) != nil
         awaitAnswers(to: request.serial, tries: isWritten ? Self.polls.count : 0, next)
@@ -189,7 +189,7 @@ private final class TrialRun {
         host.time.after(Self.polls.pause) { [self] in
             let status = SmallFile.bytes("\(folder)/status/probed").flatMap { try? ProbeList(parsing: $0) }
             if let status, status.serial == serial {
-                trial.takeAnswers(status.probes)
+                survey.takeAnswers(status.probes)
             } else if tries > 0 {
                 return awaitAnswers(to: serial, tries: tries - 1, next)
             } else {

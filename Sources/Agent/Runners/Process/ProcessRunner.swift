@@ -26,7 +26,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         package var showsStaged = Kernel.mountsViews
         var hasAppArmor = SmallFile.text("/sys/module/apparmor/parameters/enabled") == "Y\n"
         /// The time from a failed sandbox to the next trial.
-        var trialPause = Duration.seconds(10)
+        var selfTestPause = Duration.seconds(10)
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory

@@ -3,7 +3,7 @@ import Platform
 
 /// Whether this host can run programs in the sandbox, and with which bubblewrap.
 ///
-/// A `TrialTask` decides: at the start, after a task's sandbox has failed, and again and again while none works. So an
+/// A `SelfTestTask` decides: at the start, after a task's sandbox has failed, and again and again while none works. So an
 /// operator who mends the host need not restart the daemon.
 package final class SandboxSupport {
     /// Why no sandbox works; `nil`: one does.
@@ -13,8 +13,8 @@ package final class SandboxSupport {
     private let host: any Host
     private let options: ProcessRunner.Options
     /// `nil`: no trials are made, and an installed bubblewrap is believed to work.
-    private var trials: (folder: String, user: UInt32)?
-    private var isTrialDue = false
+    private var selfTests: (folder: String, user: UInt32)?
+    private var isSelfTestDue = false
 
     private static let missing = "bubblewrap (bwrap) is not installed"
 
@@ -33,9 +33,9 @@ package final class SandboxSupport {
 
     /// Makes the first trial, in `folder` and as `user`. Calls `done` when it is over, or has lasted for `patience`.
     /// Until it is over, an installed bubblewrap is believed: a busy host must not lose tasks to a slow trial.
-    package func beginTrials(in folder: String, as user: UInt32, patience: Duration, done: @escaping () -> Void) {
-        trials = (folder, user)
-        isTrialDue = true
+    package func beginSelfTests(in folder: String, as user: UInt32, patience: Duration, done: @escaping () -> Void) {
+        selfTests = (folder, user)
+        isSelfTestDue = true
         var waiting: (() -> Void)? = done
         let timer = host.time.after(patience) { waiting.take()?() }
         findBubblewrap {
@@ -46,37 +46,37 @@ package final class SandboxSupport {
 
     /// Schedules a trial, unless one is due.
     func doubtSandbox() {
-        guard trials != nil, !isTrialDue else { return }
-        isTrialDue = true
-        host.time.after(options.trialPause) { [weak self] in self?.findBubblewrap {} }
+        guard selfTests != nil, !isSelfTestDue else { return }
+        isSelfTestDue = true
+        host.time.after(options.selfTestPause) { [weak self] in self?.findBubblewrap {} }
     }
 
     private func findBubblewrap(done: @escaping () -> Void) {
         guard let installed = Bubblewrap.installed(among: options.bubblewrap) else {
-            return recordTrial(nil, Self.missing, done)
+            return recordSelfTest(nil, Self.missing, done)
         }
-        runTrial(with: installed) { [self] failure in
-            guard let failure else { return recordTrial(installed, nil, done) }
+        runSelfTest(with: installed) { [self] failure in
+            guard let failure else { return recordSelfTest(installed, nil, done) }
             let reason = Self.explain(failure)
             guard options.hasAppArmor, let copy = installed.copy(on: host) else {
-                return recordTrial(installed, reason, done)
+                return recordSelfTest(installed, reason, done)
             }
-            runTrial(with: copy) { [self] in recordTrial(copy, $0 == nil ? nil : reason, done) }
+            runSelfTest(with: copy) { [self] in recordSelfTest(copy, $0 == nil ? nil : reason, done) }
         }
     }
 
-    private func runTrial(with bubblewrap: Bubblewrap, done: @escaping (String?) -> Void) {
-        guard let trials else { preconditionFailure("the trials have not begun") }
+    private func runSelfTest(with bubblewrap: Bubblewrap, done: @escaping (String?) -> Void) {
+        guard let selfTests else { preconditionFailure("the trials have not begun") }
         let support = SandboxSupport(bubblewrap, host: host, options: options)
         let runner = ProcessRunner(host: host, options: options, support: support)
-        TrialTask(on: runner, host: host, folder: trials.folder, user: trials.user).runTrial(done: done)
+        SelfTestTask(on: runner, host: host, folder: selfTests.folder, user: selfTests.user).runSelfTest(done: done)
     }
 
-    private func recordTrial(_ found: Bubblewrap?, _ reason: String?, _ done: () -> Void) {
-        let isNews = reason != unavailable
-        (bubblewrap, unavailable, isTrialDue) = (found, reason, false)
+    private func recordSelfTest(_ found: Bubblewrap?, _ reason: String?, _ done: () -> Void) {
+        let hasChanged = reason != unavailable
+        (bubblewrap, unavailable, isSelfTestDue) = (found, reason, false)
         if reason != nil { doubtSandbox() }
-        if isNews { changed() }
+        if hasChanged { changed() }
         done()
     }
 

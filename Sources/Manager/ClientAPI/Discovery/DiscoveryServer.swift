@@ -40,7 +40,7 @@ package struct DiscoveryServer {
     /// The links that have due questions, in the order of their turns.
     private var turns: [ChannelID] = []
     /// When the resting watches become due.
-    private var newsAt: Moment?
+    private var watchWakeAt: Moment?
     private var allowance: (bytes: Int, at: Moment)
 
     package init(at now: Moment) {
@@ -64,16 +64,16 @@ package struct DiscoveryServer {
             if askers[stream.channel]?.due.isEmpty == true { turns.removeAll { $0 == stream.channel } }
         case .channelClosed(let channel):
             if askers.removeValue(forKey: channel) != nil { turns.removeAll { $0 == channel } }
-        case .storeChanged: if !askers.isEmpty { awaitNews(view) }
+        case .storeChanged: if !askers.isEmpty { scheduleWatchWake(view) }
         case .wake:
-            if let newsAt, newsAt <= view.now { rouseWatches() }
+            if let watchWakeAt, watchWakeAt <= view.now { rouseWatches() }
             effects = takeTurns(view)
         case .stopping:
             let streams = askers.values.flatMap { $0.due + $0.resting }.map(\.stream).sorted()
             self = Self(at: view.now)
             return streams.map { Self.refusal(.discoveryHasNoLeader, $0) }
         }
-        if let wake = turns.isEmpty ? newsAt : view.now + .milliseconds(1) { effects.append(.wakeAt(wake)) }
+        if let wake = turns.isEmpty ? watchWakeAt : view.now + .milliseconds(1) { effects.append(.wakeAt(wake)) }
         return effects
     }
 
@@ -90,12 +90,12 @@ extension DiscoveryServer {
         askers[channel, default: Asker()].due += questions
     }
 
-    private mutating func awaitNews(_ view: some RequestView) {
-        if newsAt == nil { newsAt = view.now + DiscoveryLimits.eventPause }
+    private mutating func scheduleWatchWake(_ view: some RequestView) {
+        if watchWakeAt == nil { watchWakeAt = view.now + DiscoveryLimits.eventPause }
     }
 
     private mutating func rouseWatches() {
-        newsAt = nil
+        watchWakeAt = nil
         askers = askers.filter { !$1.due.isEmpty || !$1.resting.isEmpty }
         for channel in askers.keys.sorted() {
             enqueue(askers[channel]?.resting ?? [], on: channel)
@@ -161,7 +161,7 @@ extension DiscoveryServer {
         for effect in watch.step(question.watch == nil ? .watching(wish, on: question.stream) : .wake, view) {
             switch effect {
             case .reply(let reply, _, let isLast): replies.append((reply, isLast))
-            case .wakeAt: awaitNews(view)
+            case .wakeAt: scheduleWatchWake(view)
             }
         }
         question.watch = watch

@@ -21,7 +21,7 @@ extension Caveats {
             if secret.head.isEmpty, secret[version: secret.completed]?.obtained?.isLease == true,
                 secret[version: secret.completed]?.expires != .zero,
                 secret.rotationSpec.rollout?.overlapMilliseconds ?? 0 == 0,
-                store.isUntold(service.spec?.task, of: secret.source)
+                store.isUnnotified(service.spec?.task, of: secret.source)
             {
                 lines.append(
                     "the lease of \(secret.name) ends by itself, and no on-change tells service \(service.name) of the next; "

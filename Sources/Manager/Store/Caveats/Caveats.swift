@@ -18,16 +18,18 @@ package struct Caveats {
             switch change.object {
             case .service(let id): store.services[id].map(workloadCaveats) ?? []
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
-            case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
+            case .rollout(let id): store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
             case .secret(let id): store.secrets[id].flatMap { programCaveat($0, change) }.map { [$0] } ?? []
             case .cluster, .task: []
             }
         }
-        var said: Set<String> = []
-        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }
-            .prefix(10).joined(separator: "\n")
+        var seenLines: Set<String> = []
+        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter {
+            seenLines.insert($0).inserted
+        }
+        .prefix(10).joined(separator: "\n")
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {
@@ -122,21 +124,21 @@ package struct Caveats {
         ]
     }
 
-    private func untoldCaveats(_ rollout: Rollout) -> [String] {
+    private func unnotifiedCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state.isForward, rollout.state != .paused else { return [] }
         return rollout.steps.compactMap { step in
             // An old value that keeps working harms nobody; one that is retired or expires does.
             guard step.to != step.from, let secret = store.secrets[step.secretID],
                 secret.hasCredential(step.from) || secret[version: step.from]?.expires ?? .zero != .zero
             else { return nil }
-            let (noun, names) = Set(store.untoldTasks(of: step.source).map(\.workload)).sorted().nounAndNames
+            let (noun, names) = Set(store.unnotifiedTasks(of: step.source).map(\.workload)).sorted().nounAndNames
             guard !names.isEmpty else { return nil }
             let fate =
                 if !secret.hasCredential(step.from) {
                     "a program that does not read its file again keeps the old value, which expires"
                 } else if let end = secret[version: step.from]?.obtained?.expires.unlessZero {
                     "a program that does not read its file again loses its login on \(end.wholeSecondsText)"
-                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
+                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUnnotified != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
                     store.level >= FeatureLevel.logins

@@ -26,7 +26,8 @@ extension ReplicatedStore {
     /// The secrets whose old credentials are kept for a folder, since its consumers are not told of changes.
     package func sourcesKept(for folder: StoredTask) -> Set<Source> {
         let kept = folder.spec.secretIDs.compactMap { secrets[$0] }.filter { secret in
-            secret.oldCredentials.contains(where: folder.mayHaveConsumer) && isUntold(folder.spec, of: secret.source)
+            secret.oldCredentials.contains(where: folder.mayHaveConsumer)
+                && isUnnotified(folder.spec, of: secret.source)
         }
         return Set(kept.map(\.source))
     }

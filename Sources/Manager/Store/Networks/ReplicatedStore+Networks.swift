@@ -81,8 +81,8 @@ extension ReplicatedStore {
         network.isLocal = false
         // The engines keep the old bridge until its last task has ended.
         network.engineName = "\(name).\(network.id.short)"
-        var trial = self
-        trial.put(network, at, spec: true)
+        var draft = self
+        draft.put(network, at, spec: true)
         for var service in services(naming: name) {
             // A job, or a task that has done its work, must not run again.
             if var spec = service.spec, spec.job == nil, tasks(of: service.id).contains(where: \.isActive) {
@@ -90,9 +90,9 @@ extension ReplicatedStore {
                 service.replaceSpec(by: spec, at)
                 service.updateStatus = nil
             }
-            trial.putConnected(try trial.connecting(service, at), at)
+            draft.putConnected(try draft.connecting(service, at), at)
         }
-        self = trial
+        self = draft
         return Self.successOutcome(network.id, at)
     }
 

@@ -23,7 +23,9 @@ extension ProblemFinder {
                 Problem(.nodeDown, object, since: node.status?.since ?? .zero, "node \(name) is down", try: journal)
             ]
         }
-        let reported = (node.description?.problems(of: object, try: journal) ?? []).filter { !isTold($0, of: node) }
+        let reported = (node.description?.problems(of: object, try: journal) ?? []).filter {
+            !isReportedByPeer($0, of: node)
+        }
         return reported.map { problem in
             // A node chooses its own words and times, and may be hostile.
             var problem = problem
@@ -35,7 +37,7 @@ extension ProblemFinder {
 
     /// Whether a broken path, for which `node` knows no cause, is better told by the node at its other end.
     @inline(never)
-    private func isTold(_ problem: Problem, of node: Node) -> Bool {
+    private func isReportedByPeer(_ problem: Problem, of node: Node) -> Bool {
         guard let fault = problem.fault, [.peerSilent, .pathBroken].contains(fault.reason),
             let other = NodeID(fault.subject).flatMap(store.node)
         else { return false }

@@ -78,13 +78,13 @@ extension ProblemFinder {
 
     /// For each secret and config, the tasks that failed to take their version, or lack it after its rollout.
     private var tasksBehind: [Problem] {
-        var standings: [Source: (completed: UInt64, isRolling: Bool)] = [:]
+        var states: [Source: (completed: UInt64, isRolling: Bool)] = [:]
         var behind: [Source: [(task: StoredTask, line: HeldVersion)]] = [:]
         for line in observed.ledger.values.joined() {
-            if standings[line.source] == nil, let object = store.versioned(line.source) {
-                standings[line.source] = (object.completed, store.activeRollout(of: object) != nil)
+            if states[line.source] == nil, let object = store.versioned(line.source) {
+                states[line.source] = (object.completed, store.activeRollout(of: object) != nil)
             }
-            guard let (completed, isRolling) = standings[line.source],
+            guard let (completed, isRolling) = states[line.source],
                 !line.error.isEmpty || !isRolling && line.shown != 0 && line.shown != completed,
                 let task = store.tasks[line.taskID], task.isActive,
                 !task.spec.references(following: [line.source]).isEmpty

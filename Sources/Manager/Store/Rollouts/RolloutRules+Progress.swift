@@ -20,7 +20,7 @@ extension RolloutRules {
             rollout.storeFault(of: progress, level: at.level)
         case .completed where isWalking: completeRollout(&rollout, at)
         case .rollingBack where isWalking:
-            if let end = store.rotationRules.endOfWayBack(rollout, at: at.time) {
+            if let end = store.rotationRules.rollbackObstacle(rollout, at: at.time) {
                 rollout.state = .paused
                 rollout.storeFault(of: progress, after: "no way back, since \(end); ", level: at.level)
             } else {

@@ -9,7 +9,7 @@ extension RolloutRules {
     /// The steps that would take an object's set back; empty: it was changed alone.
     ///
     /// The set is that of the rollout under way or else, of those completed with it, the members that are unchanged.
-    package func wayBack(of object: some Versioned) -> [RolloutStep] {
+    package func rollbackSteps(of object: some Versioned) -> [RolloutStep] {
         func step(_ member: any Versioned, from: UInt64, to: UInt64) -> RolloutStep {
             RolloutStep {
                 $0.source = member.source

@@ -39,7 +39,7 @@ extension RotationRules {
     }
 
     /// Whether a result says anything that the store does not.
-    package func isNews(_ result: CredentialCheck, of secret: Secret) -> Bool {
+    package func differsFromStored(_ result: CredentialCheck, of secret: Secret) -> Bool {
         let old = secret.lastCheck ?? CredentialCheck()
         if old.asked != .zero || result.renews || secret.rotation?.warning.hasPrefix(Self.restoredRemark) == true {
             return true

@@ -21,7 +21,7 @@ extension RotationRules {
     }
 
     /// Why a rollout's tasks can't return to the versions that they came from.
-    func endOfWayBack(_ rollout: Rollout, at time: Timestamp) -> String? {
+    func rollbackObstacle(_ rollout: Rollout, at time: Timestamp) -> String? {
         rollout.steps.lazy.filter { $0.from != $0.to }.compactMap {
             endOfValue(SourceVersion($0.source, $0.from), at: time)
         }.first

@@ -34,7 +34,9 @@ extension RotationRules {
 
     /// A rollout under way holds rotations back, unless it is paused and has no way back.
     func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
-        store.activeRollout(of: secret).flatMap { $0.state == .paused && endOfWayBack($0, at: time) != nil ? nil : $0 }
+        store.activeRollout(of: secret).flatMap {
+            $0.state == .paused && rollbackObstacle($0, at: time) != nil ? nil : $0
+        }
     }
 
     mutating func recordRotation(_ result: RotationResult, _ at: ApplyContext) throws(Failure) -> Outcome {

@@ -104,7 +104,7 @@ extension RotationRules {
 
     /// The seeds, and the values that stacks have generated once, whose schedules generate values that no server learns.
     var scheduledPlainSeeds: [Secret] {
-        store.indexes.secrets.scheduledUntold.compactMap { store.secrets[$0.key] }.filter {
+        store.indexes.secrets.scheduledWithoutDriver.compactMap { store.secrets[$0.key] }.filter {
             $0.spec?.isGeneratedOnce == true || !seededSecrets(of: $0).isEmpty
         }
     }

@@ -70,7 +70,7 @@ extension ReplicatedStore {
 
     /// Whether a task's program is the server that learns a secret's values from their driver. It needs no restart for
     /// them, unless its user has asked for one.
-    func isToldByDriver(_ task: StoredTask, of source: Source) -> Bool {
+    func isUpdatedByDriver(_ task: StoredTask, of source: Source) -> Bool {
         guard isServed(source, by: task.serviceName), let program = task.spec?.program else { return false }
         return program.reaction?.restart != true
             && !program.secrets.contains { .secret($0.secretID) == source && $0.reaction?.restart == true }

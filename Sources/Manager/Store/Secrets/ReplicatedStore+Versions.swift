@@ -134,7 +134,7 @@ extension ReplicatedStore {
     func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
         let followed = reactingFiles(of: task.spec).filter { $0.pin == 0 }
         var fixed = Set(
-            followed.filter { $0.reaction?.restart == true && !isToldByDriver(task, of: $0.source) }.map(\.source))
+            followed.filter { $0.reaction?.restart == true && !isUpdatedByDriver(task, of: $0.source) }.map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
             fixed.formUnion(versioned(source).flatMap { activeRollout(of: $0) }?.steps.map(\.source) ?? [])

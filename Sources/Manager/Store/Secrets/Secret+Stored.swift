@@ -61,7 +61,7 @@ struct SecretIndexes: Sendable {
     /// Those whose last check has something to say, or is yet to be answered.
     var withCheck = OrderedMap<SecretID, Present>()
     /// Those with a schedule, and without a driver or hooks.
-    var scheduledUntold = OrderedMap<SecretID, Present>()
+    var scheduledWithoutDriver = OrderedMap<SecretID, Present>()
     /// Those whose user's name changes with the password.
     var withUserName = OrderedMap<SecretID, Present>()
 
@@ -95,7 +95,7 @@ struct SecretIndexes: Sendable {
 
     fileprivate mutating func markRotation(of secret: Secret, _ mark: Present?) {
         for name in secret.spec?.rotation?.seedNames ?? [] { bySeed[CompositeKey(name.folded, secret.id)] = mark }
-        if secret.tellsNoServer, secret.rotationSpec.isScheduled { scheduledUntold[secret.id] = mark }
+        if secret.updatesNoServer, secret.rotationSpec.isScheduled { scheduledWithoutDriver[secret.id] = mark }
         guard let status = secret.rotation else { return }
         if let time = secret.nextRotationRun { byRotationRun[CompositeKey(time, secret.id)] = mark }
         if !status.error.isEmpty || !status.warning.isEmpty || status.retry != .zero {

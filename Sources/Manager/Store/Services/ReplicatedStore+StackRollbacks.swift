@@ -140,26 +140,26 @@ extension ReplicatedStore {
                 why: (["nothing is left that could go back"] + rollback.kept.prefix(3)).joined(separator: "; "),
                 try: "deploy the files that it should have")
         }
-        var (trial, at) = (self, at)
+        var (draft, at) = (self, at)
         at.defersCrossChecks = true
         var outcome = Outcome { $0.revision = at.index }
         var pace = command.rollout ?? RolloutSpec()
         pace.rollback = true
         let targets = rollback.files.map { SourceVersion($0.source, $0.from) }
-        outcome.rolloutID = trial.rolloutRules.rollOut(targets, pace, at).rollout
-        for change in rollback.services { try trial.returnService(to: change, at) }
+        outcome.rolloutID = draft.rolloutRules.rollOut(targets, pace, at).rollout
+        for change in rollback.services { try draft.returnService(to: change, at) }
         for var service in rollback.withdrawn.compactMap({ services[$0] }) {
             (service.isWithdrawn, service.hold) = (true, nil)
-            trial.put(service, at)
+            draft.put(service, at)
         }
         let returned = rollback.services.map(\.serviceID)
-        trial.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
-        for service in returned.compactMap({ trial.services[$0] }) { try trial.addressRules.checkPortsAreFree(service) }
+        draft.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
+        for service in returned.compactMap({ draft.services[$0] }) { try draft.addressRules.checkPortsAreFree(service) }
         for target in targets {
-            let template = trial.versioned(target.source)?[version: target.version]?.template
-            try trial.checkFollowers(of: target.source, taking: template)
+            let template = draft.versioned(target.source)?[version: target.version]?.template
+            try draft.checkFollowers(of: target.source, taking: template)
         }
-        self = trial
+        self = draft
         return outcome
     }
 

@@ -53,18 +53,18 @@ extension ReplicatedStore {
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
                 why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
         }
-        var trial = self
-        trial.forgetDeployment(command.deployment)
+        var draft = self
+        draft.forgetDeployment(command.deployment)
         var outcome = Self.successOutcome(command.deployment, at)
         do throws(Failure) {
-            (outcome.rolloutID, outcome.unchanged) = try trial.publishPieces(deployment, command, at)
+            (outcome.rolloutID, outcome.unchanged) = try draft.publishPieces(deployment, command, at)
         } catch {
             // A retry starts from scratch; these pieces would only take up room that other deployments need.
             forgetDeployment(command.deployment)
             throw error
         }
-        trial.dropDeployments(expiredAt: at)
-        self = trial
+        draft.dropDeployments(expiredAt: at)
+        self = draft
         return outcome
     }
 

@@ -36,7 +36,7 @@ package struct SavedStore: Sendable {
     private var requestOffset = 0
     /// Envelopes of the last record that are still to come.
     var sealed: ArraySlice<Bytes> = []
-    private var loader = StoreLoader.trial
+    private var loader = StoreLoader.validating
     /// Compressible records that make the next piece.
     private var pending: [UInt8] = []
 

@@ -31,7 +31,7 @@ package struct StoreLoader: Sendable {
     init(remembering capacity: Int) { store = ReplicatedStore(remembering: capacity) }
 
     /// A loader that refuses the same streams as any other, without holding a second copy of a large state.
-    static var trial: StoreLoader {
+    static var validating: StoreLoader {
         var loader = StoreLoader()
         loader.keepsContent = false
         return loader

@@ -6,7 +6,7 @@ import Text
 /// never learn a generated value.
 extension ShownSecret {
     var isPlainSeed: Bool {
-        (!seedOf.isEmpty || secret?.spec?.isGeneratedOnce == true) && secret?.tellsNoServer == true
+        (!seedOf.isEmpty || secret?.spec?.isGeneratedOnce == true) && secret?.updatesNoServer == true
     }
 
     /// Asks on a terminal, and warns in a script, before a value is generated for a seed without a hook or a driver.

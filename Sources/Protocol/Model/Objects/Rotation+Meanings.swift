@@ -150,5 +150,5 @@ extension SecretSpec {
 
 extension Secret {
     /// Whether neither a driver nor a hook tells a server of the secret's new values.
-    package var tellsNoServer: Bool { !isObtained && hook.isEmpty }
+    package var updatesNoServer: Bool { !isObtained && hook.isEmpty }
 }

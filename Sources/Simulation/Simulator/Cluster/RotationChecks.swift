@@ -247,7 +247,7 @@ final class RotationChecks: ProgramBehaviour {
             if rollout.state == .rolledBack { checkRolledBack(rollout) }
             if rollout.state == .completed { checkCompleted(rollout) }
             if rollout.troubles != states[id]?.troubles { checkFailures(of: rollout) }
-            if rollout.steps.first?.name == "db", rollout.spec?.keepsForUntold == false { waived = new.index }
+            if rollout.steps.first?.name == "db", rollout.spec?.keepsForUnnotified == false { waived = new.index }
             states[id] = rollout
         }
         followDeploys()

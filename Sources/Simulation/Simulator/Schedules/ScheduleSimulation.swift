@@ -131,7 +131,7 @@ package final class ScheduleSimulation {
             stepPacer(.ended(program.run.call, finishProgram(program, isHeard: true)))
         }
         let isBehind = moveTasks()
-        let plan = planner.plan(store, observed: observed, ledger: ledger, news: Set(observed.keys), at: now)
+        let plan = planner.plan(store, observed: observed, ledger: ledger, changedTasks: Set(observed.keys), at: now)
         if !plan.isEmpty { commit(.changeTasks(plan.command)) }
         stepPacer(.tick)
         guard store.index == before, !isBehind else { return now.adding(milliseconds: 1000) }

@@ -7,7 +7,7 @@ import Platform
 ///
 /// Its program is the helper, delivered like a secret: so it ends with 0 only if it has seen its files, and it needs
 /// nothing from the host or an image. Its records are in memory too, so that a full disk is not taken for a broken runner.
-package final class TrialTask {
+package final class SelfTestTask {
     private let runner: any Runner
     private let host: any Host
     private let folder: String
@@ -56,7 +56,7 @@ package final class TrialTask {
     }
 
     /// Calls `done` in a later turn with the reason of the failure; `nil`: the task has run.
-    func runTrial(done: @escaping (String?) -> Void) {
+    func runSelfTest(done: @escaping (String?) -> Void) {
         self.done = done
         do throws(RunnerError) {
             let folders = try Self.mount(&files, of: launch.task, in: folder, required: false, host)
@@ -64,25 +64,25 @@ package final class TrialTask {
             launch.configsDirectory = folders.configs
             launch.stateDirectory = launch.memoryFolder ?? folder
         } catch {
-            return concludeTrial("\(error)")
+            return concludeSelfTest("\(error)")
         }
         timer = host.time.after(.seconds(Self.limitSeconds)) { [self] in
-            concludeTrial("it did not end within \(Self.limitSeconds) seconds")
+            concludeSelfTest("it did not end within \(Self.limitSeconds) seconds")
         }
         runner.prepareTask(launch, credentials: nil) { [self] result in
-            if case .failure(let error) = result { concludeTrial(error.detail) }
+            if case .failure(let error) = result { concludeSelfTest(error.detail) }
             guard self.done != nil else { return }
             runner.startTask(launch) { [self] event in
                 switch event {
                 case .started: break
-                case .ended(let code, _): concludeTrial(code == 0 ? nil : "it ended with code \(code)")
-                case .failed(let fault): concludeTrial(fault.revealed)
+                case .ended(let code, _): concludeSelfTest(code == 0 ? nil : "it ended with code \(code)")
+                case .failed(let fault): concludeSelfTest(fault.revealed)
                 }
             }
         }
     }
 
-    private func concludeTrial(_ failure: String?) {
+    private func concludeSelfTest(_ failure: String?) {
         guard let done = done.take() else { return }
         timer?.cancel()
         timer = nil

@@ -8,15 +8,15 @@ import Wire
 extension ReplicatedStore {
     /// How many replaced credentials are kept for a task besides the one that it started with. Without a bound, a
     /// daily rotation would use up a secret's versions under a task that runs for years.
-    static let keptForUntold = 8
+    static let keptForUnnotified = 8
     /// The store knows when a live task was assigned. Its program may start this much later, after a pull, and so with a
     /// version that is then rolled back.
     private static let startMilliseconds: UInt64 = 600_000
 
     /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
-    func untoldTasks(of source: Source) -> [StoredTask] {
+    func unnotifiedTasks(of source: Source) -> [StoredTask] {
         tasks(using: source).filter {
-            $0.nodeID != .none && $0.frozen[source] == nil && isUntold($0.spec, of: source)
+            $0.nodeID != .none && $0.frozen[source] == nil && isUnnotified($0.spec, of: source)
                 && !isServed(source, by: $0.serviceName)
         }
     }
@@ -24,7 +24,7 @@ extension ReplicatedStore {
     /// Whether a task that the store took for ended may use a credential that nobody has kept valid for it.
     func mayUseRetiredCredential(_ task: StoredTask) -> Bool {
         task.spec.secretIDs.contains { id in
-            isUntold(task.spec, of: .secret(id))
+            isUnnotified(task.spec, of: .secret(id))
                 && secrets[id]?.versions.contains { $0.hook != nil && $0.created > task.meta?.created ?? .zero } == true
         }
     }
@@ -35,10 +35,10 @@ extension ReplicatedStore {
             $0.hook?.keptUntil ?? .zero != .zero && !($0.exposed && level >= FeatureLevel.logins)
         }
         guard !kept.isEmpty else { return [] }
-        let untold = untoldTasks(of: object.source)
-        let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)
+        let unnotified = unnotifiedTasks(of: object.source)
+        let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUnnotified).map(\.number)
         return kept.compactMap { version in
-            let user = untold.first { task in
+            let user = unnotified.first { task in
                 if task.kind == .grant { return task.mayHaveConsumer(of: version) }
                 let start = (task.status?.since ?? .zero).adding(
                     milliseconds: version.rolledBack ? Self.startMilliseconds : 0)
@@ -50,7 +50,7 @@ extension ReplicatedStore {
         }
     }
 
-    func isUntold(_ spec: TaskSpec?, of source: Source) -> Bool {
+    func isUnnotified(_ spec: TaskSpec?, of source: Source) -> Bool {
         let references = reactingFiles(of: spec, following: [source])
         return !references.isEmpty && !references.contains { $0.reaction.map { $0.notifies || $0.restart } == true }
     }
@@ -58,13 +58,13 @@ extension ReplicatedStore {
 
 extension RolloutSpec {
     /// Whoever gives an overlap says how soon the programs read their files again.
-    package var keepsForUntold: Bool { overlapMilliseconds == 0 && !retiresUntold }
+    package var keepsForUnnotified: Bool { overlapMilliseconds == 0 && !retiresUntold }
 }
 
 extension Versioned {
     /// Keeps the credential of a version that tasks leave with this entry; a rollout that keeps none releases all.
     mutating func keepCredential(of number: UInt64, _ spec: RolloutSpec?, _ at: ApplyContext) {
-        guard spec?.keepsForUntold == false else {
+        guard spec?.keepsForUnnotified == false else {
             self[version: number]?.hook?.keptUntil = at.index
             return
         }

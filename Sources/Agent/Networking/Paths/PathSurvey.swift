@@ -7,7 +7,7 @@ import Wire
 ///
 ///     routes ──▶ probes ⟲ ──all are answered──▶ no breaks
 ///                   └──▶ WireGuard's counters, the firewall's trace, smaller probes ──▶ `breaks`, with their causes
-package struct PathTrial: Sendable {
+package struct PathSurvey: Sendable {
     private struct Item: Sendable {
         /// The other node's number; 0: the step stays on this host.
         var peer: UInt32

@@ -11,12 +11,12 @@ extension EngineTests {
     func `a trial runs a container, and leaves no image and no mount`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let folder = node.scratch.folder("diagnose")
-        let trial = EngineTrial(sockets: [.unix(path: node.socket)], folder: folder, host: node.host)
-        defer { withExtendedLifetime(trial) {} }
-        var outcome: EngineTrial.Outcome?
-        trial.runTrial { outcome = $0 }
+        let selfTest = EngineSelfTest(sockets: [.unix(path: node.socket)], folder: folder, host: node.host)
+        defer { withExtendedLifetime(selfTest) {} }
+        var outcome: EngineSelfTest.Outcome?
+        selfTest.runSelfTest { outcome = $0 }
         node.wait { outcome != nil }
-        #expect(outcome == EngineTrial.Outcome(engine: kind, failure: nil))
+        #expect(outcome == EngineSelfTest.Outcome(engine: kind, failure: nil))
         let images = try node.ask(HTTPRequest(.get, "images", "json")).text
         #expect(!images.contains("conclave-trial") && !exists("\(folder)/trial"))
     }

@@ -3,7 +3,7 @@ import Platform
 
 /// Notices an engine that answers but can start no container, as when its runtime is broken.
 ///
-/// After several refused starts in a row, an `EngineTrial` tells a service's mistake from the host's. The engine counts as
+/// After several refused starts in a row, an `EngineSelfTest` tells a service's mistake from the host's. The engine counts as
 /// broken only while the trial is refused in the same words, so a policy that forbids only the trial changes nothing.
 final class RuntimeDoubt {
     /// Why the engine starts no container; `nil`: it is not known to be broken.
@@ -12,9 +12,9 @@ final class RuntimeDoubt {
     private let finder: EngineFinder
     private let folder: String
     private var refusals = 0
-    private var trial: EngineTrial?
+    private var selfTest: EngineSelfTest?
 
-    private static let refusalsBeforeTrial = 3
+    private static let refusalsBeforeSelfTest = 3
     private static let pause = Duration.seconds(10)
     /// A refusal begins with the container's ID and paths, and ends with its cause.
     private static let causeCharacters = 30
@@ -29,7 +29,7 @@ final class RuntimeDoubt {
 
     func startRefused(_ why: String) {
         refusals += 1
-        if refusals >= Self.refusalsBeforeTrial, trial == nil {
+        if refusals >= Self.refusalsBeforeSelfTest, selfTest == nil {
             tryEngine(cause: String(why.suffix(Self.causeCharacters)))
         }
     }
@@ -37,14 +37,14 @@ final class RuntimeDoubt {
     private func tryEngine(cause: String) {
         refusals = 0
         try? host.files.makeDirectory(folder, mode: 0o711)
-        trial = EngineTrial(sockets: finder.socket.map { [$0] } ?? [], folder: folder, host: host)
-        trial?.runTrial { [weak self] outcome in
+        selfTest = EngineSelfTest(sockets: finder.socket.map { [$0] } ?? [], folder: folder, host: host)
+        selfTest?.runSelfTest { [weak self] outcome in
             guard let self else { return }
             let wasBroken = reason != nil
             reason = outcome.failure?.hasSuffix(cause) == true ? reason ?? outcome.failure : nil
             if wasBroken != (reason != nil) { finder.changed() }
             host.time.after(Self.pause) { [weak self] in
-                if self?.reason == nil { self?.trial = nil } else { self?.tryEngine(cause: cause) }
+                if self?.reason == nil { self?.selfTest = nil } else { self?.tryEngine(cause: cause) }
             }
         }
     }

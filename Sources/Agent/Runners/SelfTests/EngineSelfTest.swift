@@ -5,8 +5,8 @@ import Model
 import Platform
 import Text
 
-/// Finds the engine as a daemon does, and has it run a `TrialTask` from an empty image that is imported for the moment.
-package final class EngineTrial {
+/// Finds the engine as a daemon does, and has it run a `SelfTestTask` from an empty image that is imported for the moment.
+package final class EngineSelfTest {
     package struct Outcome: Equatable {
         /// `docker` or `podman`; `nil`: no usable engine has answered.
         package var engine: String?
@@ -28,7 +28,7 @@ package final class EngineTrial {
         image = "localhost/conclave-trial-\(host.time.random())"
     }
 
-    package func runTrial(done: @escaping (Outcome) -> Void) {
+    package func runSelfTest(done: @escaping (Outcome) -> Void) {
         runner.startRunner(keeping: []) {}
         runner.whenKnown { [self] in
             let name = runner.engine.map { $0.isPodman ? "podman" : "docker" }
@@ -53,7 +53,8 @@ package final class EngineTrial {
             if let refusal = (try? answer.get())?["errorDetail"]?["message"]?.string {
                 return done("an image can't be imported: \(refusal)")
             }
-            TrialTask(on: runner, host: runner.host, folder: "\(folder)/trial", image: image).runTrial { failure in
+            SelfTestTask(on: runner, host: runner.host, folder: "\(folder)/trial", image: image).runSelfTest {
+                failure in
                 done(failure.map { "a trial container failed: \($0)" })
             }
         }
