@@ -39,7 +39,7 @@ package struct ConsumerRoll {
     /// The last failure of each lineage.
     private var failures: [String: Moment] = [:]
 
-    /// How long a busy engine may take to tell of an end, and its event may come after its inspection.
+    /// How long a busy engine may take to report an exit, and its event may come after its inspection.
     private static let verdictTime = Duration.seconds(30)
     private static let eventTime = Duration.seconds(5)
     /// Less than the agent waits for the check of a folder.
@@ -76,7 +76,7 @@ package struct ConsumerRoll {
         case .stopping(let id, let time):
             if isAboutPresentProcess(id, time) { entries[id]?.stopEnd = now + Self.failureMemory }
             return []
-        // Nothing tells why it ended, and a needless rollback is the lesser harm.
+        // The cause of the exit is unknown. It counts as a crash, since a needless rollback is the lesser harm.
         case .processEnded(.process(let pid), _): return strike(.process(pid), crash: "has ended", at: now)
         case .processEnded(let id, let pid):
             guard self[id]?.pid == pid else { return [] }

@@ -29,7 +29,7 @@ package struct ContainerEvent: Equatable {
             kind = .stopping
         case "die", "died":
             let code = (attributes?["exitCode"] ?? attributes?["containerExitCode"])?.string.flatMap { Int32($0) }
-            // Podman tells of a stop only afterwards.
+            // Podman reports a stop only afterwards.
             kind = .ended(crash: Self.crash(code ?? 0, mayBeStop: isPodman))
         default: return nil
         }

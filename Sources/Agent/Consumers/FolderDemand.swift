@@ -28,7 +28,7 @@ package struct FolderDemand {
     package enum Effect: Equatable {
         case demand([GrantPosition])
         case handOut(claim: UInt64, GrantPosition)
-        /// Without a reason, the claim has waited in vain.
+        /// A `nil` failure means that the claim has timed out.
         case refuse(claim: UInt64, Failure?)
         /// Looks for processes that have one of the folders mounted.
         case search([GrantPosition])

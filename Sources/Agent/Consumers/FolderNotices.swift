@@ -1,6 +1,6 @@
 import Model
 
-/// What one folder's consumers were told of its last change, and what is therefore owed to others.
+/// The notices that one folder's consumers got for its last change, which consumers that are found later need too.
 package struct FolderNotices<Notice: Equatable> {
     private var swapped = Timestamp.zero
     /// The swap that `notices` followed.
@@ -25,14 +25,14 @@ package struct FolderNotices<Notice: Equatable> {
     /// Whether the consumer's process started before a change that called for a notice.
     package func predatesNotices(_ consumer: Sighting) -> Bool { consumer.started < announced }
 
-    /// Returns the notices that a newly found consumer has missed: an engine tells of a start only afterwards.
+    /// Returns the notices that a newly found consumer has missed: an engine reports a start only afterwards.
     package mutating func noteArrival(of consumer: Sighting) -> [Notice] {
         casualties[consumer.id] = nil
         return predatesNotices(consumer) ? notices : []
     }
 
     /// Returns the consumers to restart: those that run, and those that did not survive the last restart. So a rollback
-    /// brings back what a bad value has ended.
+    /// revives the consumers that a bad value has crashed.
     package mutating func beginRestart(of running: [Sighting], at time: Timestamp) -> [Sighting] {
         for consumer in running { casualties[consumer.id] = consumer }
         restarted = casualties.mapValues { _ in time }

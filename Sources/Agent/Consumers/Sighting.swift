@@ -9,7 +9,7 @@ package enum ConsumerID: Hashable, Comparable, Sendable {
     case process(Int32)
 }
 
-/// What an engine or systemd says about one consumer at one moment.
+/// The state of one consumer at one moment, as an engine or systemd reports it.
 package struct Sighting: Equatable {
     package enum Health: Equatable {
         case starting, sound, unhealthy

@@ -12,7 +12,7 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var isForPodman = false
     /// The named networks, in the order in which they are joined.
     package var networks: [NetworkAttachment] = []
-    /// For those of the networks that are no plain bridges: how each is made, and the container's address by its name.
+    /// For those of the networks that are not plain bridges: how each is made, and the container's address by its name.
     package var recipes: [NetworkRecipe] = []
     package var addresses: [String: IPv4Address] = [:]
     /// The network that the container joins by being created.

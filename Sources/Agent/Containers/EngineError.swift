@@ -34,7 +34,8 @@ package enum EngineError: Error, Equatable {
 }
 
 extension EngineError {
-    /// `engineFailed` or `diskFailed` if the node is to blame. An engine tells of a full disk only in the system's words.
+    /// `engineFailed` or `diskFailed` if the node is to blame. An engine reports a full disk only through the system's
+    /// error text.
     package var reason: FaultReason {
         guard case .refused(_, let why) = self else { return .engineFailed }
         return why.lowercased().contains("no space left on device") ? .diskFailed : .unspecified

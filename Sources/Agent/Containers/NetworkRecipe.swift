@@ -2,10 +2,10 @@ import Model
 
 /// One of the engine's networks, as a task needs it.
 package struct NetworkRecipe: Equatable, Sendable, ExpressibleByStringLiteral {
-    /// How an engine is told to leave a network's addresses and rules to us.
+    /// The kinds of engine, which differ in how they are made to leave a network's addresses and rules to us.
     package enum Dialect: Sendable {
         case docker
-        /// From Docker 28 on, which otherwise drops what reaches a container through any link but its bridge.
+        /// From Docker 28 on, which otherwise drops packets that reach a container through any link but its bridge.
         case dockerWithGatewayModes
         case podman
     }

@@ -24,7 +24,7 @@ package struct GatewayLifecycle {
     package enum Effect: Equatable {
         case askEngine(String)
         case startKeeper(engine: String?)
-        /// The three ends of the preparation, of which exactly one comes.
+        /// The three outcomes of the preparation, of which exactly one is delivered.
         case mountGateway
         case mountEngine(String)
         case refuse(String)

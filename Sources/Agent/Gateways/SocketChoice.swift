@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-/// What a node puts where a task expects Docker's socket.
+/// The socket that a node mounts where a task expects Docker's socket.
 package enum SocketChoice: Equatable, Sendable {
     /// A gateway without an engine. The task does not start without it.
     case cluster

@@ -1,4 +1,4 @@
-/// A published port, which `conclave-net ports` keeps from other programs of the host.
+/// A published port, which `conclave-net ports` keeps from other programs on the host.
 package struct HeldPort: Hashable, Comparable, Sendable {
     package var isUDP: Bool
     package var port: UInt16
@@ -52,7 +52,7 @@ package struct PortRequest: Equatable, Sendable {
     }
 }
 
-/// What became of a `PortRequest`. `conclave-net ports` writes it to the file `status/held`.
+/// The result of a `PortRequest`. `conclave-net ports` writes it to the file `status/held`.
 package struct PortStatus: Equatable, Sendable {
     package var serial: UInt64
     /// The `errno` of each port that is not held. The request's other ports are held.

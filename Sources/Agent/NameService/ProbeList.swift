@@ -30,7 +30,7 @@ package struct PathProbe: Hashable, Sendable {
         return answer
     }
 
-    /// `nil`: `message` is no answer.
+    /// `nil`: `message` is not an answer.
     package static func number(answeredBy message: [UInt8]) -> UInt16? {
         message.count >= Query.headerBytes && message[2] & 0x80 != 0
             ? UInt16(message[0]) << 8 | UInt16(message[1]) : nil

@@ -16,7 +16,7 @@ package struct Query: Equatable, Sendable {
 
     /// A name of 255 bytes, and room for the options of EDNS.
     package static let mostBytes = 1024
-    /// What passes every link without fragments, also inside a tunnel.
+    /// The largest datagram that passes every link without fragments, also inside a tunnel.
     static let mostDatagramBytes = 1232
     static let headerBytes = 12
     static let addressType = 1

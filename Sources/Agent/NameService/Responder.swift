@@ -20,7 +20,7 @@ package struct Responder: Sendable {
     /// With all names in lower case.
     private let zones: [NameTable.Zone]
     private let clients: [Subnet: NameTable.Client]
-    /// Those of the clients, the longest first.
+    /// The prefix lengths of the clients, the longest first.
     private let prefixes: [UInt32]
 
     package init(_ table: NameTable = NameTable()) {

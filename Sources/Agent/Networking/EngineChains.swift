@@ -1,4 +1,4 @@
-/// What the names of the host's nftables chains tell about its container engine.
+/// Facts about the host's container engine, derived from the names of its nftables chains.
 package struct EngineChains: Sendable {
     /// Whether Docker's own rules are there, in iptables or in its nftables back end.
     package private(set) var hasDockerRules = false

@@ -7,9 +7,9 @@ import Model
 /// own protection; from then on the host's forwarding is theirs. Podman sets the switch for any container and protects
 /// nothing, so there the drop stays, between the Ethernet links that were shut before.
 package struct Forwarding: Equatable, Sendable {
-    /// The links from which nothing is forwarded but what is ours.
+    /// The links from which only our own packets are forwarded.
     private(set) var shut: [String] = []
-    /// Those of them that are bridges. The kernel may show the firewall the frames that they pass between their ports.
+    /// The shut links that are bridges. The kernel may show the firewall the frames that they pass between their ports.
     private(set) var bridges: [String] = []
     /// Whether only packets to another shut link are dropped.
     private(set) var isNarrow = false

@@ -1,8 +1,8 @@
-/// A program of the host, with its arguments and its standard input.
+/// A host program, with its arguments and its standard input.
 package struct HostCommand: Equatable, Sendable {
     package var words: [String]
     package var input = ""
-    /// Words by which the program reports something as a failure that is none for us.
+    /// A text in the program's error output that marks a failure as harmless.
     package var harmless: String?
 
     package init(_ words: [String], text: String = "") {

@@ -12,7 +12,7 @@ package enum HostNames {
     /// Marks our routes and routing rules; no routing daemon has this number.
     static let routeProtocol = 73
 
-    /// Marks the routing rules that 0.8.0 does not know: after a way back it would try to delete them for ever.
+    /// Marks the routing rules that 0.8.0 does not know: after a downgrade it would try to delete them for ever.
     static let ruleProtocol = 74
 
     package static let responderPort = 7380

@@ -94,7 +94,7 @@ extension HostReconciler {
         for name in host.links.keys.sorted() where ObservedHost.isOurs(link: name) {
             let bridge = "cnb" + name.dropFirst(3)
             if name.hasPrefix("cnt"), !used.contains(name) { lines.append("link delete \(name)") }
-            // Containers that are no tasks may still be on the bridge.
+            // Containers that are not tasks may still be on the bridge.
             guard name.hasPrefix("cnk"), !used.contains(bridge),
                 !host.links.contains(where: { $0.value.master == bridge && $0.key != name })
             else { continue }
@@ -117,7 +117,7 @@ extension HostReconciler {
     mutating func linkSettings(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
         let tunnel = HostNames.tunnel(of: plan.node)
         let taskLinks = Set(plan.tasks.flatMap(\.members).map(\.link) + [HostNames.probeLink])
-        // Whoever switches the host's forwarding off does so on every link.
+        // Switching the host's forwarding off switches it off on every link, so all links need their settings again.
         if host.closedLinks.contains(HostNames.anchor) { configured = [] }
         let sizes = [tunnel: host.tunnelMTU, HostNames.ingress: host.ingressMTU]
         var steps: [HostStep] = []
@@ -132,7 +132,7 @@ extension HostReconciler {
                 steps.append(.set("ipv4/conf/\(name)/rp_filter", to: host.filtersStrictly ? "2" : "0"))
             }
             guard isNew else { continue }
-            // A task that its own service leads back to is answered through the port that it asked by.
+            // Hairpin mode: a task's connection to its own service may lead back to it, through the same bridge port.
             if taskLinks.contains(link.master) { passing.append("link set \(name) type bridge_slave hairpin on") }
             guard isShared || taskLinks.contains(name) else { continue }
             steps += ["route_localnet", "forwarding"].map { .set("ipv4/conf/\(name)/\($0)", to: "1") }

@@ -118,7 +118,7 @@ package struct HostReconciler: Sendable {
             text += "[Peer]\nPublicKey = \(key)\n"
             if !peer.endpoint.isEmpty {
                 if isSet(key, peer.endpoint) { text += "Endpoint = \(peer.endpoint)\n" }
-                // The keepalive holds the way back open through a NAT.
+                // The keepalive keeps the return path through a NAT open.
                 text += "PersistentKeepalive = 25\n"
             }
             text += "AllowedIPs = \(addresses.joined(separator: ","))\n"

@@ -1,6 +1,7 @@
 import Model
 
-/// What a node must remember of its host, since the host does not show it. It is kept in memory, like what it describes.
+/// The facts about its host that a node must remember, since they can't be read from the host. It is kept in memory,
+/// like what it describes.
 package struct HostRecord: Equatable, Sendable {
     /// The host's links on which we have switched forwarding on.
     var opened: Set<String> = []

@@ -3,7 +3,7 @@ import Model
 import NameService
 import Wire
 
-/// What a node's host should be like: a pure function of the node's view and its own tasks.
+/// The desired network state of a node's host: a pure function of the node's view and its own tasks.
 ///
 /// A network is one subnet on all nodes. A task believes that all of it is on its link; the host answers ARP for what is
 /// elsewhere, and routes it into the tunnel, where each task's address selects its node.
@@ -37,7 +37,7 @@ package struct NetworkPlan: Equatable, Sendable {
         var leaks = false
     }
 
-    /// What a plan depends on beside the view and the tasks.
+    /// The inputs of a plan, other than the view and the tasks.
     package struct Circumstances: Equatable, Sendable {
         package var earlierTasks: Set<TaskID> = []
         /// The nodes that a check of the paths has named, with this one; `nil`: there was no check of late.

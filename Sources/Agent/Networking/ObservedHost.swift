@@ -1,7 +1,7 @@
 import Model
 import Text
 
-/// What a host has now, as far as it concerns the networks.
+/// The current network state of a host.
 package struct ObservedHost: Sendable {
     struct Link: Sendable {
         var index: Int64
@@ -58,7 +58,7 @@ package struct ObservedHost: Sendable {
     package var engineBridges: [String] = []
     /// The process of `conclave-net probes`, once it has a network namespace of its own.
     package var prober: Int32?
-    /// Those of `routedLinks` whose packets are not forwarded.
+    /// The `routedLinks` whose packets are not forwarded.
     package var closedLinks: Set<String> = []
     /// The time of each peer's latest handshake by its key in base64, in seconds since 1970; 0: there was none.
     private(set) var handshakes: [String: UInt64] = [:]
@@ -144,7 +144,7 @@ package struct ObservedHost: Sendable {
         ["podman", "cni-podman", HostNames.localPrefix].contains(where: name.hasPrefix)
     }
 
-    /// The host's own links that are no ports of a bridge, and the anchor, which stands for all of ours.
+    /// The host's own links that are not ports of a bridge, and the anchor, which stands for all of ours.
     package var routedLinks: [String] {
         links.filter { $0.value.master.isEmpty && (!Self.isOurs(link: $0.key) || $0.key == HostNames.anchor) }.map(
             \.key)

@@ -22,8 +22,8 @@ package struct RuleSet {
     private static let elementsAtOnce = 200
 
     /// - Parameters:
-    ///   - held: the ports that no program of the host has.
-    ///   - upstreams: the host's resolvers, which an engine gives to containers that are no tasks.
+    ///   - held: the ports that no host program has.
+    ///   - upstreams: the host's resolvers, which an engine gives to containers that are not tasks.
     ///   - driverUser: the user as which drivers and hooks run.
     package init(
         _ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = [], driverUser: UInt32 = 0,

@@ -82,8 +82,8 @@ extension AgentDriver {
 
     /// Stops and removes a task without using its record.
     ///
-    /// The manager is not told, and may assign the task again. The second run is prepared only when the first is gone,
-    /// or the first's cleanup would remove the second's record and program.
+    /// The manager is not notified, and may assign the task again. The second run is prepared only when the first is
+    /// gone, or the first's cleanup would remove the second's record and program.
     private func discardTask(_ id: TaskID, _ reason: String) {
         discarding[id] = {}
         notice("\(reason); stopping and removing the task")

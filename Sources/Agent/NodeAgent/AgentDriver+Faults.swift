@@ -10,7 +10,7 @@ extension AgentDriver {
     private static let probePause = Duration.seconds(5)
     private static let longestRetrySeconds = 16
 
-    /// Tells the leader of the node's description, with what fails now.
+    /// Sends the leader the node's description, with its current faults.
     func describeNode() {
         let (known, now) = (description.recordedFaults, environment.time.wallClock)
         let faults = runners.compactMap(\.fault) + [diskFault].compactMap(\.self) + (networks?.faults ?? [])
@@ -26,7 +26,7 @@ extension AgentDriver {
         stepAgent(.described(description))
     }
 
-    /// Tells the leader which drivers and hooks this host can run.
+    /// Reports to the leader which drivers and hooks this host can run.
     package func describeHooks(_ support: HookSupport) {
         guard hasBegun, support != description.hooks else { return }
         description.hooks = support

@@ -52,7 +52,7 @@ extension AgentDriver {
         guard isLinked else { return nil }
         do throws(WireError) { return try Body.decode(frame.body, elements: elements) } catch {
             notice("the leader sent an invalid message of type \(frame.type.rawValue): \(error)")
-            // The askers are told while the link can still reach them.
+            // The askers are notified while the link can still reach them.
             unlink()
             link.hangUp()
             stepAgent(.lost)
@@ -66,8 +66,8 @@ extension AgentDriver {
         lostStreams()
     }
 
-    /// Ends all streams, whose askers are lost. The askers are told if only the session is over and
-    /// the connection to its manager is still open.
+    /// Ends all streams, whose askers are lost. The askers are notified if only the session is over and the connection
+    /// to its manager is still open.
     package func lostStreams() {
         let failure = Failure(.notLeader, "the task's node lost its connection to the leader")
         for stream in execs.keys.sorted() {

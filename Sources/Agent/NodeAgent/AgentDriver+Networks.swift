@@ -42,7 +42,7 @@ extension AgentDriver {
         }
     }
 
-    /// Tells the networks, once in a turn, how far the tasks have come.
+    /// Notifies the networks, once per turn, of the tasks' progress.
     func followTasksLater() {
         guard !connected.isEmpty, !isFollowDue else { return }
         isFollowDue = true

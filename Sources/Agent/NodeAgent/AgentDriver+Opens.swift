@@ -49,7 +49,7 @@ extension AgentDriver: OpenEvents {
         }
     }
 
-    /// Runs a program in a task, and keeps what it opens apart from what the task does.
+    /// Runs a program in a task, without counting the files that it opens as the task's own.
     func visitTask(_ id: TaskID, _ launch: ExecLaunch, as visit: OpenJudge.Visit, events: @escaping (ExecEvent) -> Void)
         -> any Execution
     {

@@ -14,7 +14,7 @@ extension AgentDriver {
     func concernsWarnings(_ task: StoredTask?) -> Bool { task?.userBase ?? 0 != 0 || !description.warnings.isEmpty }
 
     /// Compares the users of the tasks that run with the host's accounts and the daemon's flags; logs what is new, and
-    /// tells the leader.
+    /// notifies the leader.
     func reviewUsers() {
         guard !isReviewingUsers else { return isReviewDue = true }
         isReviewingUsers = true

@@ -35,7 +35,7 @@ package final class AgentDriver {
     package internal(set) var description: NodeDescription
     /// Receives a one-line warning that needs no answer; never a secret's value. Does nothing by default.
     package var notice: (String) -> Void = { _ in }
-    /// Like `notice`, for good news.
+    /// Like `notice`, for a line that is not a warning.
     package var inform: (String) -> Void = { _ in }
 
     let environment: any Environment
@@ -96,7 +96,7 @@ package final class AgentDriver {
     var judges: [TaskID: OpenJudge] = [:]
     /// The opens about which an engine is being asked.
     var unjudged: [TaskID: [SourceVersion]] = [:]
-    /// The opens that count, and that the agent has yet to be told of.
+    /// The opens that count, and that have not been reported to the agent yet.
     var unreportedOpens: [TaskID: [SourceVersion]] = [:]
 
     // Faults of the node.
@@ -206,7 +206,7 @@ package final class AgentDriver {
         stepAgent(.leave)
     }
 
-    /// Stops every task because the host shuts down, and tells the leader; then calls `done`, once.
+    /// Stops every task because the host shuts down, and notifies the leader; then calls `done`, once.
     package func stopTasksWithHost(done: @escaping () -> Void) {
         hostReleased = done
         grants?.keepFoldersForShutdown()

@@ -14,7 +14,7 @@ extension AgentDriver {
         let values = quotableValues(of: id)
         let probe = Probe(time: environment.time, limit: limit) { [weak self] end, tail in
             let output = ProgramOutput(tail.takeText(hiding: values + (self?.quotableValues(of: id) ?? [])))
-            // A command that runs through an engine stands still when that does.
+            // A command that runs through an engine hangs if the engine does, which is not the task's fault.
             if case .timedOut = end, let fault = self?.runner(of: id).fault { return done(.unreachable(fault), output) }
             done(end, output)
         }

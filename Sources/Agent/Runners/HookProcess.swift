@@ -93,7 +93,7 @@ final class HookProcess: ConnectionEvents {
         if overrun != nil, !launch.collected.isEmpty { words = "" }
         let cause = overrun.map { "it took over \($0.milliseconds) ms" } ?? "exit code \(status.code ?? -1)"
         end.failure = Fault(text: cause, output: ProgramOutput(words))
-        // A hook without seeds may be older than these meanings of the codes.
+        // A hook without seeds may predate the special meanings of the exit codes.
         if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             end.code = status.code.flatMap(DriverExit.init)
         }

@@ -85,7 +85,7 @@ package final class HookRunner: Hooks {
         return process.killHook
     }
 
-    /// Without its route, a task's address would lead to whoever has it outside the cluster.
+    /// Without its route, a task's address would lead to whichever host has it outside the cluster.
     private func awaitRoutes(to addresses: [String], tries: Int, done: @escaping (Fault?) -> Void) {
         guard !addresses.allSatisfy({ IPv4Address($0).map { networks?.reached.contains($0) == true } == true }) else {
             return done(nil)
@@ -138,7 +138,7 @@ package final class HookRunner: Hooks {
     private func command(of name: String, _ program: String, isOfDriver: Bool) throws(RunnerError) -> [String] {
         let folder = "\(options.folder)/\(name)"
         guard isOfDriver, isShipped(name) || name == TokenContract.name && program == "verify" else {
-            // Whoever can change a hook learns every value that it is given.
+            // A user who can change a hook learns every value that it is given.
             try HostPath.checkProgram("\(folder)/\(program)")
             return ["--", "\(folder)/\(program)"]
         }

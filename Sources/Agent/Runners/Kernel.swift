@@ -1,4 +1,4 @@
-/// What the running kernel can do.
+/// The features of the running kernel.
 enum Kernel {
     /// Whether the helper can mount a verification's view (`Helper/view.h`), which takes Linux 5.12.
     static let mountsViews = isAtLeast([5, 12], release: SmallFile.text("/proc/sys/kernel/osrelease") ?? "")

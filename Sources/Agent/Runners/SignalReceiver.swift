@@ -48,7 +48,7 @@ struct SignalReceiver {
     /// Programs that images use as process 1 to pass signals on.
     private static let inits: Set = ["tini", "tini-static", "dumb-init", "catatonit", "docker-init"]
     private static let ignoredByDefault: Set = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH]
-    /// Whoever asks for one of these means to end a program that has no handler.
+    /// These signals are meant to end a program that has no handler for them.
     private static let ending: Set = [SIGINT, SIGQUIT, SIGTERM]
     /// A thread that waits for signals is among the first that a program starts.
     private static let maxThreads = 256

@@ -1,7 +1,7 @@
 import Model
 import Text
 
-/// What an engine is told.
+/// The answer to an engine's call.
 package struct PluginAnswer: Equatable {
     package let status: UInt32
     package let body: JSON

@@ -87,7 +87,7 @@ extension Agent {
             $0.stage = .failed
             $0.fault = why
         }
-        // The program starts with the old files, so it must be told when the new ones arrive after all.
+        // The program starts with the old files, so it must be notified when the new ones arrive after all.
         held.files.oweNotice(of: change.new.map(\.source))
         held.change?.isBeforeStart = false
         storeTask(held)
@@ -162,7 +162,7 @@ extension Agent {
                 held.files.markVerified(passed, result, at: time)
                 verifyOrPublish(change, rest, files, of: &held, &effects)
             } else {
-                // The files of one rollout change together; those of another need not suffer.
+                // The files of one rollout change together; those of another rollout are not affected.
                 let culprits = result.culprits ?? jobs[0].sources
                 let attempts = Set(change.new.filter { culprits.contains($0.source) }.map(\.attempt))
                 let refused = change.new.filter { attempts.contains($0.attempt) }
@@ -198,7 +198,7 @@ extension Agent {
         at time: Timestamp
     ) -> [FileChange.Job] {
         if job.verifies, result.failure != nil {
-            // A program is not told to load a set of which its verification has refused a member.
+            // A program is not notified of a set if its verification has refused a member of that set.
             let refused = files.refuseShown(result.culprits ?? job.sources, result)
             return rest.compactMap { job in
                 var job = job

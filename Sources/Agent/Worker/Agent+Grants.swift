@@ -11,7 +11,7 @@ struct GrantState: Sendable {
     var tasks: [GrantPosition: [TaskID]] = [:]
 }
 
-/// What an agent knows of a task that is a grant's folder.
+/// An agent's state for a task that is a grant's folder.
 struct HeldFolder: Sendable {
     var status: FolderStatus
     /// An adopted folder may have consumers that nobody has found yet.
@@ -56,7 +56,7 @@ extension Agent {
 // MARK: - Folders
 
 extension Agent {
-    /// The live tasks that are no folders.
+    /// The live tasks that are not folders.
     package var programCount: Int { liveTasks.count { tasks[$0]?.folder == nil } }
 
     mutating func indexFolders() {

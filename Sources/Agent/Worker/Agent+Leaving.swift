@@ -1,6 +1,6 @@
 import Model
 
-/// A task that has left names and ports, and still serves those who have its address.
+/// A task that has been removed from names and ports, and still serves the clients that have its address.
 struct LeavingTask {
     let task: TaskID
     var stop: Moment

@@ -4,7 +4,7 @@ import Model
 // program still runs. Only the node knows when that has ended (M2).
 
 extension Agent {
-    /// Whether a task that was told to stop still holds something that `held` needs.
+    /// Whether a task that was asked to stop still holds something that `held` needs.
     func awaitsPredecessor(_ held: HeldTask) -> Bool {
         ending.contains { id in
             guard let old = tasks[id], old.task.kind != .grant, held.task.kind != .grant else { return false }

@@ -39,7 +39,7 @@ extension Agent {
         try held.templates.fillAll(of: spec, versions, contents: contents, keepsFormer: runsCommands)
     }
 
-    /// What a file has for a version of the generation that was filled in last.
+    /// The content of a version's file, in the generation that was filled in last.
     func filledContent(of given: SourceVersion, for held: HeldTask) -> PublishedFile.Content? {
         guard let content = content(of: given.source, given.version, for: held) else { return nil }
         return given.isTemplate ? held.templates[.file(given.source)].map(PublishedFile.Content.secret) : content
@@ -47,7 +47,8 @@ extension Agent {
 }
 
 extension TaskTemplates.Refusal {
-    /// The new versions that are refused: the files of one rollout change together; those of another need not suffer.
+    /// The new versions that are refused: the files of one rollout change together; those of another rollout are not
+    /// affected.
     func blamed(among new: [SourceVersion]) -> [SourceVersion] {
         let attempts = Set(new.filter { culprits.contains($0.source) }.map(\.attempt))
         return new.filter { attempts.isEmpty || attempts.contains($0.attempt) }

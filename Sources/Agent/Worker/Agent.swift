@@ -44,7 +44,7 @@ package struct Agent {
         case wake
         /// The node leaves the cluster: every task is stopped.
         case leave
-        /// The host shuts down: the leader is told, and every task is stopped.
+        /// The host shuts down: the leader is notified, and every task is stopped.
         case hostShutsDown
 
         /// The one task that the event is about.
@@ -100,7 +100,7 @@ package struct Agent {
         case verify(TaskID, generation: UInt64, [PublishedFile], TaskAction)
         /// Removes the generation that `verify` wrote.
         case discard(TaskID)
-        /// Tells a task that its files have changed, or verifies those that it started with.
+        /// Notifies a task that its files have changed, or verifies those that it started with.
         case notify(TaskID, generation: UInt64, TaskAction)
         /// Runs a health check of a running task.
         case check(TaskID, number: UInt64, HealthCheck)
@@ -184,7 +184,7 @@ package struct Agent {
     var configs: [ConfigKey: Bytes] = [:]
     /// The running tasks that have a health check, in the order in which they started.
     var watched: [TaskID] = []
-    /// The tasks that were told to stop, or have ended, and are not cleaned up yet.
+    /// The tasks that were asked to stop, or have ended, and are not cleaned up yet.
     var ending: Set<TaskID> = []
 
     /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.

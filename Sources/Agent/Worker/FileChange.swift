@@ -2,7 +2,7 @@ import Model
 
 /// One change of a task's files.
 ///
-///     verifying ──all passed──▶ publishing ──published──▶ notifying ──all told──▶ over
+///     verifying ──all passed──▶ publishing ──published──▶ notifying ──all notified──▶ over
 ///         └──one failed, or other versions are wanted──▶ discarded
 struct FileChange: Sendable {
     enum Step: Sendable {
@@ -23,7 +23,7 @@ struct FileChange: Sendable {
 
     /// The versions of all files after the change.
     var versions: [SourceVersion]
-    /// Those that differ from what the files showed.
+    /// The versions that differ from what the files showed.
     var new: [SourceVersion]
     var step = Step.publishing
     /// Whether the program has yet to start, so that nothing can be verified now and no notice is needed.
@@ -71,7 +71,7 @@ struct FileChange: Sendable {
     }
 }
 
-/// Something that is done inside a task because its files change.
+/// An action that is carried out inside a task because its files change.
 package enum TaskAction: Equatable, Sendable {
     case signal(Int32)
     case run([String], limit: Duration)

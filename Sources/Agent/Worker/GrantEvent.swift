@@ -1,6 +1,6 @@
 import Model
 
-/// News about the programs that use grants. Each event has the whole state, and may be repeated.
+/// An event about the programs that use grants. Each event has the whole state, and may be repeated.
 package enum GrantEvent: Equatable, Sendable {
     /// All folders that the node wants now. Before the first such event, it neither gets nor gives back any.
     case demanded([GrantPosition], hasPlugin: Bool)

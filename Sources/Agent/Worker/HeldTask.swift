@@ -74,7 +74,7 @@ package struct HeldTask: Sendable {
         }
     }
 
-    /// Whether the command that runs for its files tells the program of them, and is no verification.
+    /// Whether the command that runs for its files is an on-change action rather than a verification.
     package var isRunningOnChange: Bool {
         if case .notifying(let jobs)? = change?.step { jobs.first?.verifies == false } else { false }
     }
@@ -208,7 +208,7 @@ package struct AdoptedTask: Sendable {
     package var shown: [HeldVersion]
     /// Whether the task was found healthy.
     package var isHealthy: Bool
-    /// The files whose change the task may not have been told of.
+    /// The files of whose change the task may not have been notified.
     package var unnotified: [Source] = []
     /// Whether the host has booted since the task was begun.
     package var isOfEarlierBoot = false

@@ -19,7 +19,7 @@ package struct LeaderWatch {
 
     package init() {}
 
-    /// Records whether there is a session at `now`, which never goes back, and returns the news to report, if any.
+    /// Records whether there is a session at `now`, which never goes back, and returns the notice to report, if any.
     package mutating func observeSession(hasSession: Bool, at now: Moment) -> Notice? {
         let since = missingSince ?? now
         guard !hasSession else {

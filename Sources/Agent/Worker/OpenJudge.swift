@@ -2,8 +2,9 @@ import Model
 
 /// Decides whether an open of a task's file counts: it does for the task's own processes and its on-change command.
 ///
-/// A short-lived process, such as a script's `cat`, may be gone before the node can look at it. It then counts if nothing
-/// else was at work in the task. Beside a health check it counts later, once a whole check has left that file alone.
+/// A short-lived process, such as a script's `cat`, may be gone before the node can look at it. It then counts if
+/// nothing else was at work in the task. If a health check was running, the open counts later, once a whole check has
+/// run without opening that file.
 package struct OpenJudge: Sendable {
     /// A program that the node runs in a task.
     package enum Visit: Hashable, Sendable { case check, onChange, other }

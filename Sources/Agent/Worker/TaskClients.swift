@@ -1,4 +1,4 @@
-/// What the kernel's tables of one network namespace say about the clients of its programs. Loopback does not count.
+/// The clients of one network namespace's programs, according to the kernel's tables. Loopback does not count.
 package struct TaskClients: Equatable, Sendable {
     /// Whether a program accepts TCP connections.
     package private(set) var listens = false

@@ -72,7 +72,7 @@ package struct TaskLedger: Sendable {
         }
     }
 
-    /// The files whose change the task has yet to be told of.
+    /// The files of whose change the task has yet to be notified.
     package var unnotified: [Source] { sources.filter(owed.contains) }
 
     /// The lines as they are reported.
@@ -129,7 +129,7 @@ package struct TaskLedger: Sendable {
 
     mutating func markOpened(_ versions: [SourceVersion], at time: Timestamp) {
         for version in versions where !hasOpened(version) {
-            // A file that was replaced a moment ago can still be opened, which takes nothing back.
+            // A file that was replaced a moment ago can still be opened, which does not undo an open of the newer one.
             if showing[version.source].map(hasOpened) == true, wanted[version.source]?.version != version.version {
                 continue
             }
@@ -165,8 +165,8 @@ package struct TaskLedger: Sendable {
         refused = old.refused.intersection(sources)
         postponed = old.postponed
         changed = Set(sources)
-        // Consumers that were never told of a swap lose their old credential once the grant has an on-change.
-        // The versions that follow the spec drop the notices that no reaction asks for.
+        // Consumers that were never notified of a swap lose their old credential once the grant has an on-change. The
+        // versions that follow the spec drop the notices that no reaction asks for.
         owed = Set(old.unnotified + shown.filter { !$0.atStart && $0.stage == .swapped }.map(\.source))
     }
 
@@ -259,7 +259,7 @@ package struct TaskLedger: Sendable {
 
     // MARK: - From the swap on
 
-    /// Notes that the task must be told of these files, if it asks for that.
+    /// Notes that the task must be notified of these files, if it asks for that.
     mutating func oweNotice(of sources: [Source]) {
         owed.formUnion(sources.filter { references(to: $0).contains { $0.reaction?.notifies == true } })
     }

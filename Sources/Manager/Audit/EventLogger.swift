@@ -6,9 +6,9 @@ import Store
 import Text
 import Wire
 
-/// Tells a manager's log what happens in the cluster, one line for each event, and counts those events.
+/// Logs what happens in the cluster, one line for each event, and counts those events.
 ///
-/// Every manager tells the whole story, so the log of any survivor is enough. Lines have a rate limit, since the loop writes
+/// Every manager logs all events, so the log of any survivor is enough. Lines have a rate limit, since the loop writes
 /// them and consensus waits for the loop; warnings have a limit of their own, so that a flood of changes hides none.
 package struct EventLogger {
     package enum Event {
@@ -26,13 +26,13 @@ package struct EventLogger {
 
     /// Only `leaderChanges`, `taskFailures`, `nodesLost` and `joinsRefused` are set.
     package private(set) var counts = NodeCounts()
-    /// Entries up to here were in the log at the start: an earlier process has told them.
+    /// Entries up to this index were in the Raft log at the start, so an earlier process has logged them.
     private let loggedIndex: Index
-    /// The last leader that was told; `nil` after its loss was told.
+    /// The last leader that was logged; `nil` once its loss has been logged.
     private var leader: NodeID?
-    /// When this manager last heard from a leader; `nil` after the loss was told.
+    /// When this manager last heard from a leader; `nil` once the loss has been logged.
     private var ledAt: Moment?
-    /// The managers that are not heard: since when, and whether that was told.
+    /// The managers that do not answer: since when, and whether that has been logged.
     private var missing: [NodeID: (since: Moment, isLogged: Bool)] = [:]
     /// The lines of the current second, by level, including those that were left out.
     private var lineCounts: [LogLevel: Int] = [:]
@@ -69,7 +69,7 @@ extension EventLogger {
         for change in applied.changes where change.isNewState {
             if let line = describeNewState(change, view.store), passRateLimit(line.level) { lines.append(line) }
         }
-        // A manager that catches up tells of the past, which the time of its lines would not show.
+        // A manager that is catching up logs past events, so each line gets the time at which its event happened.
         guard !lines.isEmpty, view.store.time.adding(milliseconds: 5000) < view.wallClock else { return lines }
         let time = Moments.timestamp(Int64(clamping: view.store.time.rawValue))
         return lines.map { Logger.Line($0.level, $0.text, $0.fields + [("happened", time)]) }

@@ -6,7 +6,7 @@ import Wire
 /// The clients that watch the cluster's changes at one manager.
 ///
 /// Nothing is queued for a watcher beyond what its connection holds. A slow reader gets larger batches less often, out
-/// of the store's recent changes, and is told when the store has forgotten some.
+/// of the store's recent changes, and is notified when the store has forgotten some.
 package struct EventWatchers {
     package enum Event {
         /// - Parameter by: `nil`: no user asks.

@@ -31,7 +31,7 @@ package struct RequestPlanner {
 
     let store: ReplicatedStore
     let zones: (any ZoneDatabase)?
-    /// Those of the user for whom lists are made; `nil`: an administrator gets them whole.
+    /// The rights of the user for whom lists are made; `nil`: an administrator, who gets them in full.
     let rights: Rights?
 
     /// - Parameter zones: for the next runs in a list of services; `nil`: only UTC.
@@ -305,7 +305,8 @@ extension RequestPlanner {
             planned.current = held[version: current]?.sealed
             // A registry login belongs to the user who deploys, so an older value may return.
             if secret.spec?.labels["conclave.registry"] == nil, secret.change?.force != true {
-                // A value that was taken back was never replaced, and neither was the one that a paused rollout leaves.
+                // A value that was rolled back does not count as replaced, and neither does the one from before a
+                // paused rollout.
                 let isPaused = store.activeRollout(of: held)?.state == .paused
                 planned.older = held.versions.filter {
                     $0.number < current && !$0.rolledBack && !(isPaused && $0.number == held.completed)

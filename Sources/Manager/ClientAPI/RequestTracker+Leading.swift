@@ -185,7 +185,7 @@ extension RequestTracker {
         answerRequest(asked, reply)
     }
 
-    /// Adds what a request that has just been carried out is told beside its success.
+    /// Adds the warnings about a successful request's changes to its reply.
     private func addRemarks(on changes: [Change], of request: Request, to reply: inout Reply, _ view: some RequestView)
     {
         let (store, caveats) = (view.store, Caveats(view.store))
@@ -303,10 +303,11 @@ extension RequestTracker {
         case (let failure?, _) where failure.code == .unavailable: keepWaiting(asked, because: failure)
         case (let failure?, _) where failure.code == .notLeader: keepWaiting(asked)
         case (let failure?, _): failRequest(asked, failure.namingMissing(view))
-        // A demotion is finished however late it is: a manager without its vote hears no leader, and can't ask again.
+        // A demotion is completed even after the deadline: a manager without a vote hears from no leader, and can't ask
+        // again.
         case (nil, let command?) where view.now < asked.deadline || !asked.request.isLeaving:
             proposeCommand(command, for: asked, view)
-        // A manager that was told that it can't leave keeps its role, and is made a member again.
+        // Its request to leave has timed out, so the manager keeps its role and is made a member again.
         case (nil, _?): keepWaiting(asked)
         case (nil, nil):
             // The removal is half done now, so a timeout must report an unknown outcome.

@@ -40,7 +40,7 @@ package struct RequestTracker {
         case envelope(Bytes)
         /// The value is that of an older version.
         case outdated(version: UInt64)
-        /// The value is no valid template.
+        /// The value is not a valid template.
         case refused(Failure)
         /// This manager lacks the cluster's keys.
         case noKeys

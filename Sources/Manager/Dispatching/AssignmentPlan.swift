@@ -125,7 +125,7 @@ struct AssignmentPlan {
         task.kind == .grant && task.needsValues && sent.revisions[task.id] != task.serviceRevision
     }
 
-    /// Adds a folder whose node may have another spec of its grant. The way back is not verified.
+    /// Adds a folder whose node may have another spec of its grant. A rollback is not verified.
     private mutating func changeFolder(_ task: StoredTask) {
         if store.service(task.serviceID)?.updateStatus?.state == .rollbackStarted, var versions = due[task.id] {
             for index in versions.indices where !versions[index].trial { versions[index].returning = true }

@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - Demands for folders
 
-// The planner gives a node the folders that it may have; the dispatcher tells it why it does not get the others.
+// The planner gives a node the folders that it may have; the dispatcher reports why it does not get the others.
 
 extension Dispatcher {
     mutating func recordDemands(_ stated: GrantDemands?, of node: NodeID) {

@@ -22,7 +22,7 @@ package struct Dispatcher {
         case applied(NodeID, ChannelID, AssignmentApplied)
         case reported(NodeID, ChannelID, ReportTasks)
         case channelLost(NodeID, ChannelID)
-        /// The node spoke of its certificate, or was told to renew it before it registers.
+        /// The node sent a message about its certificate, or was asked to renew it before it registers.
         case renewing(NodeID)
         /// The store changed these nodes' assignments.
         case changed([NodeID])
@@ -96,7 +96,8 @@ package struct Dispatcher {
     /// The nodes that this event may have given something to send. An event must not cost a scan of all sessions: after
     /// a change of leader, every node causes several.
     var unsettled: Set<NodeID> = []
-    /// The nodes with a session whose rows said that they are down. They are looked at again when their rows change.
+    /// The nodes that have a session although the store lists them as down. They are checked again when their records
+    /// change.
     var returning: Set<NodeID> = []
     /// No session lapses, and no wait for a node ends, before this moment; `nil`: there is neither.
     var firstLapse: Moment?
@@ -123,7 +124,7 @@ package struct Dispatcher {
     package internal(set) var runningCount = 0
     /// The ledger's lines, counted.
     var holdings: [Holding: Int] = [:]
-    /// The folders that the nodes with a session ask for; a node that has not said is missing.
+    /// The folders that the nodes with a session ask for; a node that has not reported its demands is missing.
     package internal(set) var demands: [NodeID: GrantDemands] = [:]
     var directory: NetworkDirectory
     /// The nodes whose view of the networks is not empty.

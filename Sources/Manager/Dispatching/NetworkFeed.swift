@@ -9,7 +9,7 @@ struct NetworkFeed: Sendable {
     private var reached: Set<ServiceID> = []
     private(set) var isViewing = false
     private var owed: Set<NetworkRow.Key> = []
-    /// Whether the node has been told that it has the whole view.
+    /// Whether the node has been notified that its view is complete.
     private var isWhole = false
 
     /// Far fewer than the changes that an agent takes in one assignment.

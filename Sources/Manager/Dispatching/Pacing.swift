@@ -33,7 +33,7 @@ struct Pacing {
     private var deferred = NodeQueue()
     /// The secrets and configs that have changed since `placements` was listed.
     private var sources: Set<Source> = []
-    /// The tasks that may be due other versions, and whose nodes are yet to be told.
+    /// The tasks that may be due other versions, and whose nodes have not been notified yet.
     private var placements: ArraySlice<PlacedTask> = []
     private var placementsLeft = placementsPerTurn
 

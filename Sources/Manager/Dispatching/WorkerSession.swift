@@ -120,7 +120,8 @@ package struct DeliveryTrace: Sendable {
 }
 
 extension [SourceVersion] {
-    /// Whether an agent that was sent `sent` must be sent these. An attempt that is forgotten asks nothing of it.
+    /// Whether an agent that was sent `sent` must be sent these. An attempt number that has been reset is no reason to
+    /// send.
     ///
     /// A folder must learn that a trial is over, or it would verify the version for a consumer that comes months later.
     func needsSending(after sent: [SourceVersion]?, for task: StoredTask) -> Bool {

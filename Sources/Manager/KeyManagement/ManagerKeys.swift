@@ -109,7 +109,7 @@ extension ManagerKeys {
         Root.digest(clusterID: state.id, rootKey: VerifyingKey(state.rootKey) ?? .zero)
     }
 
-    /// The token that a handle names, even if it has ended; opened once, then cached.
+    /// The token that a handle names, even if it is no longer valid; opened once, then cached.
     package func joinToken(_ handle: Handle, in state: Cluster?) -> JoinSecret? {
         guard let state, let row = state.tokens.first(where: { $0.handle == handle }) else { return nil }
         if let known = tokens[handle] { return known }

@@ -38,7 +38,7 @@ package struct PeerUnlocking {
 
     /// Where a locked node must listen; `nil`: this manager does not know the node.
     package static func expectedPlace(of node: NodeID, _ view: some ManagerView) -> ManagerAddress? {
-        // A start sets the table back, but not the list of managers.
+        // A restart resets the node table to the last snapshot, but keeps the current list of managers.
         guard view.isLed else { return view.identity.managers.first { $0.nodeID == node } }
         return view.store.node(node).map { row in
             ManagerAddress {

@@ -234,7 +234,8 @@ extension Renewals {
             : "its certificate expired \(roughSpan(seconds: now - end)) ago"
     }
 
-    /// Says so if a majority of the voters agree on another time than this leader's: its certificates would be useless.
+    /// Describes the skew if a majority of the voters agree on a time other than this leader's, whose certificates
+    /// would then be useless.
     private static func outvotedClock(_ view: some ManagerView) -> String? {
         let voters = view.members.voters
         let skews = voters.compactMap(view.store.nodeID(of:)).filter(view.isReachable).compactMap(view.clockSkew)

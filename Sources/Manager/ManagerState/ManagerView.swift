@@ -72,7 +72,7 @@ extension ManagerView {
             separator: ", ")
     }
 
-    /// The actor that the audit trail records; `nil`: the origin is no client.
+    /// The actor that the audit trail records; `nil`: the origin is not a client.
     package func actor(of origin: Origin) -> Actor? {
         switch origin {
         case .client(let uid, let gid), .monitor(let uid, let gid), .plugin(let uid, let gid):

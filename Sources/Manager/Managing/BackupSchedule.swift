@@ -21,7 +21,7 @@ package struct BackupPlan: Equatable, Sendable {
 }
 
 /// Carries out a `BackupTimetable`: stores a backup whenever this cluster's latest one in the folder is old enough, or
-/// lacks the keys that the workers come in with.
+/// lacks the keys that the workers connect with.
 ///
 /// A new backup counts once it was read back; only then are older ones removed, so the last good one always stays. The
 /// outcome is recorded in the cluster, for `status` on every manager.
@@ -31,7 +31,7 @@ final class BackupSchedule {
     private let worker: any SerialWorker
     private var timetable: BackupTimetable
     private var coverage = BackupCoverage()
-    /// The keys in use when the timetable was last told.
+    /// The keys that were in use when the timetable was last notified.
     private var keys: BackupCoverage.Keys
     private let effects = EffectQueue<BackupTimetable.Effect>()
     /// `nil` before the start and after the stop.

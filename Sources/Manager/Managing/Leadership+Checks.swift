@@ -19,7 +19,8 @@ extension Leadership {
         commitCheck(output.check, of: run, output.ending)
     }
 
-    /// Ends the check of a secret whose driver or hook has no such program. Only a user who has asked is told.
+    /// Ends the check of a secret whose driver or hook has no such program. The result is reported only if a user asked
+    /// for the check.
     func skipCheck(_ run: HookRun) {
         environment.time.atEndOfTurn { [weak self] in
             guard let self, !isStopped else { return }

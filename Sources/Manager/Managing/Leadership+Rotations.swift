@@ -91,7 +91,7 @@ extension Leadership {
         commitRotation(rotation, result, sealed: Bytes())
     }
 
-    /// Proposes the result, and then retires a lease that no version has got.
+    /// Proposes the result, and then retires the run's lease if no version holds it.
     private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
         let (run, ended) = (rotation.run, HookPacer.Event.ended(rotation.run.call, rotation.end.ending))
         var result = result

@@ -10,7 +10,7 @@ import Store
 import Transport
 import Wire
 
-/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and the turner of keys.
+/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and key rotator.
 package final class Leadership {
     package private(set) var dispatcher: Dispatcher
     unowned let manager: Manager
@@ -77,7 +77,7 @@ package final class Leadership {
         stepHooks(.tick)
     }
 
-    /// Tells dispatcher and planner of one entry's changes.
+    /// Notifies the dispatcher and the planner of one entry's changes.
     func storeChanged(_ changes: [Change]) {
         var nodes: [NodeID] = []
         var sources: [Source] = []

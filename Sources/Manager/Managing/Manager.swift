@@ -293,7 +293,8 @@ extension Manager {
 extension Manager: MemberEvents {
     package func sendRaftMessage(_ message: RaftMessage) {
         guard let peer = peer(of: message.to) else { return member.memberUnreachable(message.to) }
-        // An append that only tells the commit would wake the follower, and its answer the leader, between two writes.
+        // An append that only carries the commit index would wake the follower, and its answer the leader, between two
+        // writes.
         if message.kind == .append, message.entries.isEmpty, message.commit >= message.index {
             return peer.sendFrameUnhurried(.raft, message.encoded())
         }

@@ -31,7 +31,7 @@ package struct JoinAttempt {
         /// Closes the connection, if there is one; `closed` follows.
         case hangUp
         case wakeAfter(Duration)
-        /// Tells the user that this row waits for approval; comes once.
+        /// Notifies the user, once, that this node waits for approval.
         case announcePending(NodeID)
         case finish(Result<EnrolAnswer, Failure>)
     }
@@ -56,7 +56,7 @@ package struct JoinAttempt {
     private var state = State.resting
     private var untried: [String] = []
     private var tried: [String] = []
-    /// Whether a leader was missing, or vanished without an answer: the next one finishes what it began.
+    /// Whether a leader was missing, or vanished without an answer: the next leader completes the join.
     private var awaitsLeader = false
     private var isPending = false
     private var lastFailure: Failure?
@@ -71,7 +71,8 @@ package struct JoinAttempt {
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event) -> [Effect] {
         switch (state, event) {
-        // A late connection stays unused: the user was told of a failure, and a row would only block the node's name.
+        // A late connection stays unused: the user has already seen a failure, and a node record would only block the
+        // node's name.
         case (.finished, _): return []
         case (_, .cancelled(let failure)): return finishAttempt(.failure(failure))
         case (_, .timedOut): return isPending ? [] : finishAttempt(.failure(lastFailure ?? timeoutFailure))

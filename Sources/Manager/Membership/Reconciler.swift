@@ -68,10 +68,10 @@ package struct Reconciler {
     /// The wait after a refusal: a full disk would otherwise cost a proposal for every node at every tick.
     static let refusalPause = Duration.milliseconds(500)
 
-    /// The rows of a tick once the whole table was examined after the last news.
+    /// How many node records a tick examines once the whole table has been examined since the last change.
     private static let restingRows = 32
 
-    /// The rows that were examined since the last news.
+    /// The node records that were examined since the last change.
     private var quietRows = 0
     private var isBootstrapping = false
     private var isRaisingLevel = false

@@ -41,7 +41,8 @@ package struct CheckOutput {
             unsafe list.borrow { unsafe String(decoding: $0, as: UTF8.self) }.split(separator: "\n").map(String.init)
         ).subtracting(own)
         for store in stores where !listed.isEmpty { listed.subtract(store.rotationRules.knownHandles) }
-        // A user's name that is a handle is no secret, and the strangers' names begin like it.
+        // A user name that serves as a handle is not secret, and must stay visible: unknown logins have the same
+        // prefix.
         let handles = secret.versions.compactMap(\.obtained?.handle)
         let hidden = values.filter { value in
             !handles.contains { handle in unsafe value.borrow { unsafe $0.elementsEqual(handle.utf8) } }

@@ -7,7 +7,7 @@ import Store
 /// Servers lock an account after some wrong logins in a row, however far apart those are. So a refused login is tried only
 /// once more by itself, and only on a new task of its server.
 struct CheckSchedule {
-    /// What a secret was like when it was last tried.
+    /// The state of a secret when its credential was last checked.
     private struct Entry {
         var version: UInt64 = 0
         var asked = Index.zero
@@ -83,7 +83,7 @@ struct CheckSchedule {
         }
     }
 
-    /// The wrong logins that a repetition would add to.
+    /// The number of refused logins so far, which another check would increase.
     private func refusals(of secret: Secret) -> UInt32 {
         guard let check = secret.lastCheck,
             check.version == secret.completed

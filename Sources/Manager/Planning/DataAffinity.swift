@@ -12,7 +12,7 @@ struct DataAffinity {
 
     init() {}
 
-    /// Notes the node that has fetched the task's image ahead. Data counts for more.
+    /// Notes the node that has fetched the task's image ahead. A node with the task's data takes precedence.
     mutating func addImage(on node: NodeID) { if familiar.isEmpty { familiar = [node] } }
 
     /// - Parameter claimed: the homes that the plan has given to volumes so far.
@@ -23,7 +23,7 @@ struct DataAffinity {
         let (data, finder) = (TaskData(of: task, service), VolumeFinder(store, for: service))
         ownVolumes = data.ownVolumes
         demand = finder.demand(of: ownVolumes)
-        // A job works on the data of others, such as a backup does.
+        // A job, such as a backup, works on other services' data.
         for volume in ownVolumes + (service.kind == .job ? data.sharedVolumes : []) {
             switch finder.locate(volume) {
             case .on(let node): preferred.append(node.id)

@@ -50,7 +50,7 @@ struct GrantSupervisor {
     private var state: UpdateState { grant.updateStatus?.state ?? .unspecified }
     var isUpdating: Bool { state == .updating || state == .rollbackStarted }
 
-    /// The progress to commit; `nil`: folders are still changing. Those on nodes that are down are not waited for.
+    /// The progress to commit; `nil`: folders are still changing. Folders on nodes that are down are not waited for.
     func decideUpdate(_ tasks: [StoredTask]) -> UpdateProgress? {
         let folders = tasks.filter { $0.isPlaced && view.loss($0) != .gone }
         if state == .updating, grant.canRollBack, let failure = firstFailure(among: folders) {

@@ -17,13 +17,13 @@ package struct HookPacer {
         case succeeded, failed
         /// The program's login was refused, and repeating it may lock the account.
         case refused
-        /// The server is not ready, which is no failure yet; nothing was committed.
+        /// The server is not ready, which is not a failure yet; nothing was committed.
         case postponed
         /// A check has passed, and wants no other for so long.
         case rests(Duration)
     }
 
-    /// What the leader knows beside the store.
+    /// The leader's observations that are not in the store.
     package struct Surroundings {
         let observed: ProblemFinder.Observations
         let leader: NodeID
@@ -85,7 +85,7 @@ package struct HookPacer {
             guard started.count < Self.maxStartsInStep, running.count < Self.maxAtOnce else { break }
             guard call.program != .check || hasRoomForCheck(at: now) else { break }
             guard var run = HookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else {
-                // It gives way to the checks behind it.
+                // Postpones this check, so that the ones behind it can run.
                 if call.program == .check { checks.plan(call.secret, at: now + .seconds(1)) }
                 continue
             }

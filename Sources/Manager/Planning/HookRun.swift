@@ -23,14 +23,15 @@ package struct HookRun: Sendable {
     package private(set) var servers: [ServerState] = []
     /// Whether one of them has the secret itself, and so starts with one of its values.
     private var isServersOwn = false
-    /// The value from before the driver, which such a server must still take; 0: no client may have it.
+    /// The version from before the secret had a driver, which such a server must still accept; 0: no client may have
+    /// it.
     private var inheritedVersion: UInt64 = 0
     /// For a certificate's run: the authority as it stands.
     private var authority: Secret?
     private let cluster: ClusterID
     /// For the authority's run: the names of the certificates that it would have to sign.
     private var namesInUse: [String] = []
-    /// `false`: the program has said for too long that its credential does not work everywhere yet.
+    /// `false`: the program has reported for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
@@ -47,7 +48,7 @@ package struct HookRun: Sendable {
         cluster = store.cluster?.id ?? .none
         if secret.isCertificate, call.program == .obtain { authority = store.authority }
         if secret.authority != nil, call.program == .obtain { namesInUse = store.certifiedNames }
-        // A credential is retired where it was made.
+        // A credential is retired with the driver and options that created it.
         program =
             secret[version: call.version]?.obtained?.driver ?? secret.spec?.driver
             ?? Driver { ($0.name, $0.options) = (secret.hook, secret.rotationSpec.hookOptions) }

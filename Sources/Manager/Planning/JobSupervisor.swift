@@ -60,7 +60,7 @@ struct JobSupervisor {
         guard let last = occupied?.tasks.last(where: service.isOfLatestRun) else {
             return .create(after: .zero, failures: 0)
         }
-        // A command that may have run in part is never run again unasked.
+        // A one-off command may have run in part, so it is never retried automatically.
         guard !job.isOneOff else { return .never }
         return RestartSupervisor.successor(after: last, last.restartPolicy, at: view.time)
     }
@@ -93,7 +93,7 @@ struct JobSupervisor {
         return decision
     }
 
-    /// After a restore, a global run waits for the nodes that have yet to be heard or given up.
+    /// After a restore, a global run waits until every node has either registered or been marked down.
     private var awaitsNodes: Bool {
         service.spec?.global != nil
             && view.store.allNodes.contains { $0.status?.mayHoldLease == true && $0.status?.state != .ready }

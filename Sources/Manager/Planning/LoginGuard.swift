@@ -20,7 +20,7 @@ struct LoginGuard {
     }
 
     static let hold = Duration.milliseconds(RotationStatus.refusalMilliseconds)
-    /// Time for the command that has set up several secrets to take them back.
+    /// A pause in which the command that has set up several secrets can undo them.
     private static let breath = Duration.seconds(3)
     private static let maxRefusals = 3
     private static let maxUnproven = 2

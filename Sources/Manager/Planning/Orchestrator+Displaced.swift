@@ -3,7 +3,7 @@ import Store
 import Wire
 
 // A task that must leave its node is replaced in its service's update order. With start-first it serves on until its
-// successor runs, fails or finds no node, but for a bounded time: whoever drains a node wants it empty.
+// successor runs, fails or finds no node, but for a bounded time: a drained node is meant to become empty.
 
 extension Orchestrator {
     /// Whether a task that must leave its node may serve on for now.

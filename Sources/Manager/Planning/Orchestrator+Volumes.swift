@@ -3,7 +3,7 @@ import Store
 import Wire
 
 extension Orchestrator {
-    /// Has the homes of volumes follow the tasks that run, where they do not say so yet.
+    /// Updates the homes of volumes that do not match the nodes on which their tasks run.
     mutating func recordHomes(_ positions: [Occupied], _ service: Service) {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return }
         let placed = positions.flatMap(\.active).filter(\.isPlaced)

@@ -24,7 +24,7 @@ struct Orchestrator {
     var plan = Plan()
     /// Tasks that the plan creates, for the scheduler.
     var created: [StoredTask] = []
-    /// Those of them that replace an outdated task, and so have the first claim to the room that it has left.
+    /// The created tasks that replace an outdated task, and so have the first claim to the room that it has freed.
     private(set) var replacements: Set<TaskID> = []
     /// Whether the service that was planned last is waiting for its tasks to make progress.
     var awaitsTasks = false

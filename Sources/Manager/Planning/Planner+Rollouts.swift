@@ -12,7 +12,8 @@ extension Planner {
     ///   - changedTasks: as for `plan`.
     mutating func planRollouts(_ view: PlanView, created: [StoredTask], changedTasks: Set<TaskID>?, _ plan: inout Plan)
     {
-        // A rollout that this plan has no time for misses the news, and so loses its wait.
+        // A rollout that this plan has no time for does not see `changedTasks`, so its cached wait becomes stale and is
+        // dropped.
         var waits = rolloutWaits
         rolloutWaits = [:]
         var looked = 0
@@ -41,7 +42,7 @@ extension Planner {
             if let wake = supervisor.wakeAt { plan.wake(at: wake) }
             looked += supervisor.slots.count + 1
         }
-        // News may have come for the rollouts that earlier plans of this round examined.
+        // Tasks may have changed for the rollouts that earlier plans of this round examined.
         if nextRollout != .none { plan.wake(at: view.time.adding(milliseconds: 1000)) }
         nextRollout = .none
     }

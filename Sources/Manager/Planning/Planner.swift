@@ -62,7 +62,7 @@ package struct Planner: Sendable {
         due.formUnion(store.grants(concernedBy: demands, after: self.demands))
         self.demands = demands
         for (service, wake) in wakes where wake <= time { due.insert(service) }
-        // What they wait for is not theirs, so any change may concern them.
+        // Held services wait for other objects, so any change may concern them.
         due.formUnion(store.heldServices)
         let begun = self.begun ?? time
         self.begun = begun

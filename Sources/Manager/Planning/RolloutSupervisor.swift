@@ -115,7 +115,7 @@ struct RolloutSupervisor {
         slot.followers.contains { $0.value.isPlaced && view.isOnSickNode($0.value, for: $0.value.spec) }
     }
 
-    /// A job goes on starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
+    /// A job keeps starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
     /// begin during the rollout get the versions when it completes.
     private func hasOnlyLateJobTasks(_ slot: RolloutSlot) -> Bool {
         slot.followers.allSatisfy {
@@ -153,7 +153,8 @@ struct RolloutSupervisor {
         let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         passedBy = verdicts.compactMap(\.obstructed)
-        // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
+        // Whatever failure ratio is allowed, a version that no task has accepted must not become the one that new tasks
+        // start with.
         let isUntaken = tried.isEmpty && dirty.isEmpty && isSettled
         if batches.isTooMany(failures: failures.count, stages) || isUntaken,
             let first = failures.first ?? rollout.troubles.first
@@ -222,11 +223,12 @@ struct RolloutSupervisor {
     }
 
     /// Commits new failures at once, since a refusal leaves the ledger with its task. One entry in the list stays free
-    /// for a failure on the way back.
+    /// for a failure during the rollback.
     private mutating func recordFailures(_ failures: [TaskTrouble]) {
         let new = failures.lazy.filter { [rollout] failure in !rollout.troubles.contains { $0.task == failure.task } }
         progress.troubles = Array(new.prefix(max(0, StoreLimits.rolloutFailures - 1 - rollout.troubles.count)))
-        // A newer rollout would complete one that is only monitored.
+        // Returns to `running`, because a newer rollout would count this one as completed if it were only being
+        // monitored.
         if !progress.troubles.isEmpty { progress.state = .running }
     }
 

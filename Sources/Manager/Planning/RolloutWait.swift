@@ -4,14 +4,15 @@ import Store
 /// What a rollout waited for when its supervisor last had nothing to decide.
 ///
 /// Thousands of tasks confirm a version one by one, and only the last confirmation or a failure changes the decision.
-/// So a wait checks just the tasks that have news, and the supervisor examines all of them again only when it is over.
+/// So a wait checks just the tasks that have changed, and the supervisor examines all of them again only when it is
+/// over.
 struct RolloutWait: Sendable {
     let sources: Set<Source>
     let services: Set<ServiceID>
     /// The tasks that keep the rollout from its next step.
     var behind: Set<TaskID>
     let wakeAt: Timestamp?
-    /// Whether the decision depended on a silent node, whose return brings no news.
+    /// Whether the decision depended on a silent node, whose return changes no task.
     let hasSilentNode: Bool
     /// Whether a plan has relied on this wait instead of asking the supervisor.
     var isReused = false

@@ -151,7 +151,7 @@ struct Scheduler {
     /// Needed before tasks of an earlier spec are placed after those of a later one: a group counts only its own placements.
     mutating func forgetGroups() { groups = [:] }
 
-    /// Holds a choice against the node itself, not against the group's cached view of it.
+    /// Checks a placement against the node itself, not against the group's cached view of it.
     private func checkPlacement(of task: StoredTask, on index: Int) {
         let node = nodes[index]
         precondition(node.status?.state == .ready, "P2: node \(node.id) is not ready for task \(task.id)")

@@ -13,7 +13,7 @@ struct TaskEnds {
         case none
         /// `hasTried`: the task started with the versions.
         case passed(hasTried: Bool)
-        /// The replacement of this task will tell, unless its restart delay is longer than the timeout.
+        /// The verdict depends on this task's replacement, unless its restart delay is longer than the timeout.
         indirect case open(StoredTask, timeoutMilliseconds: UInt64)
         indirect case failed(StoredTask, Fault)
 

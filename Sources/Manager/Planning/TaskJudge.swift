@@ -2,7 +2,7 @@ import Model
 import Store
 import Wire
 
-/// What one task says about a change: a service's new spec, or a new version of its files.
+/// The verdict of one task on a change: a service's new spec, or a new version of its files.
 enum TaskVerdict: Equatable {
     /// The task has yet to start, or to take the change.
     case waiting
@@ -23,14 +23,14 @@ struct TaskJudge {
     ///
     /// - Parameters:
     ///   - since: when it took the change; `nil`: when it began to run.
-    ///   - isNewProgram: `false` if it ran before, and has only been told of the change.
+    ///   - isNewProgram: `false` if it ran before, and has only been notified of the change.
     func verdict(on task: StoredTask, since: Timestamp? = nil, isNewProgram: Bool = true) -> TaskVerdict {
         guard task.isActive else { return Self.verdict(onEndOf: task) }
         let status = view.status(task)
         guard status.state == .running else { return status.nodeFault.map(TaskVerdict.notItsFault) ?? .waiting }
         guard hasTrials else { return .sound }
         let trial = isNewProgram ? PlanLimits.startTrialMilliseconds : PlanLimits.reloadTrialMilliseconds
-        // The task of a silent node may have ended unseen, and no event tells when the node is heard again.
+        // The task of a silent node may have ended unseen, and there is no event when the node answers again.
         let start =
             view.isSilent(task.nodeID)
             ? view.time.adding(milliseconds: PlanLimits.reloadTrialMilliseconds) : since ?? status.since
@@ -56,7 +56,7 @@ struct TaskJudge {
         return RestartSupervisor.endedByItself(task) ? .failed(Fault()) : .notItsFault(nil)
     }
 
-    /// Whether a service's other tasks must wait, because none of those that have the change is sound yet.
+    /// Whether a service's other tasks must wait, because no task with the change is sound yet.
     ///
     /// - Parameter batches: wakes the planner when a trial ends.
     func awaitsTrial(of verdicts: [TaskVerdict], _ batches: inout Batches) -> Bool {

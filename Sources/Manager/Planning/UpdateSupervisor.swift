@@ -186,7 +186,8 @@ struct UpdateSupervisor {
         return positions.lazy.flatMap(\.active).filter(triesSpec).map { judge.verdict(on: $0) }
     }
 
-    /// Leaves out the tasks that could hold an update for ever: retries of tolerated failures, and those that get no node soon.
+    /// Leaves out the tasks that could hold an update for ever: retries of tolerated failures, and tasks that will not
+    /// get a node soon.
     private func triesSpec(_ task: StoredTask) -> Bool {
         guard isOfSpec(task), task.failures == 0 || config.maxFailureRatio == 0 else { return false }
         return task.nodeID != .none
@@ -275,7 +276,8 @@ struct UpdateSupervisor {
             let begin = view.isAhead(created) ? view.begun : max(waiting.startAfter, created, view.begun)
             let end = begin.adding(milliseconds: PlanLimits.pendingMilliseconds)
             if case .notItsFault = judge.verdict(on: waiting) {
-                // The next slot would only lose its task too, whereas a global service has its other nodes.
+                // For a replicated service the next slot would only lose its task too; a global service can continue on
+                // its other nodes.
                 return waiting.boundNode == .none ? nil : Obstacle(end: end)
             }
             return Obstacle(
@@ -294,7 +296,7 @@ struct UpdateSupervisor {
     // MARK: - Failures
 
     /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio,
-    /// or if the files that were deployed with it have gone back.
+    /// or if the files that were deployed with it were rolled back.
     private func failureProgress(_ positions: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
         var failures = positions.compactMap(failureReason)
         if !batches.isTooMany(failures: failures.count, stages) { failures = [] }

@@ -28,7 +28,7 @@ package enum StreamOpening: Equatable, Sendable {
         }
     }
 
-    /// Who has asked; for all but `exec`, only a user.
+    /// The actor who has asked; for all but `exec`, it is set only for a user.
     var actor: Actor? {
         switch self {
         case .exec(let start): start.actor

@@ -16,7 +16,7 @@ struct StreamRight {
 
     /// `nil`: an administrator has asked at a socket.
     ///
-    /// - Throws: `notFound` for what the user may not see.
+    /// - Throws: `notFound` for objects that the user may not see.
     init?(for opening: StreamOpening, _ view: some ManagerView) throws(Failure) {
         guard let actor = opening.actor, actor.userID != .none else { return nil }
         let (store, rights) = (view.store, try Rights.of(actor, in: view.store, at: view.wallClock))

@@ -20,7 +20,7 @@ extension Persistence {
         appliedBytes += bytes
         self.weight = weight
         if let incomingSnapshot, incomingSnapshot.mark.index <= index {
-            // Entries overtook the rest of the snapshot. Its sender may have abandoned it without our being told.
+            // Entries overtook the rest of the snapshot. Its sender may have abandoned it without notice.
             if let offer = incomingSnapshot.offer, case .receiving = incomingSnapshot.stage {
                 effects += [.answer(offer: offer, isSettled: true), .receiving(false)]
                 self.incomingSnapshot?.offer = nil

@@ -74,7 +74,7 @@ package struct Persistence: Sendable {
         case write(LogBatch)
         /// Records in the tail how far the log is durable, and synchronises the tail.
         case syncTail
-        /// All of the batch is durable: its messages go out, and consensus is told.
+        /// All of the batch is durable: its messages go out, and consensus is notified.
         case stored(Consensus.Batch)
         /// The term's hard state is durable, though earlier entries are not: these messages may now be sent.
         case promised(Term, [RaftMessage])

@@ -48,7 +48,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// Changes a secret or config; with `at` it gets a new revision, and watchers are told.
+    /// Changes a secret or config; with `at` it gets a new revision, and watchers are notified.
     mutating func amend(_ source: Source, _ at: ApplyContext? = nil, _ edit: (inout any Versioned) -> Void) {
         guard var object = versioned(source) else { return }
         edit(&object)

@@ -151,7 +151,7 @@ package struct ReplicatedStore: Sendable {
     /// `cluster?.level`, without a copy of the cluster.
     var statedLevel: UInt32? { contents.shared.value.statedLevel }
 
-    /// The feature level that the cluster works at. The versions before never raised it, whatever they wrote.
+    /// The feature level that the cluster works at. Earlier releases never raised it, so the stored value may be lower.
     package var level: UInt32 { max(statedLevel ?? 0, FeatureLevel.lowest) }
 
     /// Why a node that offers this level can't be a manager; `nil`: it can.

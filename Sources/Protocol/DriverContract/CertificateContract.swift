@@ -1,4 +1,4 @@
-/// What the leader, the store and the shipped drivers of certificates agree on.
+/// The names and formats that the leader, the store and the shipped certificate drivers share.
 package enum CertificateContract {
     /// The name of the authority's secret, and of the driver that makes its versions.
     package static let authority = "conclave-authority"

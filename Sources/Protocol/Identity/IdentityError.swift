@@ -1,4 +1,4 @@
-/// The reason why an identity, a certificate or a token is refused. For the local log; a peer is told nothing.
+/// The reason why an identity, a certificate or a token is refused. For the local log; a peer learns nothing.
 package enum IdentityError: Error, Equatable {
     /// The certificate does not chain to the cluster's root, or has another purpose; says which check failed.
     case certificate(String)

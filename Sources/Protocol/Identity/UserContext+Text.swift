@@ -4,7 +4,7 @@ import Model
 import Wire
 
 extension UserContext {
-    /// What a context's text stands for.
+    /// The kinds of context that a text can hold.
     package enum Form: String, CaseIterable, Sendable {
         /// Its secret adds one key to a user.
         case invitation = "CNCLI-1-"

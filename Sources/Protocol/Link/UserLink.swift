@@ -4,13 +4,13 @@ import Identity
 import Model
 import Wire
 
-/// What is special about the link between a user and a manager. `proto/README.md`, "Users".
+/// The rules that are specific to the link between a user and a manager. `proto/README.md`, "Users".
 package enum UserLink {
     package static let hello = LinkHello(purpose: .user, epoch: 0, handle: .none)
     /// A command answers no ping while it waits for a person, or for a reader of its output.
     package static let silenceLimit = Duration.seconds(600)
 
-    /// It only keeps out those who don't know the cluster, and so no rotation of keys locks a user out.
+    /// This key only keeps out peers that don't know the cluster's ID, so no key rotation can lock a user out.
     package static func sharedKey(of cluster: ClusterID) -> SecretBox {
         SecretBox(SecretBytes(copying: BLAKE2b.digest(cluster.bytes, personal: "cncl-user-psk").bytes))
     }

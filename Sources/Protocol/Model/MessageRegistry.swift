@@ -9,7 +9,7 @@ public enum MessageRegistry {
         return collector.messages
     }()
 
-    /// The messages that are no field of another. A test finds messages that are in `proto/` but are not reached.
+    /// The messages that are not a field of another. A test finds messages that are in `proto/` but are not reached.
     private static let roots: [any Message.Type] = [
         Outcome.self, Proposal.self, Reply.self, Request.self, BackupChunk.self, Entry.self, HardState.self,
         ResponderPayload.self, InitiatorPayload.self, Welcome.self, Goodbye.self, Ping.self, Pong.self, DialBulk.self,

@@ -1,4 +1,4 @@
-/// Who has opened a file of a task, as far as the kernel can tell afterwards.
+/// The kind of process that opened a task's file, as far as the kernel can tell afterwards.
 package enum Opener: Sendable {
     /// The task's first process, or one that descends from it.
     case own

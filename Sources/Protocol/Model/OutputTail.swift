@@ -36,7 +36,7 @@ package struct OutputTail {
             .prefix(bytes: Self.maxBytes)
     }
 
-    /// A line such as `-----END CERTIFICATE-----` is no secret, and its words are in most messages about such a value.
+    /// A line such as `-----END CERTIFICATE-----` is not secret, and its words are in most messages about such a value.
     private static func endOfPEMLabel(in value: UnsafeRawBufferPointer, at offset: Int) -> Int? {
         guard unsafe value[offset] == 0x2d, unsafe offset == 0 || value[offset - 1] == 0x0a else { return nil }
         let line = unsafe value[offset...].prefix(64).prefix { $0 == 0x2d || $0 == 0x20 || (0x41...0x5a).contains($0) }

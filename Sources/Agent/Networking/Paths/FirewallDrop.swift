@@ -1,7 +1,7 @@
 import Model
 import NameService
 
-/// A place where somebody else's firewall has dropped one of our packets, as the kernel's own trace tells it.
+/// A place where somebody else's firewall has dropped one of our packets, as the kernel's own trace shows it.
 ///
 /// The trace covers nftables, and iptables and ufw where they run on it.
 package struct FirewallDrop: Hashable, Sendable {
@@ -122,7 +122,7 @@ package struct FirewallDrop: Hashable, Sendable {
 
     // MARK: - Words
 
-    /// What an operator is told; the same for all packets that one rule would let pass.
+    /// The advice for an operator; the same for all packets that one rule would let pass.
     struct Verdict: Hashable, Sendable {
         var place: String
         var commands: [String]

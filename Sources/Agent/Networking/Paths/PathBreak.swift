@@ -89,7 +89,7 @@ struct PathBreak: Sendable {
     }
 
     private static func symptom(of step: PathStep, _ peers: [NetworkPlan.Peer]) -> String {
-        // A leader of an earlier release tells no names.
+        // A leader of an earlier release sends no names.
         let names = peers.sorted { $0.name < $1.name }.prefix(3).map { peer in
             peer.name.isEmpty
                 ? peer.endpoint : peer.name.prefix(bytes: 40) + (step == .tunnel ? " (\(peer.endpoint))" : "")

@@ -3,7 +3,7 @@ import NameService
 import Text
 import Wire
 
-/// One try of a node's paths: the probes to send, and what has become of them.
+/// One survey of a node's paths: the probes to send, and their results.
 ///
 ///     routes ──▶ probes ⟲ ──all are answered──▶ no breaks
 ///                   └──▶ WireGuard's counters, the firewall's trace, smaller probes ──▶ `breaks`, with their causes
@@ -28,17 +28,17 @@ package struct PathSurvey: Sendable {
     private var smaller: [(peer: UInt32, mtu: Int64, probe: PathProbe)] = []
     package var drops: [FirewallDrop] = []
 
-    /// Those of PPPoE, tunnels, clouds' networks and IPv6, and some below.
+    /// The MTUs of PPPoE, tunnels, cloud networks and IPv6, and some lower ones.
     private static let usualMTUs: [Int64] = [
         1492, 1480, 1460, 1450, 1440, 1420, 1400, 1380, 1350, 1300, 1280, 1200, 1000, 760,
     ]
-    /// The smaller probes go to so many peers.
+    /// The most peers that get the smaller probes.
     private static let mostMeasured = 3
 
     init(_ plan: NetworkPlan, _ host: ObservedHost, peers: [NetworkPlan.Peer], triesPorts: Bool) {
         (self.plan, self.host, self.peers) = (plan, host, peers)
         routes = RouteCheck(plan, peers: peers, triesPorts: triesPorts)
-        // A manager that only its drivers connect from has no tasks to stand in for.
+        // A manager that is connected only for its drivers has no tasks whose paths need probing.
         guard plan.forwards else { return }
         func add(_ peer: UInt32, _ step: PathStep, _ address: IPv4Address, _ port: UInt16, _ bytes: Int64? = nil) {
             let size = bytes.map { UInt16(clamping: $0) } ?? PathProbe.smallBytes
@@ -57,7 +57,7 @@ package struct PathSurvey: Sendable {
         }
     }
 
-    /// The trial of a check that somebody has asked for.
+    /// The survey for a check that a user has requested.
     ///
     /// - Parameter nodes: none: those that this node needs.
     package init(_ plan: NetworkPlan, _ host: ObservedHost, checking nodes: [NodeID]) {

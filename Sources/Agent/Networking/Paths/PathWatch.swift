@@ -29,7 +29,7 @@ package struct PathWatch: Sendable {
 
     package init() {}
 
-    /// The next trial; `nil`: none is due.
+    /// The next survey; `nil`: none is due.
     package mutating func beginTurn(_ plan: NetworkPlan, _ host: ObservedHost, at now: UInt64) -> PathSurvey? {
         let needed = plan.peers.filter(\.isNeeded)
         let numbers = Set(needed.map(\.number) + (plan.isNeeded ? [0] : []))

@@ -82,7 +82,7 @@ extension ContainerPlan {
         {
             dns = dns ?? DNSConfig()
             dns?.servers = ["\(server)"]
-            // Once it is told ndots, Docker passes on no name without a dot.
+            // When `ndots` is set, Docker does not forward names without a dot.
             if !isForPodman { dns?.options.removeAll { $0.hasPrefix("ndots:") } }
         }
         guard let dns else { return }

@@ -22,7 +22,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         package var sockets: [SocketAddress] = Options.usualSockets.map { .unix(path: $0) }
         /// The daemon's state directory, which identifies it among the daemons that share an engine.
         package var stateDirectory: String
-        /// Where the engine is tried when it refuses to start tasks; `nil`: it is not.
+        /// The folder for the self-test that runs when the engine refuses to start tasks; `nil`: no self-test runs.
         package var selfTestFolder: String?
         /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true

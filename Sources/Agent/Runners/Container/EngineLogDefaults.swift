@@ -1,6 +1,6 @@
 import Text
 
-/// What an engine does with the output of a container that names no log driver.
+/// An engine's log settings for a container that names no log driver.
 package struct EngineLogDefaults: Equatable {
     /// Whether the engine's settings are left in force. Otherwise it would write a file without a bound, or its
     /// owner has chosen nothing.

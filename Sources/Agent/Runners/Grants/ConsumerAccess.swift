@@ -10,7 +10,7 @@ struct ConsumerAccess {
 
     /// Stands for the folder in a command, since each consumer has it at a path of its own. No argument can hold it.
     static let folderMark = "\0folder"
-    /// What systemd means for a main process alone.
+    /// The variables that systemd means only for a unit's main process.
     private static let mainVariables = ["NOTIFY_SOCKET=", "LISTEN_", "WATCHDOG_", "JOURNAL_STREAM=", "MAINPID="]
 
     /// The main process; `nil`: it has ended.

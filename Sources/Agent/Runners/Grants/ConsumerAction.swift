@@ -1,7 +1,7 @@
 import Model
 import Platform
 
-/// Something that is done to a consumer because its files change.
+/// An action that is carried out in a consumer because its files change.
 enum ConsumerAction: Equatable {
     case signal(Int32)
     case run(ExecLaunch)

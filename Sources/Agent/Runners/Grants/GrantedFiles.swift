@@ -102,7 +102,7 @@ final class GrantedFiles: TaskFiles {
         memory.wipeOrphanedFiles(keeping: tasks + keys)
     }
 
-    /// A `NAME.previous` comes last, and gives way to a file of that name.
+    /// A `NAME.previous` comes last, and is overridden by a file of that name.
     private static func inOneFolder(_ files: [TaskFile]) -> [TaskFile] {
         var paths: Set<String> = []
         return files.filter { paths.insert($0.path).inserted }.map { file in

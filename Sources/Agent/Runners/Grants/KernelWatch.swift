@@ -3,7 +3,7 @@ import Model
 import Platform
 
 /// Finds the containers that the node's engine does not list, by their mounts: those of a second engine, or of one that
-/// is away. They are verified and told like others, but nothing says whether they are healthy or why they end.
+/// is away. They are verified and notified like others, but it is not known whether they are healthy or why they end.
 final class KernelWatch {
     private unowned let runner: GrantRunner
     private var timer: (any Platform.Timer)?

@@ -12,7 +12,7 @@ final class UnitWatch {
     private let hasSystemd = unsafe access("/run/systemd/system", F_OK) == 0
     private var surveyed: Set<GrantPosition> = []
     private var dependents: [String: [GrantPosition]] = [:]
-    /// Those of them that no gate names any more.
+    /// The followed units that no gate names any more.
     private var detached: Set<ConsumerID> = []
     private var timer: (any Platform.Timer)?
     private var pause = Duration.zero

@@ -7,8 +7,8 @@ import Platform
 /// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster.
 final class EngineRulesWatch {
     private(set) var faults: [Fault] = []
-    /// Who has made the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew without
-    /// rules is meant to have none.
+    /// The owners of the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew
+    /// without rules is meant to have none.
     var owners: Set<String> = []
     /// Whether a task runs on the engine's default bridge.
     var hasBridgedTask = false
@@ -28,7 +28,7 @@ final class EngineRulesWatch {
 
     init(host: any Host) { (self.host, fence) = (host, LocalFence(host: host)) }
 
-    /// Docker has missed its rules, which may have gone before this daemon has ever seen them.
+    /// Docker has reported missing rules, which may have been removed before this daemon ever saw them.
     func expectRules() { (areExpected, dueAt) = (true, nil) }
 
     /// - Parameter networks: the engine's, as it has just listed them.

@@ -20,7 +20,7 @@ package final class LinuxNetworks: TaskNetworks {
     let ports: NetworkHelper
     let prober: NetworkHelper
     var reconciler: HostReconciler
-    /// What the helpers were last told, and the ports that are known to be ours.
+    /// The names and ports that were last written for the helpers; these ports are known to be ours.
     var writtenNames: NameTable?
     var writtenPorts: PortRequest?
     var heldPorts: Set<HeldPort> = []

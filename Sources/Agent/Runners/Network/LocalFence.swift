@@ -14,7 +14,7 @@ final class LocalFence {
 
     init(host: any Host) { self.host = host }
 
-    /// While it stands it is looked at in every tick, since a flush of the rules would open the networks.
+    /// While the fence is needed it is checked at every tick, since a flush of the rules would open the networks.
     var isNeeded: Bool { neededAt != nil }
 
     /// Called before the engine is asked for such a network.

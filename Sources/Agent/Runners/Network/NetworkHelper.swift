@@ -39,7 +39,7 @@ final class NetworkHelper {
         if process == nil, let (found, signature) = findRecorded() { watch(found, signature) }
         guard let (running, startedAs) = process else { return try startProcess() }
         let hasOtherAddress = startedAs.contains(",") && !startedAs.hasSuffix(",\(address)")
-        // Its end frees its sockets, and has the right one started.
+        // Its exit frees its sockets, and causes the right process to be started.
         if startedAs != signature, hasOtherAddress || isIdle() { try running.signal(SIGKILL) }
     }
 
@@ -58,7 +58,7 @@ final class NetworkHelper {
         try? SmallFile.replace(recordPath, Array("\(started.pid) \(started.startTime) \(signature)".utf8))
     }
 
-    /// Ends a process that hangs; its end has another started.
+    /// Kills a process that hangs; its exit causes another to be started.
     func replaceProcess() { _ = try? process?.handle.signal(SIGKILL) }
 
     func killProcess() {

@@ -163,7 +163,7 @@ final class NetworkPass {
     private func instructHelpers(done: @escaping () -> Void) {
         let folder = networks.sharedFolder
         let wanted = plan.ports.map(\.port).sorted()
-        // Each step is tried by itself: while the folder's disk is full, the helpers go on with what they were told.
+        // Each step is tried by itself: while the folder's disk is full, the helpers keep using their last files.
         attempt { () throws(SystemError) in
             for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)]
             where try host.files.status(path) == nil {
@@ -199,7 +199,7 @@ final class NetworkPass {
         }
     }
 
-    /// A port is published only once the helper holds it, or we would take it from a program of the host.
+    /// A port is published only once the helper holds it, or we would take it from a host program.
     private func awaitPorts(tries: Int, _ done: @escaping () -> Void) {
         guard let request = networks.writtenPorts, !request.ports.isEmpty else {
             networks.heldPorts = []

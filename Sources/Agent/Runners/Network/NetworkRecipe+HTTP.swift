@@ -72,7 +72,7 @@ extension NetworkRecipe {
 }
 
 extension NetworkAttachment {
-    /// The engine is told no aliases for a network of the cluster: it would answer them for this node alone.
+    /// The engine is given no aliases for a network of the cluster: it would answer them for this node alone.
     func engineEndpoint(address: IPv4Address?) -> JSON {
         address.map { ["IPAMConfig": ["IPv4Address": JSON("\($0)")]] } ?? engineEndpointJSON
     }

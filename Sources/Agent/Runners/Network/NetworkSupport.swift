@@ -6,8 +6,8 @@ import Platform
 import Text
 import Wire
 
-/// What a daemon finds out about its host's networking when it starts, and again while something is lacking. Nothing is
-/// made on the host for that.
+/// The networking features of a daemon's host, detected at the start and again while something is missing. Detection
+/// changes nothing on the host.
 package final class NetworkSupport {
     /// Without the routes, the engine's networks and the problems.
     private(set) var description = NodeNetwork()
@@ -30,7 +30,7 @@ package final class NetworkSupport {
     /// The program `conclave`, which is installed beside the daemon.
     package static var client: String { HostPath.besideDaemon("conclave") ?? "conclave" }
 
-    /// Takes up networking if what it lacked has come.
+    /// Starts networking if the missing prerequisites have since been installed.
     func lookAgain(_ host: any Host) {
         guard isOn, !description.unavailable.isEmpty else { return }
         description.unavailable = lack() ?? ""
@@ -39,7 +39,7 @@ package final class NetworkSupport {
         do throws(SystemError) { try loadKey(host) } catch { description.unavailable = "\(error)" }
     }
 
-    /// What the daemon's log says at the start; `nil`: nothing is lacking.
+    /// The warning for the daemon's log at the start; `nil`: nothing is missing.
     package var warning: String? {
         if !description.unavailable.isEmpty {
             return "this node has no networks between hosts and no published ports: \(description.unavailable)"

@@ -4,7 +4,7 @@ import Networking
 import Platform
 import Wire
 
-/// Carries out a node's trials of its paths, one at a time: its own turns, and the checks that somebody asks for.
+/// Carries out a node's surveys of its paths, one at a time: its own turns, and the checks that somebody asks for.
 final class PathProber {
     private(set) var faults: [Fault] = []
     /// Called when `faults` have changed.
@@ -16,7 +16,7 @@ final class PathProber {
     private let folder: String
     private let port: UInt32
     private var watch = PathWatch()
-    /// The trials in a row that the prober has not answered.
+    /// The surveys in a row that the prober has not answered.
     private var silences = 0
     /// Since when no turn could be taken, in `seconds`.
     private var untriedSince: UInt64?

@@ -8,7 +8,7 @@ struct Bubblewrap: Equatable {
     /// Whether `path` is one of the daemon's descriptors, which a child must inherit.
     var isCopy = false
 
-    /// The last copy, so that repeated trials don't use up descriptors.
+    /// The last copy, so that repeated self-tests don't use up descriptors.
     private static let copied = Mutex<(bytes: [UInt8], path: String)?>(nil)
 
     static func installed(among paths: [String]) -> Bubblewrap? {

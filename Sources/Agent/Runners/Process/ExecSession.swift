@@ -36,7 +36,7 @@ final class ExecSession: Execution {
     private var control: (any Connection)?
     private var standardInput: (any Connection)?
     private var outputs: [any Connection] = []
-    /// Those of `outputs` that have not ended, by the child's number for them.
+    /// The `outputs` that have not ended, by the child's number for them.
     private var openOutputs: [Descriptor: any Connection] = [:]
     /// The bytes still to be read from each of them; one without an entry is read to its end.
     private var remainingBytes: [Descriptor: Int] = [:]

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Platform
 
-/// Runs programs of the host in bubblewrap's sandbox.
+/// Runs host programs in bubblewrap's sandbox.
 ///
 ///     daemon ── monitor (bwrap, root, outside; writes the exit code to a file)
 ///                 └─ reaper (the helper's `init`, process 1; writes the log; the sandbox dies with it)
@@ -25,7 +25,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         /// `false`: as on a kernel before 5.12, so that tests cover that path on any kernel.
         package var showsStaged = Kernel.mountsViews
         var hasAppArmor = SmallFile.text("/sys/module/apparmor/parameters/enabled") == "Y\n"
-        /// The time from a failed sandbox to the next trial.
+        /// The time from a failed sandbox to the next self-test.
         var selfTestPause = Duration.seconds(10)
 
         package init(stateDirectory: String) {
@@ -77,7 +77,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
     /// There are no leftovers: every running task has a record by which it is adopted.
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
         support.changed = changed
-        // A trial may have ended since the node was described.
+        // A self-test may have ended since the node was described.
         if unavailable != firstUnavailable { host.time.atEndOfTurn(changed) }
     }
 

@@ -11,7 +11,7 @@ struct Sandbox: Equatable {
     var masks: [String] = []
     /// Folders and sockets in `/run` that name resolution needs; each is shown read-only.
     var runPaths: [String] = []
-    /// The task's own `resolv.conf`, and the path in `/run` that the host's is a link to; empty: it is none.
+    /// The task's own `resolv.conf`, and the path in `/run` that the host's is a link to; empty: it is not a link.
     var resolver: [String] = []
     var secrets: String?
     var configs: String?

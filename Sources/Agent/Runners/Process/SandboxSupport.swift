@@ -3,8 +3,8 @@ import Platform
 
 /// Whether this host can run programs in the sandbox, and with which bubblewrap.
 ///
-/// A `SelfTestTask` decides: at the start, after a task's sandbox has failed, and again and again while none works. So an
-/// operator who mends the host need not restart the daemon.
+/// A `SelfTestTask` decides: at the start, after a task's sandbox has failed, and again and again while none works. So
+/// an operator who repairs the host need not restart the daemon.
 package final class SandboxSupport {
     /// Why no sandbox works; `nil`: one does.
     package private(set) var unavailable: String?
@@ -12,7 +12,7 @@ package final class SandboxSupport {
     var changed: () -> Void = {}
     private let host: any Host
     private let options: ProcessRunner.Options
-    /// `nil`: no trials are made, and an installed bubblewrap is believed to work.
+    /// `nil`: no self-tests run, and an installed bubblewrap is believed to work.
     private var selfTests: (folder: String, user: UInt32)?
     private var isSelfTestDue = false
 
@@ -31,8 +31,8 @@ package final class SandboxSupport {
 
     package var isInstalled: Bool { bubblewrap != nil }
 
-    /// Makes the first trial, in `folder` and as `user`. Calls `done` when it is over, or has lasted for `patience`.
-    /// Until it is over, an installed bubblewrap is believed: a busy host must not lose tasks to a slow trial.
+    /// Runs the first self-test, in `folder` and as `user`. Calls `done` when it is over, or has lasted for `patience`.
+    /// Until it is over, an installed bubblewrap is believed: a busy host must not lose tasks to a slow self-test.
     package func beginSelfTests(in folder: String, as user: UInt32, patience: Duration, done: @escaping () -> Void) {
         selfTests = (folder, user)
         isSelfTestDue = true
@@ -44,7 +44,7 @@ package final class SandboxSupport {
         }
     }
 
-    /// Schedules a trial, unless one is due.
+    /// Schedules a self-test, unless one is due.
     func doubtSandbox() {
         guard selfTests != nil, !isSelfTestDue else { return }
         isSelfTestDue = true

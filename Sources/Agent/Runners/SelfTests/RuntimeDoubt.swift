@@ -3,8 +3,9 @@ import Platform
 
 /// Notices an engine that answers but can start no container, as when its runtime is broken.
 ///
-/// After several refused starts in a row, an `EngineSelfTest` tells a service's mistake from the host's. The engine counts as
-/// broken only while the trial is refused in the same words, so a policy that forbids only the trial changes nothing.
+/// After several refused starts in a row, an `EngineSelfTest` distinguishes a service's mistake from a fault of the
+/// host. The engine counts as broken only while the self-test is refused with the same error, so a policy that forbids
+/// only the self-test changes nothing.
 final class RuntimeDoubt {
     /// Why the engine starts no container; `nil`: it is not known to be broken.
     private(set) var reason: String?

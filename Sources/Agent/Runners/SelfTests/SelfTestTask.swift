@@ -20,8 +20,8 @@ package final class SelfTestTask {
     private static let limitSeconds = 60
 
     /// - Parameters:
-    ///   - folder: where the files are mounted; it is made, cleared of an interrupted trial, and removed.
-    ///   - image: `nil` for a program of the host.
+    ///   - folder: where the files are mounted; it is made, cleared of an interrupted self-test, and removed.
+    ///   - image: `nil` for a host program.
     init(on runner: any Runner, host: any Host, folder: String, user: UInt32 = 0, image: String? = nil) {
         self.runner = runner
         self.host = host
@@ -89,7 +89,7 @@ package final class SelfTestTask {
         host.time.atEndOfTurn { [self] in
             runner.cleanUp(launch.task) { [self] _ in
                 Self.unmount(files, of: launch.task, in: folder)
-                // The same fault gives the same words, or each trial would change the node's description.
+                // The same fault gives the same text, or each self-test would change the node's description.
                 done(failure?.replacing("\(launch.task)", with: "TASK"))
             }
         }

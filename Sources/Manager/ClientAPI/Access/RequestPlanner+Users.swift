@@ -26,7 +26,7 @@ extension RequestPlanner {
         }
         var answer = StackList()
         answer.stacks = try page.rows(of: all, named: list.references) { name throws(Failure) in
-            // Who deploys a stack that is not confined may still learn why.
+            // A deployer of a stack that is not confined may still find out why it is not.
             if let rights, rights.grantedRole(on: name) < .deploy {
                 try rights.require(.deploy, on: name, to: "see the allowances of stack \(name)")
             }

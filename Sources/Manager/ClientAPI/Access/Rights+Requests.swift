@@ -72,7 +72,7 @@ extension Rights {
         }
     }
 
-    /// Decides a spec before its names are looked up, which would tell the secrets of others from those that don't exist.
+    /// Authorizes a spec before its names are looked up: the lookup would reveal whether other stacks' secrets exist.
     private func checkEarly(_ command: Command) throws(Failure) {
         try check(try LabelAdmission(store).admitCommand(command), hasValue: false)
     }

@@ -106,7 +106,7 @@ extension Rights {
         return cut
     }
 
-    /// A rollout may span stacks, and its own message may tell of a task of any of them.
+    /// A rollout may span stacks, and its own message may mention a task of any of them.
     private func cut(_ shown: ShownRollout) -> ShownRollout {
         guard let rollout = shown.rollout else { return ShownRollout() }
         let objects = rollout.steps.compactMap { store.versioned($0.source) }

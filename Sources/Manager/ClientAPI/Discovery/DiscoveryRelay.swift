@@ -3,7 +3,7 @@ import Wire
 
 /// A node's end of discovery: passes its tasks' requests to the leader of its session, a page at a time.
 ///
-/// Nothing waits for a leader and nothing is tried again: a gateway that is told `unavailable` serves its last view.
+/// Nothing waits for a leader and nothing is tried again: a gateway that gets `unavailable` serves its last view.
 package struct DiscoveryRelay {
     package enum Event {
         /// `leaderLevel`: the level that the leader offers; `nil`: the node has no session.
@@ -134,7 +134,7 @@ package struct DiscoveryRelay {
         return reply
     }
 
-    /// - Parameter failure: what the clients are told; `nil`: they are gone.
+    /// - Parameter failure: the error to send to the clients; `nil`: they are gone.
     private mutating func endRequests(with failure: Failure?, where isOver: (Relayed) -> Bool) -> [Effect] {
         var effects: [Effect] = []
         for relayed in open where isOver(relayed) {

@@ -31,7 +31,7 @@ package struct DiscoveryServer {
     /// The open questions on one node's link.
     private struct Asker {
         var due: [Question] = []
-        /// Watches that wait for news.
+        /// Watches that wait for a change.
         var resting: [Question] = []
     }
 

@@ -1,12 +1,13 @@
 import Model
 import Store
 
-/// Decides whether a manager's folder needs a backup at once, because its newest one can't take the workers back.
+/// Decides whether a manager's folder needs a backup at once, because its newest one lacks the keys that workers need
+/// to reconnect.
 ///
 /// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
 /// counts if it appeared in the folder after the rotation, and the cluster has recorded one that is new enough.
 package struct BackupCoverage {
-    /// The keys that workers come in with, as of an entry.
+    /// The keys that workers connect with, as of an entry.
     package struct Keys: Equatable, Sendable {
         let link: UInt32
         let root: UInt32

@@ -3,8 +3,8 @@ import Schedules
 import Wire
 
 extension Caveats {
-    /// What became of the labels `swarm.cronjob.*` of the specs that a command has put, and whether swarm-cronjob would
-    /// run the same jobs a second time.
+    /// Warnings about the labels `swarm.cronjob.*` of the specs that a command has stored, and about a swarm-cronjob
+    /// that would run the same jobs a second time.
     func jobCaveats(of changes: [Change]) -> [String] {
         guard store.level >= FeatureLevel.networks else { return [] }
         var seen: Set<ServiceID> = []

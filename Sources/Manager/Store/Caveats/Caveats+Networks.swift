@@ -20,7 +20,7 @@ extension Caveats {
                 "network \(network.name) does not get the subnet \(spec.subnet), since nodes have its bridge already")
         }
         let why = store.reasonToStayLocal(spec)
-        // On one host, a bridge does all that was asked for.
+        // On a single host a bridge is sufficient, so no warning is needed.
         guard spec.driver != "bridge", store.nodes.count > 1 else { return lines }
         return lines + [
             why.map { "the services of network \(network.name) find each other only on the same node: \($0)" }

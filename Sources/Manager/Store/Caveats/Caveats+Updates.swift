@@ -41,7 +41,8 @@ extension Caveats {
             + "to replace them: conclave service update --force \(service.name)"
     }
 
-    /// Only variables and templates are filled with values. Elsewhere the words would become the password.
+    /// Only variables and templates are filled with values. Anywhere else the template's text itself would be used as
+    /// the password.
     private func templateCaveat(_ service: Service) -> String? {
         guard let program = service.spec?.task?.program else { return nil }
         let labels = service.spec?.labels.pairs ?? []
@@ -85,7 +86,7 @@ extension Caveats {
         ]
     }
 
-    /// What a rollback of a stack has left as it was.
+    /// Lists the objects that a rollback of a stack has left unchanged.
     package func text(afterRollbackOf stack: String) -> String {
         StackRollback(of: stack, in: store).kept.prefix(20).joined(separator: "\n")
     }

@@ -39,7 +39,7 @@ extension Caveats {
         }
     }
 
-    /// What becomes of the services whose data is on a node that has been drained or removed.
+    /// Warnings for the services whose data is on a node that has been drained or removed.
     func homeCaveats(ofNode id: NodeID) -> [String] {
         guard store.nodes[id].map({ $0.spec?.availability == .drain }) ?? true else { return [] }
         return store.volumeHomes.compactMap { _, home in

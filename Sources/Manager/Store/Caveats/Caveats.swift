@@ -1,14 +1,14 @@
 import Model
 import Wire
 
-/// Words what a command is told beside its success.
+/// Builds the warnings that accompany a successful command.
 package struct Caveats {
     let store: ReplicatedStore
 
     /// - Parameter store: with the command applied.
     package init(_ store: ReplicatedStore) { self.store = store }
 
-    /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
+    /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
         guard changes.contains(where: { $0.object.kind != .secret }) || !store.indexes.secrets.byProgram.isEmpty else {
             return ""
@@ -52,7 +52,7 @@ package struct Caveats {
         return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
     }
 
-    /// An update takes the place of the change that is held back, and waits like it.
+    /// An update replaces the change that is held back, and waits for the same dependencies.
     private func holdCaveat(_ service: Service) -> String? {
         guard let hold = service.hold, hold.since == service.meta?.updated, hold.spec != nil,
             let first = service.spec?.dependencies.first(where: { dependency in
@@ -106,7 +106,7 @@ package struct Caveats {
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
 
-    /// The tasks that replace those of an updated service have no place to verify in before their programs run.
+    /// The new tasks of an updated service can't verify the files before their programs start.
     private func jointCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state == .running else { return [] }
         let names = rollout.steps.flatMap { step in
@@ -127,7 +127,7 @@ package struct Caveats {
     private func unnotifiedCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state.isForward, rollout.state != .paused else { return [] }
         return rollout.steps.compactMap { step in
-            // An old value that keeps working harms nobody; one that is retired or expires does.
+            // An old value needs a warning only if it will be retired or will expire.
             guard step.to != step.from, let secret = store.secrets[step.secretID],
                 secret.hasCredential(step.from) || secret[version: step.from]?.expires ?? .zero != .zero
             else { return nil }

@@ -3,8 +3,8 @@ import Model
 import Text
 import Wire
 
-/// What the secrets of the certificate authority, and of its certificates, may be. The authority's keys go to its own two
-/// drivers, and nowhere else.
+/// The rules for the secrets of the certificate authority and of its certificates. The authority's keys go to its own
+/// two drivers, and nowhere else.
 enum CertificateRules {
     private static let lifetimeSeconds: ClosedRange<Int64> = 10...90 * 86_400
 

@@ -21,8 +21,8 @@ extension ReplicatedStore {
         indexes.secrets.byProgram[CertificateContract.certificate]?.compactMap { secrets[$0.key] } ?? []
     }
 
-    /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; without any, a
-    /// stand-in. Those that an administrator has added come first, since they differ most.
+    /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; a placeholder
+    /// if there are none. Names that an administrator has added come first, since they differ most.
     package var certifiedNames: [String] {
         let (id, all) = (cluster?.id ?? .none, certificates)
         let lists = all.map {
@@ -84,7 +84,7 @@ extension ReplicatedStore {
 
     private func nextState(after old: AuthorityState, of secret: Secret, _ at: ApplyContext) -> AuthorityState? {
         var state = old
-        // Nothing can be issued under a chain that has ended, and nobody accepts it any more.
+        // Nothing can be issued under a chain that has expired, and nobody accepts it any more.
         let hasEnded = secret[version: old.issuer]?.expires.hasPassed(at: at.time) == true
         switch old.stage {
         case .unspecified:

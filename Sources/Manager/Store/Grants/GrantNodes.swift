@@ -15,7 +15,7 @@ package struct GrantNodes {
             && constraints.allSatisfy { $0.matches(node) }
     }
 
-    /// A drain can't move consumers, so it leaves a node its folders. New ones need a grant that names the node.
+    /// A drain can't move consumers, so the node keeps its folders. New ones need a grant that names the node.
     package func allowsNewFolder(on node: Node) -> Bool {
         includes(node) && (node.spec?.availability != .drain || named.contains(node.id))
     }

@@ -23,7 +23,7 @@ extension ReplicatedStore {
         return refused?.fault.map(DeliveryStatus.failed) ?? .behind("the change of its grant is under way")
     }
 
-    /// The secrets whose old credentials are kept for a folder, since its consumers are not told of changes.
+    /// The secrets whose old credentials are kept for a folder, since its consumers are not notified of changes.
     package func sourcesKept(for folder: StoredTask) -> Set<Source> {
         let kept = folder.spec.secretIDs.compactMap { secrets[$0] }.filter { secret in
             secret.oldCredentials.contains(where: folder.mayHaveConsumer)

@@ -7,7 +7,7 @@ import Wire
 
 extension ReplicatedStore {
     package var grantIDs: [ServiceID] { indexes.services.grants.map(\.key) }
-    /// The number of services that are no grants.
+    /// The number of services, not counting grants.
     package var serviceCount: Int { services.count - indexes.services.grants.count }
 
     /// The grant with exactly this name: it is a part of paths, so its case matters.
@@ -43,7 +43,7 @@ extension ReplicatedStore {
             return outcome
         }
         var grant = old
-        // A spec that the folders have not confirmed is nothing to go back to.
+        // A spec that the folders have not confirmed is not kept as a rollback target.
         if old.updateStatus?.state != .updating || old.previousSpec == nil {
             grant.previousSpec = old.spec
             grant.previousUnusable = false
@@ -57,7 +57,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    /// Takes a grant's files back. Its nodes stay as they are, so that no consumer can undo a revocation.
+    /// Rolls back a grant's files. Its nodes stay as they are, so that no consumer can undo a revocation.
     mutating func rollBackGrant(_ failed: Service, _ at: ApplyContext) {
         var grant = failed
         grant.spec?.task?.program = failed.previousSpec?.task?.program

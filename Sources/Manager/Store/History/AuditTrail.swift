@@ -3,7 +3,7 @@ import Cryptography
 import Model
 import Wire
 
-/// Who did what, as a chain of records in which each holds the hash of the one before (S13).
+/// The record of who did what: a chain of records in which each holds the hash of the one before (S13).
 ///
 /// Records are kept encoded, in chunks that are shared with snapshots, and are dropped a chunk at a time.
 struct AuditTrail: Sendable {

@@ -43,7 +43,7 @@ extension ReplicatedStore {
         var audited: [AuditRecord] = []
         if var record = auditRecord(of: command, outcome, at) {
             if let failure = outcome.failure { record.refusal = UInt32(failure.code.exitCode) }
-            // Nobody asked for a command of the cluster itself, which tries again at once.
+            // A refused command of the cluster itself is not audited: no user asked for it, and it is retried at once.
             if record.refusal == 0 || at.actor?.kind != .cluster { audited.append(record) }
         }
         if case .publishStack = command { audited += deployedObjects(at) }

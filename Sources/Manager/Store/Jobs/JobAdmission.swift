@@ -54,7 +54,7 @@ package struct JobAdmission {
         var spec = spec
         let labels = CronLabels(spec)
         if spec.job?.isFromLabels == true {
-            // A client has read the spec, and sends it back with what the labels made of it.
+            // A client has read the spec, and sends it back with the job settings that were derived from the labels.
             let keepsReplicas = spec.replicated == held?.replicated
             guard spec.job == held?.job else {
                 guard !labels.areInUse || held == nil else { throw Self.settingsRefusal }

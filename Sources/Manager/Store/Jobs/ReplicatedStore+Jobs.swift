@@ -9,7 +9,7 @@ extension ReplicatedStore {
     /// A job without a schedule runs for each new task spec. One with a schedule runs out of turn only for
     /// `update --force`, and follows a new schedule from now on.
     ///
-    /// - Parameter isRollback: an earlier `forceUpdate` that comes back is no request for a run.
+    /// - Parameter isRollback: an earlier `forceUpdate` that comes back is not a request for a run.
     func updateJobStatus(of service: inout Service, isRollback: Bool = false, _ at: ApplyContext) {
         guard at.level >= FeatureLevel.networks, let spec = service.spec, let job = spec.job else {
             return service.jobStatus = nil

@@ -60,7 +60,7 @@ extension ReplicatedStore {
         try checkFootprint(of: spec, replacing: held.spec, at)
         held.spec = spec
         held.isImplicit = false
-        // A network that nobody had declared joins the stack.
+        // An implicitly created network joins the stack.
         held.meta?.stack = stack
         putSilently(held)
         put(held, at, spec: true)

@@ -82,7 +82,7 @@ extension ReplicatedStore {
                 cluster.rotateTokens { _ in true }
             case .unlock:
                 guard var lock = cluster.lock, lock.autolock else { continue }
-                // The operator's key keeps working: a key that nobody has seen would lock everybody out.
+                // The operator's key keeps working: a key that no operator has seen would lock everybody out.
                 if lock.epoch == 0 { lock.unseen = true }
                 if !lock.unseen, lock.previousKey.isEmpty { lock.previousKey = command.unlockKey }
                 lock.epoch = epoch

@@ -5,7 +5,7 @@ import Wire
 // MARK: - Join tokens
 
 extension ReplicatedStore {
-    /// Adds a limited token, or replaces a role's standing token and ends its limited ones.
+    /// Adds a limited token, or replaces a role's standing token and revokes its limited ones.
     mutating func rotateToken(_ command: RotateToken, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard var cluster, var token = command.token, token.role == .worker || token.role == .manager,
             token.handle != .none, token.publicKey.count == 32
@@ -56,7 +56,7 @@ extension ReplicatedStore {
 }
 
 extension Cluster {
-    /// Ends tokens; the leader makes new standing ones.
+    /// Revokes tokens; the leader creates new standing ones.
     mutating func rotateTokens(where isEnding: (JoinToken) -> Bool) {
         for place in tokens.indices where isEnding(tokens[place]) { tokens[place].rotated = true }
     }

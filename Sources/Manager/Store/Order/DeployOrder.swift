@@ -1,15 +1,15 @@
 import Model
 import Wire
 
-/// Finds what a deploy that is held back still waits for. Nothing is remembered, so every leader finds the same.
+/// Finds the reason why a deploy is still held back. Nothing is remembered, so every leader finds the same.
 package struct DeployOrder {
     private let store: ReplicatedStore
     private let observed: ProblemFinder.Observations
     private let time: Timestamp
 
-    /// From so many failures in a row a program that is restarted without end counts as failed.
+    /// After this many failures in a row, a program that is restarted without limit counts as failed.
     private static let failures: UInt32 = 3
-    /// Stack files have no cycles, but other clients may send them, and each link of a chain takes stack.
+    /// Stack files have no cycles, but other clients may send them, and each level of recursion uses stack space.
     private static let longestChain = 64
 
     /// The services on the way to the one that is being examined, and the reasons that are known.
@@ -94,7 +94,7 @@ package struct DeployOrder {
         return store.tasks(of: service.id).contains { $0.isActive && !isCurrent($0, of: service) }
     }
 
-    /// An update that has paused, or that this deploy began and that has gone back by itself.
+    /// An update that has paused, or that this deploy began and that was rolled back automatically.
     @inline(never)
     private func failedUpdate(of service: Service) -> Fault? {
         guard let status = service.updateStatus else { return nil }

@@ -61,7 +61,8 @@ extension ReplicatedStore {
         try repeatFailedJobs(awaitedBy: named, after: before, at)
     }
 
-    /// A migration that has failed for good runs again with each deploy that waits for it: the cause may have been mended.
+    /// A migration that has failed for good runs again with each deploy that waits for it: the cause may have been
+    /// fixed.
     private mutating func repeatFailedJobs(
         awaitedBy named: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext
     ) throws(Failure) {

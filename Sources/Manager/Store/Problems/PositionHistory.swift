@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-/// What the tasks of one position say about its present: whether one serves, and if none does, since when and why.
+/// The state of one position, derived from its tasks: whether a task serves, and if none does, since when and why.
 struct PositionHistory {
     /// How long a position may be vacant after a failure: a first restart, or a wait for room, is part of many deploys.
     static let failureMilliseconds: UInt64 = 15_000

@@ -26,7 +26,7 @@ extension ProblemFinder {
             try: "conclave secret history \(secret.name)")
     }
 
-    /// A credential that stays valid for a task, or has ended although it was kept.
+    /// A credential that stays valid for a task, or has expired although it was kept.
     private func keptCredential(of object: some Versioned) -> Problem? {
         let settled = lastChange(of: object).adding(milliseconds: Self.readingMilliseconds)
         let opened = store.openedCredentials(of: object, ledger: observed.ledger).filter {

@@ -35,7 +35,7 @@ extension ProblemFinder {
         }
     }
 
-    /// Whether a broken path, for which `node` knows no cause, is better told by the node at its other end.
+    /// Whether a broken path, for which `node` knows no cause, is better reported by the node at its other end.
     @inline(never)
     private func isReportedByPeer(_ problem: Problem, of node: Node) -> Bool {
         guard let fault = problem.fault, [.peerSilent, .pathBroken].contains(fault.reason),

@@ -61,7 +61,8 @@ extension ProblemFinder {
             try: "\(command) abort \(id), or to keep the new version, \(command) resume \(id)")
     }
 
-    /// A rollback that failed is a problem for a day, unless a later rollout has followed it. One that worked is none.
+    /// A rollback that failed is a problem for a day, unless a later rollout has followed it. A successful rollback is
+    /// not a problem.
     private var failedRollbacks: [Problem] {
         store.rollouts.compactMap { id, rollout in
             guard rollout.state == .rolledBack, let ended = rollout.meta?.updated,

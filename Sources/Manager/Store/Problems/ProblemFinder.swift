@@ -5,7 +5,7 @@ import Wire
 ///
 /// Nothing is remembered between two calls, so a new leader finds the same problems.
 package struct ProblemFinder {
-    /// What the leader knows beside the store.
+    /// The leader's observations that are not in the store.
     package struct Observations {
         package var tasks: [TaskID: TaskStatus] = [:]
         package var ledger: [TaskID: [HeldVersion]] = [:]

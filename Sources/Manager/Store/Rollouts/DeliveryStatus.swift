@@ -3,7 +3,8 @@ import Wire
 
 /// How far a task has come with the versions that are due at its position, by its lines of the ledger.
 package enum DeliveryStatus: Equatable, Sendable {
-    /// What a task has yet to do. It is worded only for people: the planner judges thousands of tasks in one turn.
+    /// The step that a task has yet to take. It is turned into text only for display: the planner judges thousands of
+    /// tasks in one turn.
     package enum Lag: Equatable, Sendable, ExpressibleByStringLiteral {
         case task(String)
         case file(name: String, version: UInt64, stage: DeliveryStage?)

@@ -4,7 +4,7 @@ import Wire
 // MARK: - Beginning
 
 extension RolloutRules {
-    /// Sends a version that was just stored or chosen on its way, and completes the command's outcome.
+    /// Starts the rollout of a version that was just stored or chosen, and completes the command's outcome.
     mutating func rollOut(_ update: VersionUpdate, _ change: VersionChange?, _ outcome: Outcome, _ at: ApplyContext)
         -> Outcome
     {
@@ -14,14 +14,14 @@ extension RolloutRules {
         var spec = change.map { $0.rollout ?? RolloutSpec() }
         if at.level >= FeatureLevel.sets { spec?.rollback = change?.rollback == true }
         (outcome.rolloutID, outcome.unchanged) = rollOut([update.target] + update.along, spec, at)
-        // The same content again makes no revision, and the next update may expect the one that is answered.
+        // Unchanged content creates no revision, and the next update may expect the revision in this answer.
         if outcome.unchanged, let meta = store.versioned(update.target.source)?.meta {
             outcome.revision = meta.specRevision
         }
         return outcome
     }
 
-    /// Makes `targets` the versions that tasks head for.
+    /// Makes `targets` the versions that tasks should get.
     ///
     /// - Parameter spec: `nil`: they are completed at once, as entries from before rollouts mean it.
     /// - Returns: the rollout that leads there, if one is needed; and whether the tasks were heading there anyway.
@@ -126,7 +126,7 @@ extension RolloutRules {
         return RolloutID(high: hash.value | 1, low: at.index.rawValue)
     }
 
-    /// Ends the rollouts that `targets` take over. One that every task has taken counts as completed.
+    /// Ends the rollouts that `targets` supersede. A rollout that every task has accepted counts as completed.
     ///
     /// - Returns: the other members of their sets, which go along, so that no set is taken apart; and the versions
     ///   that services keep until the new rollout reaches them.

@@ -12,7 +12,8 @@ extension RolloutRules {
     /// - Parameters:
     ///   - before: the store before the entry. A superseded rollout may have given tasks other versions than the
     ///     completed ones.
-    ///   - areReturning: the services go back with the files, and so join even if their spec has gone back before.
+    ///   - areReturning: the services are rolled back with the files, and so join even if their spec was rolled back
+    ///     before.
     mutating func joinRollout(
         _ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, areReturning: Bool = false,
         _ at: ApplyContext
@@ -34,7 +35,7 @@ extension RolloutRules {
         join(rollout, to: [service], after: store, at)
     }
 
-    /// Takes back the one batch of a rollout that this entry has begun, if it would reach a service that is held back.
+    /// Cancels the single batch of a rollout that this entry has begun, if it would reach a service that is held back.
     mutating func spareHeldServices(in id: RolloutID, _ at: ApplyContext) {
         guard var rollout = store.rollouts[id], rollout.attempt == at.index, rollout.reachesAll,
             store.isHeldBack(rollout)
@@ -83,8 +84,8 @@ extension RolloutRules {
             }
     }
 
-    /// The deploys that go on although their rollout is superseded. One whose update has failed is given up, so that
-    /// the newer versions can reach its old tasks.
+    /// The deploys that go on although their rollout is superseded. A deploy whose update has failed is given up, so
+    /// that the newer versions can reach its old tasks.
     func lastingDeploys(of rollout: Rollout) -> [Source: [DeployedVersion]] {
         guard rollout.state.isForward else { return [:] }
         return rollout.steps.reduce(into: [:]) { lasting, step in

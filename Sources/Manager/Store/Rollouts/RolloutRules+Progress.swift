@@ -71,7 +71,8 @@ extension RolloutRules {
         abandonVersions(of: rollout, at)
     }
 
-    /// The credentials of a rollout's new versions outlive it like any that tasks have used.
+    /// Marks a rollout's new versions as rolled back. Their credentials stay valid for the overlap, since tasks may
+    /// have used them.
     mutating func abandonVersions(of rollout: Rollout, _ at: ApplyContext) {
         let end = at.time.adding(milliseconds: rollout.batches.isEmpty ? 0 : rollout.spec?.overlapMilliseconds ?? 0)
         for step in rollout.steps {

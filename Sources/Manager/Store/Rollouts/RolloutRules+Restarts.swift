@@ -5,7 +5,7 @@ import Model
 extension RolloutRules {
     /// Whether a task that keeps another version is to verify `due` before it is replaced.
     ///
-    /// The way back is not verified, and an old program is no judge of files that were deployed with a new one.
+    /// A rollback is not verified, and an old program can't judge files that were deployed with a new one.
     func mustVerify(_ due: SourceVersion, beforeRestartOf task: StoredTask) -> Bool {
         guard !due.returning, task.spec.verifiesBeforeRestart || store.restartsForTemplate(task.spec),
             let rollout = store.versioned(due.source)?.standing.flatMap({ store.rollouts[$0.rolloutID] })

@@ -1,14 +1,15 @@
 import Model
 import Wire
 
-// MARK: - The way back
+// MARK: - Rollbacks
 
 // Versions that one entry completed together are a set. They carry that entry's index, so a set outlives its rollout.
 
 extension RolloutRules {
-    /// The steps that would take an object's set back; empty: it was changed alone.
+    /// The steps that would roll back an object's set; empty: it was changed alone.
     ///
-    /// The set is that of the rollout under way or else, of those completed with it, the members that are unchanged.
+    /// The set is that of the active rollout. Without one, it is the objects that were completed together with this one
+    /// and have not changed since.
     package func rollbackSteps(of object: some Versioned) -> [RolloutStep] {
         func step(_ member: any Versioned, from: UInt64, to: UInt64) -> RolloutStep {
             RolloutStep {
@@ -51,7 +52,7 @@ extension RolloutRules {
         return completing.max { $0.attempt < $1.attempt }
     }
 
-    /// The version that a rollback means.
+    /// The version that a rollback returns to.
     ///
     /// - Parameter asked: 0: the one before the current one.
     func rollbackTarget(of object: some Versioned, _ asked: UInt64) throws(Failure) -> UInt64 {

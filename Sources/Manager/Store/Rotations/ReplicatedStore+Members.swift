@@ -65,7 +65,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// Creates, adopts and lets go of members, as the spec says that has passed `checkMembers`.
+    /// Creates, adopts and releases members to match the spec, which has passed `checkMembers`.
     mutating func arrangeMembers(of head: Secret, after old: Secret?, _ at: ApplyContext) {
         for var member in old.map({ formerMembers(of: head, after: $0) }) ?? [] {
             member.forgetDriver()

@@ -4,7 +4,7 @@ import Wire
 // MARK: - Credentials that are tried again
 
 extension RotationRules {
-    /// What the restore of a backup says of each credential, until it has been tried.
+    /// The remark that a restore adds to each credential, until the credential has been checked.
     static let restoredRemark = "its credential is from a backup, and may have been retired since"
 
     /// The secrets that have a driver or hooks, by ID.
@@ -38,7 +38,7 @@ extension RotationRules {
         return ReplicatedStore.successOutcome(secret.id, at)
     }
 
-    /// Whether a result says anything that the store does not.
+    /// Whether a check's result differs from the stored one, and so must be committed.
     package func differsFromStored(_ result: CredentialCheck, of secret: Secret) -> Bool {
         let old = secret.lastCheck ?? CredentialCheck()
         if old.asked != .zero || result.renews || secret.rotation?.warning.hasPrefix(Self.restoredRemark) == true {
@@ -60,7 +60,7 @@ extension RotationRules {
         let isSame = old.outcome == check.outcome && old.version == check.version
         check.since = isSame ? old.since : at.time
         check.refusals = check.outcome.mayLock ? min(old.refusals, .max - 1) + 1 : 0
-        // A server that is away forgets no wrong logins.
+        // An unreachable server has not forgotten earlier failed logins, so the count is kept.
         if [.away, .failed].contains(check.outcome) {
             (check.refusals, check.strangers) = (old.refusals, old.strangers)
         }

@@ -2,7 +2,7 @@ import Model
 import Text
 import Wire
 
-// MARK: - No way back to a value that has ended
+// MARK: - No rollback to a value that no longer works
 
 extension RotationRules {
     /// Why a version from a driver does not work and can't be made to; `nil`: as far as the cluster knows, it can.
@@ -34,7 +34,7 @@ extension RotationRules {
             try: "a new value: conclave secret rotate \(store.head(of: secret).name)")
     }
 
-    /// Refuses to resume or abort a rollout if that would send tasks to a value that has ended.
+    /// Refuses to resume or abort a rollout if that would send tasks to a value that no longer works.
     func checkDestination(of command: SteerRollout, _ rollout: Rollout, _ at: ApplyContext) throws(Failure) {
         guard rollout.state.isForward, command.action == .resume || command.action == .abort && !rollout.batches.isEmpty
         else { return }
@@ -57,7 +57,8 @@ extension RotationRules {
                     (named ?? $0.number) == $0.number
                         && (isObtained ? $0.obtained != nil && $0.number == target.version : $0.obtained == nil)
                 }
-                // A member that came with the driver has no earlier value, and nobody misses that unless it is in use.
+                // A member that was created by the driver has no earlier value, which matters only if the member is in
+                // use.
                 let isSpared =
                     named == nil
                     && (target.version == secret.completed || !isObtained && store.users(of: other.source).isEmpty)

@@ -32,7 +32,7 @@ extension RotationRules {
             : "\(secret.versions.count) versions are pinned, or their credentials are not retired yet; see conclave status"
     }
 
-    /// A rollout under way holds rotations back, unless it is paused and has no way back.
+    /// An active rollout blocks rotations, unless it is paused and can't be rolled back.
     func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
         store.activeRollout(of: secret).flatMap {
             $0.state == .paused && rollbackObstacle($0, at: time) != nil ? nil : $0
@@ -89,7 +89,7 @@ extension RotationRules {
         return outcome
     }
 
-    /// No rotation is begun: after a trial restore, it would retire what the real cluster uses.
+    /// No rotation is begun: after a test restore, it would retire what the real cluster uses.
     mutating func warnOfRestoredCredentials() {
         for var secret in store.secrets.map(\.value)
         where secret.rotation != nil && secret.hasCredential(secret.completed) {
@@ -107,7 +107,7 @@ extension RotationRules {
             amendRotation(of: step.secretID) { $0.rolloutID = .none }
             switch rollout.state {
             case .completed: finishRotation(of: step.secretID, at)
-            // A first version has nothing to go back to, and stays in use.
+            // A first version has nothing to roll back to, and stays in use.
             case .rolledBack where step.from == step.to && at.level >= FeatureLevel.logins:
                 finishRotation(of: step.secretID, at)
             case .rolledBack:

@@ -68,8 +68,8 @@ extension RotationRules {
             try: "remove those secrets first, or give them another --seed")
     }
 
-    /// A seed has a new completed version. What has failed is tried again, and leases are taken anew, since they may
-    /// end with the old login.
+    /// A seed has a new completed version. Failed runs are retried, and new leases are obtained, since the old ones may
+    /// expire with the old login.
     mutating func noticeNewSeed(_ source: Source, _ at: ApplyContext) {
         guard !store.indexes.secrets.bySeed.isEmpty, case .secret(let id) = source, let seed = store.secrets[id] else {
             return

@@ -3,8 +3,9 @@ import Wire
 
 // MARK: - The services that drivers and hooks connect to
 
-// Whoever answers a driver gets its seeds. So a name is bound once, when it enters the options, to one service of the
-// secret's stack or one that is named in full. A name that was not bound then stays the host's.
+// The server that a driver connects to receives the driver's seeds. So a name is bound once, when it enters the
+// options, to one service of the secret's stack or one that is named in full. A name that was not bound then is always
+// resolved by the host.
 
 extension RotationRules {
     /// Binds the names that a secret's options have gained, and forgets those that no credential needs any more.
@@ -13,7 +14,7 @@ extension RotationRules {
         let names = secret.hasPrograms ? secret.programOptions.hostNames : []
         let past = secret.versions.filter(\.isUnretired).flatMap { $0.obtained?.driver?.options.hostNames ?? [] }
         var bound = secret.boundServices.filter { names.contains($0.host) || past.contains($0.host) }
-        // A name keeps its meaning only if it has had one: that is, if it has given a value.
+        // An earlier name stays unbound only if the secret has already obtained a value with it.
         let known = old.map { $0.versions.isEmpty ? [] : $0.programOptions.hostNames + past } ?? []
         for name in names where !known.contains(name) && !bound.contains(where: { $0.host == name }) {
             guard let service = findServer(name, in: secret.meta?.stack ?? "") else { continue }

@@ -20,7 +20,7 @@ extension RotationRules {
 
         var status = secret.rotation ?? RotationStatus()
         let hasOtherInputs = secret.hasOtherInputs(than: old)
-        // Settings that are taken back after a failed order have their certificate already.
+        // Settings that are reverted after a failed order already have their certificate.
         let isTakenBack =
             hasOtherInputs && secret.driverName == CertificateContract.acme && secret.hasInputsOfValue
             && spec.members == old?.rotationSpec.members && status.asked == .zero
@@ -54,7 +54,7 @@ extension RotationRules {
         if isAsked, change?.force == true { secret.redirectFailedRetires(at) }
     }
 
-    /// Refuses what would go around a driver.
+    /// Refuses changes that would bypass the secret's driver.
     private func checkOwnership(of secret: Secret, after old: Secret?, isAsked: Bool, _ at: ApplyContext)
         throws(Failure)
     {

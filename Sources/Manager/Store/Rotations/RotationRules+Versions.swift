@@ -75,7 +75,7 @@ extension RotationRules {
         return isWanted ? same : nil
     }
 
-    /// Whether the source still gives the content whose rollout was taken back.
+    /// Whether the source still gives the content whose rollout was rolled back.
     func repeatsRefused(_ made: [StoredVersion], of head: Secret) -> Bool {
         guard let newest = head.newest, newest.rolledBack, newest.number != store.currentVersion(of: head) else {
             return false
@@ -121,7 +121,7 @@ extension StoredVersion {
         expires = created.adding(milliseconds: max(1000, (old.expires.rawValue - old.created.rawValue) / 1_000_000))
     }
 
-    /// Takes over what a driver says about the same value now, such as the later end of a renewed lease.
+    /// Adopts a driver's new metadata for an unchanged value, such as the later expiry of a renewed lease.
     fileprivate mutating func refresh(from new: StoredVersion, _ result: RotationResult) {
         let kept = new.expires == expires && result.obtained?.renews == .zero ? obtained?.renews : nil
         obtained = new.obtained

@@ -8,7 +8,8 @@ import Wire
 // The leader checks these before it proposes a command. Apply does not: logs hold commands that they would refuse.
 
 extension ReplicatedStore {
-    /// Refuses a version that would do harm although every task may take it, unless the command is forced.
+    /// Refuses a harmful version that tasks would accept (an exposed value, an expired certificate), unless the command
+    /// is forced.
     package func checkHarmless(_ command: Command, sealed: Bytes, at time: Timestamp) throws(Failure) {
         let at = ApplyContext(index: index, time: time, sealed: sealed, level: level)
         let envelope: VersionContent? = sealed.isEmpty ? nil : .envelope(sealed)
@@ -73,7 +74,7 @@ extension ReplicatedStore {
             try: "a valid certificate; or, to use this one anyway, --force")
     }
 
-    /// The end that the content itself has, whatever a user gave as `expires`.
+    /// The expiry of the certificates in the content, regardless of the user's `expires`.
     private static func certificateEnd(of version: StoredVersion, _ at: ApplyContext) -> Timestamp {
         makeVersion(0, version.sealed.isEmpty ? .data(version.data) : .envelope(version.sealed), nil, at).expires
     }

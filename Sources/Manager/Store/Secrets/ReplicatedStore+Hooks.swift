@@ -131,7 +131,8 @@ extension ReplicatedStore {
         putVersioned(object, at)
     }
 
-    /// While a task stays behind nothing is released, and ended leases would use up the room for the other tasks' next.
+    /// While a task stays behind nothing is released, and expired leases would use up the room for the other tasks'
+    /// next versions.
     mutating func releaseEndedLeases(of head: Secret, _ at: ApplyContext) {
         guard head.versions.count >= StoreLimits.rotatedVersions / 2 else { return }
         for var secret in members(of: head) + [head] {
@@ -170,7 +171,7 @@ extension ReplicatedStore {
         guard var secret = secrets[result.secretID], let version = secret[version: result.version], version.hasDueHook,
             var status = version.hook, status.since == result.since
         else { return outcome }
-        // A lease that has run out is gone, whether or not its source can be told.
+        // An expired lease is gone, whether or not its source can be notified.
         let isDone = result.error.isEmpty || version.isEndedLease(at: at.time)
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
         status.storeFault(of: result, level: at.level)
@@ -191,7 +192,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    /// Lets a rollout go on that waited for hooks which the secret no longer has.
+    /// Resumes a rollout that was waiting for hooks which the secret no longer has.
     mutating func noticeHookChange(of secret: SecretID, _ at: ApplyContext) {
         guard var rollout = secrets[secret].flatMap({ activeRollout(of: $0) }), rollout.state == .preparing else {
             return

@@ -3,8 +3,8 @@ import Wire
 
 // MARK: - Programs that have not opened the new version
 
-// An open is no proof of use, but a program that has not opened a file lacks its value. So what a task has opened only ever
-// keeps a credential longer, and one version at most.
+// Opening a file does not prove that its value is in use, but a program that has not opened it can't have the value. So
+// opens can only keep a credential valid for longer, and for at most one version per task.
 
 /// A running task, and the earlier version that it opened last.
 package struct OldReader {
@@ -38,7 +38,7 @@ extension ReplicatedStore {
         return isInUse ? last.number : nil
     }
 
-    /// The versions whose credentials stay for their readers. One that a compromised node has held never waits.
+    /// The versions whose credentials stay for their readers. A version that a compromised node has held is never kept.
     package func openedCredentials(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [UInt64] {
         let old = object.oldCredentials.filter { !$0.exposed }.map(\.number)
         guard !old.isEmpty else { return [] }

@@ -46,12 +46,13 @@ extension ReplicatedStore {
         return files + templates.flatMap { files.inheriting($0.reaction, at: names.places(of: $0.names)) }
     }
 
-    /// Those of `reactingFiles` that a rollout of `sources` changes.
+    /// The `reactingFiles` that a rollout of `sources` changes.
     package func reactingFiles(of spec: TaskSpec?, following sources: Set<Source>) -> [SourceReference] {
         reactingFiles(of: spec).filter { $0.pin == 0 && sources.contains($0.source) }
     }
 
-    /// A task's versions as its node is told them: with what it needs to fill in the templates among them.
+    /// A task's versions as they are sent to its node, with the data that the node needs to fill in the templates among
+    /// them.
     package func assignedVersions(_ versions: [SourceVersion], of task: StoredTask) -> AssignedVersions {
         var assigned = AssignedVersions {
             $0.taskID = task.id

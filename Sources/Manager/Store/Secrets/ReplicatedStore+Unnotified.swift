@@ -1,19 +1,19 @@
 import Model
 import Wire
 
-// MARK: - Programs that are not told
+// MARK: - Programs that are not notified
 
-// A program without an on-change may have read its file once, and use that credential until it ends.
+// A program without an on-change action may have read its file only once, and then uses that credential until it exits.
 
 extension ReplicatedStore {
     /// How many replaced credentials are kept for a task besides the one that it started with. Without a bound, a
     /// daily rotation would use up a secret's versions under a task that runs for years.
     static let keptForUnnotified = 8
-    /// The store knows when a live task was assigned. Its program may start this much later, after a pull, and so with a
-    /// version that is then rolled back.
+    /// The store knows only when a live task was assigned. After an image pull its program may start this much later,
+    /// with a version that was created meanwhile and then rolled back.
     private static let startMilliseconds: UInt64 = 600_000
 
-    /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
+    /// The live tasks that follow a secret, and are neither notified of a change nor restarted for it.
     func unnotifiedTasks(of source: Source) -> [StoredTask] {
         tasks(using: source).filter {
             $0.nodeID != .none && $0.frozen[source] == nil && isUnnotified($0.spec, of: source)
@@ -21,7 +21,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// Whether a task that the store took for ended may use a credential that nobody has kept valid for it.
+    /// Whether a task that the store had counted as ended may still use a credential that was not kept valid for it.
     func mayUseRetiredCredential(_ task: StoredTask) -> Bool {
         task.spec.secretIDs.contains { id in
             isUnnotified(task.spec, of: .secret(id))
@@ -57,12 +57,14 @@ extension ReplicatedStore {
 }
 
 extension RolloutSpec {
-    /// Whoever gives an overlap says how soon the programs read their files again.
+    /// Whether old credentials stay valid for programs that are not notified. An overlap turns this off: it states how
+    /// soon the programs read their files again.
     package var keepsForUnnotified: Bool { overlapMilliseconds == 0 && !retiresUntold }
 }
 
 extension Versioned {
-    /// Keeps the credential of a version that tasks leave with this entry; a rollout that keeps none releases all.
+    /// Keeps the credential of the version that this entry replaces. A rollout that does not keep credentials also
+    /// releases those that were kept earlier.
     mutating func keepCredential(of number: UInt64, _ spec: RolloutSpec?, _ at: ApplyContext) {
         guard spec?.keepsForUnnotified == false else {
             self[version: number]?.hook?.keptUntil = at.index

@@ -350,7 +350,8 @@ extension StoredVersion {
         if change.expires != .zero { overrideEnd(change.expires) }
     }
 
-    /// Sets an end that a user or a driver gives. Another one than the certificates' has a life of its own.
+    /// Sets an expiry that a user or a driver gives. If it differs from the current one, the certificates' warning time
+    /// no longer applies.
     mutating func overrideEnd(_ end: Timestamp) {
         if end != expires { certificateWarning = .zero }
         expires = end

@@ -58,11 +58,11 @@ struct SecretIndexes: Sendable {
     var byProgram: [String: OrderedMap<SecretID, Present>] = [:]
     /// By the folded name of each service that a driver or a hook connects to.
     var byBoundService: [String: Set<SecretID>] = [:]
-    /// Those whose last check has something to say, or is yet to be answered.
+    /// The secrets whose last check found something, or whose requested check has not run yet.
     var withCheck = OrderedMap<SecretID, Present>()
-    /// Those with a schedule, and without a driver or hooks.
+    /// The secrets with a schedule, and without a driver or hooks.
     var scheduledWithoutDriver = OrderedMap<SecretID, Present>()
-    /// Those whose user's name changes with the password.
+    /// The secrets whose user name changes with the password.
     var withUserName = OrderedMap<SecretID, Present>()
 
     /// Most updates replace a version with one of the same epoch, and change no count.

@@ -121,7 +121,7 @@ extension LaunchRules {
     private mutating func checkOwners() {
         func isDecimal(_ text: String) -> Bool { text.utf8.allSatisfy { (0x30...0x39).contains($0) } }
         let targets = program.secrets.compactMap(\.target) + program.configs.compactMap(\.target)
-        // Apply refuses an owner that is no number at all; a user or a group may be a name.
+        // Apply refuses an owner that is not a number; a user or a group may be a name.
         let owners = targets.flatMap { [$0.uid, $0.gid] }.filter { UInt32($0) != nil }
         let users = (program.user.split(separator: ":").map(String.init) + program.groups).filter(isDecimal)
         for id in owners + users where !isDecimal(id) || UInt32(id) ?? .max == .max {
@@ -227,7 +227,7 @@ extension ReplicatedStore {
         let held = indexes.services.byName[spec.workload.storedName.folded].flatMap { services[$0]?.spec }
         let known = Set(held.map { LaunchRules($0).faults.map(\.message) } ?? [])
         guard let fault = faults.first(where: { !known.contains($0.message) }), let task = spec.task else { return }
-        // What apply would refuse anyway keeps its message and its code.
+        // A spec that apply would refuse anyway gets apply's message and code.
         do throws(Failure) {
             try TaskRules.checkTaskSpec(task)
             _ = try Placeholders(tryOut: spec, level: level).filled(task.program ?? ProgramSpec())

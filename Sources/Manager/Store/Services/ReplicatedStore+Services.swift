@@ -78,7 +78,7 @@ extension ReplicatedStore {
             updateJobStatus(of: &service, at)
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
-        // A request for the current spec is not told about an earlier rollback.
+        // The answer to a request for the current spec does not report an earlier rollback.
         case .rollbackCompleted where !at.isOfFirstLevel: service.updateStatus?.state = .completed
         default:
             var outcome = Self.successOutcome(service.id, at)
@@ -96,7 +96,7 @@ extension ReplicatedStore {
             && tasks(of: service.id).contains { $0.isActive && $0.spec == service.previousSpec?.task }
     }
 
-    /// Whether a task of the current spec has a node, and follows no failure.
+    /// Whether a task of the current spec has a node, and does not replace a failed task.
     private func hasUnfailingTask(of service: Service) -> Bool {
         tasks(of: service.id).contains { $0.isPlaced && $0.failures == 0 && $0.spec == service.spec?.task }
     }
@@ -125,11 +125,11 @@ extension ReplicatedStore {
         return Self.successOutcome(service.id, at)
     }
 
-    /// Stores a service that a user has sent back to an earlier spec.
+    /// Stores a service that a user has rolled back to an earlier spec.
     mutating func putReturned(_ returned: Service, _ at: ApplyContext) throws(Failure) {
         var service = returned
         (service.previousUnusable, service.isWithdrawn) = (false, false)
-        // The way back waits for nothing; only new files may stay held back.
+        // A rollback waits for no dependency; only new files may stay held back.
         if service.hold?.spec != nil {
             service.hold?.spec = returned.spec
             service.hold?.imageDigest = returned.imageDigest

@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-// What one deploy has changed goes back together: a program may be unable to read another release's files.
+// The changes of one deploy are rolled back together: a program may be unable to read another release's files.
 
 extension ReplicatedStore {
     /// Notes what a deploy has changed, in place of the last deploy's changes. While one of those has not worked, they
@@ -73,12 +73,12 @@ extension ReplicatedStore {
 
 // MARK: - Going back
 
-/// What a rollback of a stack takes back, and what it leaves.
+/// The objects that a rollback of a stack reverts, and those that it leaves unchanged.
 package struct StackRollback {
     fileprivate var services: [DeployedChange] = []
     /// The services and jobs that run once, and have not completed.
     fileprivate var withdrawn: [ServiceID] = []
-    /// The steps of the deploy whose versions go back.
+    /// The steps of the deploy whose versions are rolled back.
     package fileprivate(set) var files: [RolloutStep] = []
     /// A sentence for each changed object that stays as it is.
     package fileprivate(set) var kept: [String] = []
@@ -92,7 +92,8 @@ package struct StackRollback {
 
     private mutating func addService(_ change: DeployedChange, _ store: ReplicatedStore) {
         guard let service = store.services[change.serviceID] else { return }
-        // A service that has gone back alone may be failing on the new files, which says nothing against the old ones.
+        // A service that was rolled back alone may be failing on the new files, which says nothing against the old
+        // ones.
         let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
         guard service.spec != change.spec || followsFiles else { return }
         if service.spec?.job?.isScheduled == true, change.spec?.job?.isScheduled == true {

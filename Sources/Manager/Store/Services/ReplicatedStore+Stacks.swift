@@ -150,7 +150,7 @@ extension ReplicatedStore {
         for (id, deployment) in deployments where Self.isExpired(deployment, at) { forgetDeployment(id) }
     }
 
-    /// A deployment belongs to whoever has begun it.
+    /// A deployment belongs to the user who started it.
     func deployment(_ id: DeploymentID, of actor: Actor?) -> Deployment? {
         deployments[id].flatMap { $0.owner == actor?.userID ?? .none ? $0 : nil }
     }

@@ -41,7 +41,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// Whether the node could get such a task now: its word alone must not bring it a value (D1).
+    /// Whether the node could get such a task now: a node's own claim must not be enough to get it a value (D1).
     private func isStillWanted(_ task: StoredTask, on node: Node) -> Bool {
         guard task.state == .orphaned, task.desired == .shutdown, task.nodeID == node.id, !node.isDrained,
             let service = services[task.serviceID], let spec = service.spec?.task, var own = task.spec

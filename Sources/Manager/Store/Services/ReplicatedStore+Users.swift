@@ -4,7 +4,7 @@ import Model
 // ordinals are given out in turn: one comes again only after all the others.
 
 extension ReplicatedStore {
-    /// The narrow ranges that are heeded. Nodes report them, and must not be able to make apply slow.
+    /// How many narrow ranges of user IDs are considered. Nodes report them, and must not be able to make apply slow.
     private static let maxWidths = 4
 
     /// The ordinal of a new service. Below level 8, `nextOrdinal` stays 0, and this is the lowest that is free.

@@ -20,7 +20,7 @@ extension Service {
     }
     /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.
     ///
-    /// - Parameter keepsPrevious: the replaced spec has failed, and is nothing to go back to.
+    /// - Parameter keepsPrevious: the replaced spec has failed, and is not kept as a rollback target.
     mutating func replaceSpec(by new: ServiceSpec, keepsPrevious: Bool = false, _ at: ApplyContext) {
         if isBeingUpdated, !at.isOfFirstLevel, new.task == spec?.task {
             // Scaled during an update: a rollback still returns to the task spec from before the update.

@@ -16,7 +16,7 @@ extension Service: StoredObject {
         store.services[id] = new
     }
 
-    /// Whoever gives a secret to a service can read it.
+    /// The record names the secrets, since a user who gives a secret to a service can read it.
     func auditDetail(in store: borrowing ReplicatedStore) -> String {
         let secrets = store.secrets
         let names = (spec?.task).secretIDs.compactMap { secrets[$0]?.name }
@@ -79,7 +79,7 @@ extension Indexes {
 }
 
 extension Service {
-    /// What `ServiceIndexes` and the ordinals say of a service.
+    /// The parts of a service that `ServiceIndexes` and the ordinals depend on.
     fileprivate struct Indexed: Equatable {
         var name: String
         var marks: [Bool]

@@ -61,7 +61,7 @@ extension ReplicatedStore {
         precondition(canForceNewCluster && isNew, "S4: member \(founder) begins a cluster")
         term = Term(term.rawValue + 1)
         index = nextBootstrapIndex
-        // The removals below are not departures: tokens and keys stay, so that the workers find their way back.
+        // The removals below are not departures: tokens and keys stay, so that the workers can reconnect.
         guard var cluster else { return }
         // No row counts as a member while the old managers are removed, whatever member ID it claims.
         configuration = Configuration()
@@ -121,7 +121,7 @@ extension ReplicatedStore {
 // MARK: - Backups
 
 extension ReplicatedStore {
-    /// Whether the last stored backup lacks the keys that the cluster's workers come in with.
+    /// Whether the last stored backup lacks the keys that the cluster's workers connect with.
     package var isLastBackupOutdated: Bool {
         guard let record = cluster?.backups, record.stored != .zero, record.storedIndex < keyState?.turned ?? .zero
         else { return false }

@@ -79,7 +79,7 @@ package struct StoreLoader: Sendable {
     private func decode<M: Message>(_ type: M.Type, _ body: Bytes) throws(StoreError) -> M {
         do throws(WireError) {
             // The number of elements is unlimited: a service has two specs, and each may have as many as one message. A
-            // trial keeps no content, so views suffice: a copy of every config would slow each snapshot.
+            // validating loader keeps no content, so views suffice: a copy of every config would slow each snapshot.
             guard keepsContent else { return try M.decode(body, elements: .max) }
             return try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in
                 try unsafe M.decode(buffer, elements: .max)

@@ -27,7 +27,8 @@ extension ReplicatedStore {
         }
     }
 
-    /// Whether the homes of a running task's volumes do not say that it runs there, as after an upgrade or scaling down.
+    /// Whether the recorded homes of a running task's volumes do not match its node, as after an upgrade or scaling
+    /// down.
     ///
     /// - Parameter isUsed: whether another task of the service uses a volume on a node.
     package func lacksHomes(_ task: StoredTask, of service: Service, isUsed: (String, NodeID) -> Bool) -> Bool {

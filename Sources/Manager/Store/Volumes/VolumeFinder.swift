@@ -2,7 +2,8 @@ import Bytes
 import Model
 import Wire
 
-/// Tells on which node the data of a service's volume lies: by the recorded homes and, without one, by the nodes' reports.
+/// Finds the node that has the data of a service's volume: by the recorded homes and, without one, by the nodes'
+/// reports.
 package struct VolumeFinder {
     package enum Location {
         /// No node that suits the service is known to have data.
@@ -108,7 +109,7 @@ extension VolumeFinder {
         return demand
     }
 
-    /// Names the volume, the node and the ways out; `nil`: a task can use the volume.
+    /// Names the volume, the node and the possible fixes; `nil`: a task can use the volume.
     package func obstacle(to volume: String, at location: Location) -> Fault? {
         let waysOut = Self.waysOut(volume)
         let text: String
@@ -171,7 +172,7 @@ extension ReplicatedStore {
             && indexes.nodes.byVolume.secondKeys(of: volume, from: NodeID.none).isEmpty
     }
 
-    /// The home's node or, once that is removed, the one as which its host has joined again.
+    /// The home's node or, if that was removed, the node under which its host has joined again.
     func node(at home: VolumeHome) -> Node? {
         guard let place = home.place, !home.isOpen else { return nil }
         if let node = nodes[place.nodeID] { return node }

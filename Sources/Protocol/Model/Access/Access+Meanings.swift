@@ -18,7 +18,7 @@ extension UserRole: Comparable {
 }
 
 extension Timestamp {
-    /// Whether something that expires then has ended at `time`; zero means never.
+    /// Whether this expiry time has passed at `time`; zero means never.
     package func hasPassed(at time: Timestamp) -> Bool { self != .zero && self <= time }
 }
 

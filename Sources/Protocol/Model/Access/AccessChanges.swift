@@ -122,7 +122,7 @@ public struct AdmitKey: Message {
     }
 }
 
-/// Records in the audit trail what has changed nothing: a refusal, or the reading of logs. `RecordAccess` in
+/// Records in the audit trail an event that changed nothing: a refusal, or the reading of logs. `RecordAccess` in
 /// `proto/access.proto`.
 @frozen
 public struct RecordAccess: Message {

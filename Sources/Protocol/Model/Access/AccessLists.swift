@@ -103,9 +103,9 @@ public struct ValueReader: Message {
     public var path = ""
     /// The way is closed now.
     public var isPast = false
-    /// For a way that is closed: the kept versions that were open, such as `v1–v3`.
+    /// For a path that no longer gives access: the kept versions that were readable, such as `v1–v3`.
     public var versions = ""
-    /// One of those is still in use.
+    /// Whether one of those versions is still in use.
     public var isInUse = false
     public var unknown = UnknownFields()
 
@@ -146,7 +146,7 @@ public struct ReaderList: Message {
 }
 
 extension ValueReader {
-    /// The endings of a `path` that gives nothing yet, and needs no new permit to do so.
+    /// The suffixes of a `path` that gives no access yet, but will without a new permit.
     package static let onceConfined = ", once the stack is confined"
     package static let onceResumed = ", once the user is resumed"
 }

@@ -71,7 +71,7 @@ public struct Allowance: Message {
 public struct StackAllowances: Message {
     public var stack = ""
     public var allowances: [Allowance] = []
-    /// Earlier ones that showed values, while a version of their time is kept.
+    /// Withdrawn allowances that gave access to values; they are kept as long as a version from their time is.
     public var ended: [Allowance] = []
     public var unknown = UnknownFields()
 

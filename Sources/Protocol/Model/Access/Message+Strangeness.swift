@@ -2,8 +2,8 @@ import Bytes
 import Wire
 
 extension Message {
-    /// Whether the message, at any depth, has a field or an enum's value that this version does not know. Nobody has
-    /// decided who may use those, and a later version would obey them.
+    /// Whether the message, at any depth, has a field or an enum's value that this version does not know. No rule says
+    /// who may use those, and a later version would obey them.
     package var hasUnknownParts: Bool {
         var (message, finder) = (self, UnknownFinder())
         try? message.fields(&finder)

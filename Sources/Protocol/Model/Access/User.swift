@@ -34,7 +34,7 @@ public struct Permit: Message {
     public var logs = false
     /// Set by apply.
     public var since = Timestamp.zero
-    /// When the permit ends, or has ended; 0: never.
+    /// When the permit expires, or was withdrawn; 0: never.
     public var expires = Timestamp.zero
     public var unknown = UnknownFields()
 
@@ -176,7 +176,7 @@ public struct User: Message {
     /// The service whose tasks on managers act as this user; none: no service does.
     public var serviceID = ServiceID.none
     public var spentTokens: [SpentToken] = []
-    /// Earlier permits that showed values, while a version of their time is kept.
+    /// Earlier permits that gave access to values; they are kept as long as a version from their time is.
     public var endedPermits: [Permit] = []
     /// When the user was removed; the row stays for its `ended_permits`. 0: the user exists.
     public var removed = Timestamp.zero

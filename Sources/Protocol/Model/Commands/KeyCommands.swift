@@ -11,7 +11,7 @@ public struct RenewNode: Message {
     public var next: Credential?
     /// The credential that the node holds now.
     public var previous: Credential?
-    /// The end of the new certificate.
+    /// When the new certificate expires.
     public var end = Timestamp.zero
     /// Makes the node a manager, if its spec asks for that.
     public var promote = false

@@ -52,9 +52,9 @@ public struct KeyStatus: Message {
     public var purge = Index.zero
     /// The nodes that have certificates.
     public var nodes: UInt64 = 0
-    /// Those that have stored a certificate under the current root.
+    /// The nodes that have stored a certificate under the current root.
     public var nodesOnRoot: UInt64 = 0
-    /// Those that have stored a ticket of the current link key.
+    /// The nodes that have stored a ticket of the current link key.
     public var nodesOnLink: UInt64 = 0
     /// The names of up to 20 nodes that lack one of the two.
     public var behind: [String] = []

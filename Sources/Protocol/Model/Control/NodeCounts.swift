@@ -16,7 +16,7 @@ public struct NodeCounts: Message {
     public var leaderChanges: UInt64 = 0
     /// Requests of this manager's clients.
     public var requests: UInt64 = 0
-    /// Those that failed for lack of a leader, of time or of room.
+    /// The requests that failed for lack of a leader, of time or of room.
     public var requestsUnserved: UInt64 = 0
     /// Tasks of the whole cluster that failed or were rejected.
     public var taskFailures: UInt64 = 0

@@ -297,7 +297,7 @@ extension Operation {
 // MARK: - Properties that depend on a request's fields
 
 extension ListObjects {
-    /// The label in which Ansible stores an unsalted hash of the content: whoever sees it can test guesses.
+    /// The label in which Ansible stores an unsalted hash of the content: a user who sees it can test guesses.
     package static let hashLabel = "ansible_key"
 
     fileprivate var filtersByHash: Bool {

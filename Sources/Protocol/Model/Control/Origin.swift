@@ -1,6 +1,7 @@
 import Bytes
 
-/// Who asks, as the kernel or a handshake has established it. Only the host's gateway may name another user.
+/// The origin of a request, as the kernel or a handshake has established it. Only the host's gateway may name another
+/// user.
 package enum Origin: Equatable, Sendable {
     /// A user of the control socket.
     case client(uid: UInt32, gid: UInt32)
@@ -71,6 +72,6 @@ package enum Origin: Equatable, Sendable {
         }
     }
 
-    /// `nil`: whoever asks is no user.
+    /// `nil`: the request does not come from a user.
     package var user: Actor? { if case .user(let actor) = self { actor } else { nil } }
 }

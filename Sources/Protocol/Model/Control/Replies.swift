@@ -404,7 +404,7 @@ public struct ShownSecret: Message {
     public var exposedNodes: UInt64 = 0
     /// The state of the latest rollout.
     public var rollout = RolloutState.unspecified
-    /// The way back for the set that it was last changed with, itself included; empty in a list of all.
+    /// The steps that would roll back the set that it was last changed with, itself included; empty in a list of all.
     public var set: [RolloutStep] = []
     /// The secrets whose hooks or drivers get this one; shortened like `services`.
     public var seedOf: [String] = []
@@ -456,7 +456,7 @@ public struct ShownConfig: Message {
     public var holding: UInt64 = 0
     public var using: UInt64 = 0
     public var rollout = RolloutState.unspecified
-    /// The way back for the set that it was last changed with, itself included; empty in a list of all.
+    /// The steps that would roll back the set that it was last changed with, itself included; empty in a list of all.
     public var set: [RolloutStep] = []
     public var unknown = UnknownFields()
 

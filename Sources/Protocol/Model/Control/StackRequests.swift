@@ -236,11 +236,11 @@ public struct PublishStack: Message {
     }
 }
 
-/// Takes back what the last deploy of a stack has changed. Level 11. `RollBackStack` in `proto/control.proto`.
+/// Rolls back the last deploy of a stack. Level 11. `RollBackStack` in `proto/control.proto`.
 @frozen
 public struct RollBackStack: Message {
     public var stack = ""
-    /// The pace at which secrets and configs go back.
+    /// The pace at which secrets and configs are rolled back.
     public var rollout: RolloutSpec?
     public var unknown = UnknownFields()
 

@@ -1,6 +1,6 @@
 import Wire
 
-/// A message that tells of a failure twice: as a `Fault`, and as one text with the program's output in it.
+/// A message that describes a failure twice: as a `Fault`, and as one text with the program's output in it.
 ///
 /// The text is for administrators and for earlier releases. Everything else reads and writes `fault`.
 package protocol Explained {

@@ -13,7 +13,7 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
     public var subject = ""
     /// For a fault of a node: when it began, by the node's clock.
     public var since = Timestamp.zero
-    /// For a fault of a node: what mends it on that host, with the commands last; empty: the node does not know.
+    /// For a fault of a node: how to fix it on that host, with the commands last; empty: the node does not know.
     public var advice = ""
     public var unknown = UnknownFields()
 

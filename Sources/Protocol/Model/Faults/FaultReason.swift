@@ -12,7 +12,7 @@ public struct FaultReason: WireEnum {
     public static let hangUp = FaultReason(rawValue: 2)
     /// A verification refused the version.
     public static let verifyFailed = FaultReason(rawValue: 3)
-    /// The task could not be told of the version.
+    /// The task could not be notified of the version.
     public static let onChangeFailed = FaultReason(rawValue: 4)
     /// The task's files can't be written again, and stay as they are.
     public static let filesKept = FaultReason(rawValue: 5)
@@ -87,7 +87,7 @@ public struct FaultReason: WireEnum {
 }
 
 extension FaultReason {
-    /// Whether the node is to blame. Such a fault is no verdict on a value or a spec.
+    /// Whether the node is to blame. Such a fault is not a verdict on a value or a spec.
     package var isOfNode: Bool {
         [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned].contains(self)
     }

@@ -1,7 +1,7 @@
-/// What a user's program has printed, or what an engine has said about a user's command.
+/// The output of a user's program, or an engine's message about a user's command.
 ///
-/// It may quote a secret, so only administrators see it (V1). It is no `String`: a log line, an audit record or a page of
-/// the console can't take it, and interpolation leaves it out.
+/// It may quote a secret, so only administrators see it (V1). It is not a `String`: a log line, an audit record or a
+/// page of the console can't take it, and interpolation leaves it out.
 @frozen
 public struct ProgramOutput: Hashable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral {
     @usableFromInline var text: String

@@ -1,6 +1,6 @@
 import Wire
 
-/// The event that a task's status message tells of, if programs act on it.
+/// The event that a task's status message describes, if programs act on it.
 @frozen
 public struct StatusReason: WireEnum {
     public var rawValue: Int32
@@ -16,7 +16,7 @@ public struct StatusReason: WireEnum {
     public static let takenBack = StatusReason(rawValue: 4)
     /// The program ended while its container engine did not answer.
     public static let endedWithEngine = StatusReason(rawValue: 5)
-    /// The task waits until one that was told to stop has given up its slot, volume, address or port.
+    /// The task waits until a task that was asked to stop has given up its slot, volume, address or port.
     public static let awaitsPredecessor = StatusReason(rawValue: 6)
     public static let names: [(Int32, String)] = [
         (0, "STATUS_REASON_UNSPECIFIED"),
@@ -45,7 +45,7 @@ extension StatusReason {
 }
 
 extension TaskStatus {
-    /// The event that `message` tells of; setting it sets the message too.
+    /// The event that `message` describes; setting it sets the message too.
     package var reason: StatusReason {
         get { recordedReason == .unspecified ? EarlierTexts.reason(ofStatus: message) : recordedReason }
         set { (recordedReason, message) = (newValue, newValue.message) }

@@ -72,7 +72,7 @@ public struct AuthorityStep: Message {
 /// The certificate authority in a status. `ShownAuthority` in `proto/model.proto`.
 @frozen
 public struct ShownAuthority: Message {
-    /// Absent for a user who is no administrator.
+    /// Absent for a user who is not an administrator.
     public var state: AuthorityState?
     /// The trusted roots, in PEM.
     public var bundle = ""

@@ -7,7 +7,7 @@ public struct BackupNews: WireEnum {
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     @inlinable public static var unspecified: BackupNews { BackupNews(rawValue: 0) }
     public static let stored = BackupNews(rawValue: 1)
-    /// A trial cluster was started from the backup.
+    /// A test cluster was started from the backup.
     public static let rehearsed = BackupNews(rawValue: 2)
     public static let failed = BackupNews(rawValue: 3)
     public static let names: [(Int32, String)] = [

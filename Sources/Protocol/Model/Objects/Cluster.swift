@@ -67,7 +67,7 @@ public struct JoinToken: Message {
     public var uses: UInt32?
     /// Whether each joiner waits for an operator.
     public var approve = false
-    /// The token was replaced, and is kept only so that its holder can be told.
+    /// The token was replaced, and is kept only so that a joiner who uses it learns why it fails.
     public var rotated = false
     public var unknown = UnknownFields()
 

@@ -1,6 +1,6 @@
 import Wire
 
-/// What has come of trying a credential again. Unspecified: it works.
+/// The outcome of a credential's check. Unspecified: it works.
 @frozen
 public struct CheckOutcome: WireEnum {
     public var rawValue: Int32

@@ -24,13 +24,13 @@ package enum FeatureLevel {
     package static let drivers: UInt32 = 9
     /// Docker's API in tasks, and draining.
     package static let gateway: UInt32 = 9
-    /// A paused update keeps its way back, and is not resumed by scaling down.
+    /// A paused update keeps its rollback target, and is not resumed by scaling down.
     package static let pausedUpdates: UInt32 = 10
     /// Faults beside the texts of failures, accepted problems, and a certificate's own life.
     package static let problems: UInt32 = 11
     /// Tasks stay with their volumes, wait for earlier writers, and leave a drained node in their update order.
     package static let volumes: UInt32 = 11
-    /// A rollback returns to the last spec that has worked, and a stack goes back as a whole.
+    /// A rollback returns to the last spec that has worked, and a stack is rolled back as a whole.
     package static let provenSpecs: UInt32 = 11
     /// A service that is created from this level on, and names no log driver, has its engine's.
     package static let engineLogs: UInt32 = 11

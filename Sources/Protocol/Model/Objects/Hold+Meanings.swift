@@ -23,7 +23,7 @@ extension Dependency {
 }
 
 extension HoldReason {
-    /// What to do about a deploy of `held` that waits for something that has failed.
+    /// The advice for a deploy of `held` that waits for a failed dependency.
     package func advice(for held: Service) -> String {
         let look = service.isEmpty ? "conclave status" : "conclave logs \(service)"
         let back = held.hold?.spec == nil ? "" : ", or conclave stack rollback \(held.meta?.stack ?? "")"

@@ -1,4 +1,4 @@
-// What nodes and tasks say of a host that goes away and returns.
+// The states of nodes and tasks whose host shuts down or restarts.
 
 extension Node {
     package var isShuttingDown: Bool { description?.isShuttingDown == true }

@@ -40,7 +40,8 @@ public struct KeyState: Message {
     public var wanted: [KeyKind] = []
     /// Each manager rotates its log key once it has applied this entry, which made something obsolete.
     public var purge = Index.zero
-    /// The entry that last put a link key or a root in use: an older backup can't take the workers back. Level 6.
+    /// The entry that last put a link key or a root in use: workers can't reconnect to a cluster restored from an older
+    /// backup. Level 6.
     public var turned = Index.zero
     public var unknown = UnknownFields()
 

@@ -10,7 +10,7 @@ public struct NetworkSpec: Message {
     public var driver = ""
     /// Its tasks reach nothing outside it.
     public var isInternal = false
-    /// Containers that are no tasks may join it, on a node that runs one of its tasks.
+    /// Containers that are not tasks may join it, on a node that runs one of its tasks.
     public var isAttachable = false
     /// Such as `10.9.0.0/24`; empty: the cluster chooses one.
     public var subnet = ""
@@ -127,7 +127,7 @@ public struct NodeNetwork: Message {
     public var routes: [String] = []
     /// The names of the engine's networks that no daemon made.
     public var engineNetworks: [String] = []
-    /// What fails now, such as a published port that a program of the host holds; a sentence each.
+    /// What fails now, such as a published port that a host program holds; a sentence each.
     public var problems: [String] = []
     /// The host's own IPv4 addresses, without those of its engine.
     public var addresses: [String] = []

@@ -58,7 +58,7 @@ public struct NodeDescription: Message {
     public var volumes: NodeVolumes?
     /// Absent: its version does not say.
     public var hooks: HookSupport?
-    /// Absent: it is no manager, or its version does not say.
+    /// Absent: it is not a manager, or its version does not report this.
     public var lock: NodeLock?
     /// Whether the node answers a `NextImage`.
     public var fetchesAhead = false

@@ -1,5 +1,5 @@
 extension Reaction {
-    /// Whether the task is told of a change.
+    /// Whether the task is notified of a change.
     package var notifies: Bool { !signal.isEmpty || !command.isEmpty }
 
     /// The verification that the node carries out by itself.

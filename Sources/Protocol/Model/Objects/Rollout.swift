@@ -51,8 +51,8 @@ public struct RolloutSpec: Message {
     public var overlapMilliseconds: UInt64 = 0
     /// The rollout waits until it is resumed.
     public var stage = false
-    /// An old credential is retired even if a program that is told of no change may have read it; an overlap implies
-    /// that. Ignored below level 6.
+    /// An old credential is retired even if a program that is not notified of changes may have read it; an overlap
+    /// implies that. Ignored below level 6.
     public var retiresUntold = false
     /// Set by apply: a user asked for earlier versions. Level 6.
     public var rollback = false
@@ -87,9 +87,9 @@ public struct VersionChange: Message {
     /// For `rollback`; 0: the version that was completed before the one in use.
     public var version: UInt64 = 0
     public var rollout: RolloutSpec?
-    /// For `rollback`: other secrets and configs that go back in the same rollout. Level 6.
+    /// For `rollback`: other secrets and configs that are rolled back in the same rollout. Level 6.
     public var along: [SourceVersion] = []
-    /// Allows a version that a compromised node held, or an ended certificate in place of a valid one.
+    /// Allows a version that a compromised node held, or an expired certificate in place of a valid one.
     public var force = false
     /// Retires every credential of a secret that nothing uses, before it is removed. Level 6.
     public var retire = false

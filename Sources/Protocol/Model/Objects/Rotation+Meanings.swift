@@ -75,18 +75,18 @@ extension Secret {
         return min(late, self[version: completed]?.expires.unlessZero ?? late) <= time
     }
 
-    /// Whether the cluster is about to replace the completed version, so that its coming end needs no warning.
+    /// Whether the cluster is about to replace the completed version, so that its expiry needs no warning.
     package func isRenewedInTime(at time: Timestamp) -> Bool {
         guard renewalTime != nil, let version = self[version: completed] else { return false }
         // Not by `renewalTime`, which moves on while a source gives nothing newer.
         var due = version.created.twoThirds(to: version.expires)
-        // A source that has just given a chain near its end will give the same one again.
+        // A source that has just given a chain that is about to expire will give the same one again.
         if version.certificateWarning != .zero, version.certificateWarning < version.created { due = .zero }
         return time < min(due.adding(milliseconds: RotationStatus.graceMilliseconds), version.expires)
     }
 
     private func nextRotation(renewingFrom earliest: Timestamp) -> Timestamp? {
-        // The authority is replaced only when somebody asks, and a failure is that person's answer.
+        // The authority is replaced only on request, and a failure is reported to the user who asked.
         guard let rotation, authority == nil else { return nil }
         let owed = rotation.rolloutID == .none ? rotation.owed.unlessZero : nil
         // A secret whose last credential is given up is about to be removed.
@@ -149,6 +149,6 @@ extension SecretSpec {
 }
 
 extension Secret {
-    /// Whether neither a driver nor a hook tells a server of the secret's new values.
+    /// Whether neither a driver nor a hook sets the secret's new values on a server.
     package var updatesNoServer: Bool { !isObtained && hook.isEmpty }
 }

@@ -89,7 +89,7 @@ public struct RotationStatus: Message {
     }
 }
 
-/// What a driver said about a version. Level 9. `Obtained` in `proto/model.proto`.
+/// A driver's metadata for a version. Level 9. `Obtained` in `proto/model.proto`.
 @frozen
 public struct Obtained: Message {
     /// The driver and its options at that time; absent in a set's members.
@@ -106,7 +106,7 @@ public struct Obtained: Message {
     public var expires = Timestamp.zero
     /// When the driver is asked again; 0: only as the schedule says.
     public var renews = Timestamp.zero
-    /// The seeds that a lease was taken with, and may end with.
+    /// The seeds that a lease was taken with, and may expire with.
     public var seeds: [SourceVersion] = []
     /// `RotationSpec.seeds` at that time; absent in a set's members.
     public var seedNames = StringMap()

@@ -64,7 +64,7 @@ public struct StoredVersion: Message {
     public var data = Bytes()
     /// At most 256 bytes.
     public var note = ""
-    /// As the user gave it, or the end of the certificate in the value; 0: never.
+    /// As the user gave it, or the expiry of the certificate in the value; 0: never.
     public var expires = Timestamp.zero
     /// How a manager generated the value, such as `password:32`; empty: a user gave it.
     public var recipe = ""
@@ -72,7 +72,7 @@ public struct StoredVersion: Message {
     public var publicKey = Bytes()
     /// Absent without hooks.
     public var hook: HookStatus?
-    /// Its last rollout was taken back. Level 6.
+    /// Its last rollout was rolled back. Level 6.
     public var rolledBack = false
     /// A compromised node may have held it. Level 6.
     public var exposed = false
@@ -84,7 +84,8 @@ public struct StoredVersion: Message {
     public var template: TemplateNames?
     /// Absent unless a driver gave the value.
     public var obtained: Obtained?
-    /// From when the end of the version's certificates is warned of, by their own lives; 0: not known. Level 11.
+    /// When warnings about the expiry of the version's certificates start, based on their own lifetimes; 0: not known.
+    /// Level 11.
     public var certificateWarning = Timestamp.zero
     public var unknown = UnknownFields()
 

@@ -83,7 +83,7 @@ public struct ServiceSpec: Message {
     public var job: JobSpec?
     /// Its names answer with its tasks' addresses, and it has no virtual address. Level 7.
     public var usesDNSRoundRobin = false
-    /// They order a deploy, and are no part of the tasks. Level 11.
+    /// They order a deploy, and are not part of the tasks. Level 11.
     public var dependencies: [Dependency] = []
     public var unknown = UnknownFields()
 
@@ -164,7 +164,8 @@ public struct Service: Message {
     public var previousIsUnproven = false
     /// Absent: no deploy is held back. Level 11.
     public var hold: Hold?
-    /// Its deploy was taken back before its program had completed, so it gets no new task until its spec changes. Level 11.
+    /// Its deploy was rolled back before its program had completed, so it gets no new task until its spec changes.
+    /// Level 11.
     public var isWithdrawn = false
     public var unknown = UnknownFields()
 

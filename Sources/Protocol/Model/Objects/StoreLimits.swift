@@ -15,7 +15,7 @@ package enum StoreLimits {
     package static let roots = 16
     /// Cluster keys that are named at once: they all fit in one sealed message.
     package static let keys = 512
-    /// Limited tokens that are still valid; and tokens that have ended, kept so that their holders are told why.
+    /// Limited tokens that are still valid; and tokens that are no longer valid, kept so that their holders learn why.
     package static let limitedTokens = 256
     package static let endedTokens = 64
     /// The life of a node's certificate.
@@ -74,7 +74,7 @@ package enum StoreLimits {
     package static let attachments = 256
     /// Published ports of a service: each is a socket on every node.
     package static let ports = 4096
-    /// Networks: every node with a task in one is told of all.
+    /// Networks: every node with a task in one is sent all of them.
     package static let networks = 2048
     /// Requests remembered: at 5,000 a second the last 50 s, at 100 a second 43 min.
     package static let requests = 262_144

@@ -69,7 +69,7 @@ extension Subnet {
     /// The same on every node; it also answers for names.
     package var gateway: IPv4Address { IPv4Address(base.rawValue &+ 1) }
 
-    /// The end of the subnet, from which each node's engine gives addresses to containers that are no tasks.
+    /// The end of the subnet, from which each node's engine gives addresses to containers that are not tasks.
     package var guests: Subnet { Subnet(last, prefix: min(max(prefix + 4, 24), 30)) }
 
     /// The addresses of tasks and services; empty if the subnet is too small for a network.

@@ -121,7 +121,7 @@ public struct Placement: Message {
 @frozen
 public struct TaskSpec: Message {
     public var program: ProgramSpec?
-    /// Absent: a program of the host, run in a sandbox.
+    /// Absent: a host program, run in a sandbox.
     public var container: ContainerSpec?
     /// The container's networks; empty: the engine's default bridge.
     public var networks: [NetworkAttachment] = []

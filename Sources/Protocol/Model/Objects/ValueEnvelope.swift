@@ -18,13 +18,13 @@ package struct ValueEnvelope: Message {
     package var valueEpoch: UInt32 = 0
     /// A digest of the value and its secret's ID, keyed by a payload key; 16 bytes. Empty for a token.
     package var digest = Bytes()
-    /// When the certificates in the value end; 0: there is none.
+    /// When the certificates in the value expire; 0: there is none.
     package var certificateEnd = Timestamp.zero
     /// The public half of a generated key pair; 32 bytes.
     package var publicKey = Bytes()
     /// Present if the value is a template.
     package var template: TemplateNames?
-    /// From when `certificate_end` is warned of, by the certificates' own lives; 0: not known.
+    /// When warnings about `certificate_end` start, based on the certificates' own lifetimes; 0: not known.
     package var certificateWarning = Timestamp.zero
     package var unknown = UnknownFields()
 
@@ -51,7 +51,7 @@ package struct ValueEnvelope: Message {
 }
 
 extension ValueEnvelope {
-    /// The payload epoch of an encoded envelope, read from its first bytes alone; 0: it is no envelope of suite 1.
+    /// The payload epoch of an encoded envelope, read from its first bytes alone; 0: it is not an envelope of suite 1.
     package static func epoch(of encoded: Bytes) -> UInt32 {
         guard encoded.count > 8, encoded[0] == 0x08, encoded[1] == 1, encoded[2] == 0x10 else { return 0 }
         var epoch: UInt32 = 0

@@ -47,7 +47,7 @@ extension Versioned {
 }
 
 extension StoredVersion {
-    /// From when the version's end is warned of: 30 days before it, or for the last third of a shorter life. A
+    /// When warnings about the version's expiry start: 30 days before it, or for the last third of a shorter life. A
     /// certificate's life begins when it becomes valid, and any other value's when it is stored.
     public var warnsFrom: Timestamp? {
         guard expires != .zero else { return nil }

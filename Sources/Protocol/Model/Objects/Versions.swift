@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// What a secret's hooks have done for one version. Unspecified: nothing.
+/// The progress of a secret's hooks for one version. Unspecified: nothing.
 @frozen
 public struct CredentialState: WireEnum {
     public var rawValue: Int32
@@ -38,8 +38,8 @@ public struct HookStatus: Message {
     public var retireAfter = Timestamp.zero
     /// Why `retire` last failed; at most 256 bytes.
     public var error = ""
-    /// `retire` waits for the tasks that were created before this entry and are told of no change; 0: it does not.
-    /// Level 6.
+    /// `retire` waits for the tasks that were created before this entry and are not notified of changes; 0: it does
+    /// not. Level 6.
     public var keptUntil = Index.zero
     /// `error` in its parts; absent below level 11.
     public var recordedFault: Fault?
@@ -86,7 +86,7 @@ public struct Standing: Message {
     }
 }
 
-/// What is done inside a task when one of its files changes. At most one of `signal`, `command` and `restart` is set.
+/// The action inside a task when one of its files changes. At most one of `signal`, `command` and `restart` is set.
 /// `Reaction` in `proto/model.proto`.
 @frozen
 public struct Reaction: Message {

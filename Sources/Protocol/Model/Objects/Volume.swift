@@ -3,9 +3,9 @@ import Wire
 /// The named volumes of a node's container engine. `NodeVolumes` in `proto/model.proto`.
 @frozen
 public struct NodeVolumes: Message {
-    /// Those whose data is on the node's disk, sorted.
+    /// The volumes whose data is on the node's disk, sorted.
     public var local: [String] = []
-    /// Those of other drivers, and those whose options lead elsewhere, sorted.
+    /// The volumes of other drivers, and those whose options lead elsewhere, sorted.
     public var remote: [String] = []
     /// The engine has more than fit into the lists.
     public var isCut = false
@@ -57,7 +57,7 @@ public struct VolumeHome: Message {
     public var since = Timestamp.zero
     /// The task that was assigned to `place`, and is not known to have run there yet.
     public var claimedBy = TaskID.none
-    /// The home again, if that task never runs; absent: there was none.
+    /// The home to restore if that task never runs; absent: there was none.
     public var before: VolumePlace?
     /// Where the data stayed when the task moved without its owner's choice.
     public var leftBehind: VolumePlace?

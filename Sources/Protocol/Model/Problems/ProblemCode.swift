@@ -82,7 +82,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether the problem is the state of the daemon that was asked. Other fields of a status than its warnings have
-    /// always told that, and no other daemon knows it, so it can't be accepted.
+    /// Whether the problem is the state of the daemon that was asked. A status has always reported that in fields other
+    /// than its warnings, and no other daemon knows it, so it can't be accepted.
     package var isStateOfDaemon: Bool { [.daemonDown, .notInCluster, .managerLocked, .noLeader].contains(self) }
 }

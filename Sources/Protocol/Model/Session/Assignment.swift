@@ -347,7 +347,7 @@ public struct ReportTasks: Message {
     public var held: [HeldVersion] = []
     /// Absent: unchanged.
     public var demands: GrantDemands?
-    /// The answers to those that were asked.
+    /// The answers to the withdrawals that the leader asked about.
     public var withdrawals: [Withdrawal] = []
 
     @inlinable

@@ -66,7 +66,7 @@ public struct ServiceEndpoint: Message {
     public var serviceID = ServiceID.none
     public var name = ""
     public var networks: [ServiceNames] = []
-    /// Those that every node answers.
+    /// The ports that every node answers.
     public var ports: [PortConfig] = []
     /// Only for a manager: its drivers must reach the service's tasks.
     public var isReached = false
@@ -112,7 +112,7 @@ public struct TaskEndpoint: Message {
     public var serviceID = ServiceID.none
     public var nodeID = NodeID.none
     public var addresses: [NetworkAddress] = []
-    /// Those that every node answers; they lead to the first address.
+    /// The ports that every node answers; they lead to the first address.
     public var ports: [PortConfig] = []
     public var state = EndpointState.unspecified
     /// The task's own names.

@@ -22,7 +22,7 @@ public struct WithdrawalStage: WireEnum {
     ]
 }
 
-/// News of a task that is leaving names and ports. `Withdrawal` in `proto/session.proto`.
+/// The progress of a task that is leaving names and ports. `Withdrawal` in `proto/session.proto`.
 @frozen
 public struct Withdrawal: Message {
     public var taskID = TaskID.none

@@ -14,7 +14,7 @@ public struct TaskNote: Message {
     public var gid: UInt32 = 0
     /// Whether the task was found healthy.
     public var isHealthy = false
-    /// The files whose change the task may not have been told of.
+    /// The files of whose change the task may not have been notified.
     public var unnotified: [SourceVersion] = []
     /// The ID of the host's boot in which the task was begun; empty: not known.
     public var boot = ""
