@@ -10,7 +10,7 @@ struct BrokenRuntimeTests {
         try rig.must(1, "\(runtimes) mount --bind /bin/false")
         try rig.must(1, "conclave service create -d --name web --replicas 3 --restart-delay 1s --init centos sleep 999")
         try rig.waitFor(1, "conclave service ps --no-trunc web | grep 'no suitable node'")
-        #expect(rig.cluster.log("m1").contains("container tasks can't be started: a trial container failed"))
+        #expect(rig.cluster.log("m1").contains("container tasks can't be started: a test container failed"))
         try rig.must(1, "\(runtimes) umount")
         try rig.cluster.waitRunning("m1", "web", 3)
     }

@@ -21,7 +21,7 @@ struct BuiltinCheckTests {
         try checkWholeService(site)
         try site.expect("secret create untold ./one.crt")
         try site.start("deaf", "--secret untold")
-        try site.update("untold ./renewed.crt", "no on-change tells service deaf of the new untold")
+        try site.update("untold ./renewed.crt", "no on-change action notifies service deaf of the new untold")
     }
 
     private struct Site {

@@ -20,7 +20,7 @@ struct LockingTests {
         try restart(["m3"], cluster)
         try cluster.waitVoters(managers)
         #expect(cluster.log("m3").contains("unlocked by the other managers"), "\(cluster.log("m3"))")
-        #expect((cluster.log("m1") + cluster.log("m2")).contains("a locked manager was handed its part"))
+        #expect((cluster.log("m1") + cluster.log("m2")).contains("a locked manager was sent the key that unlocks it"))
 
         try restart(managers, cluster)
         let shown = try cluster.conclave("m1", "status")

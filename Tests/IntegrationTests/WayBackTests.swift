@@ -86,7 +86,7 @@ struct WayBackTests {
 
         for flag in ["--dry-run", "--wait"] {
             let update = try cluster.ask("secret update --generate password --monitor 0s \(flag) db")
-            #expect(update.errors.contains("no on-change tells service once"), "\(update.all)")
+            #expect(update.errors.contains("no on-change action notifies service once"), "\(update.all)")
         }
         #expect(try eventually { try cluster.ask("status").all.contains("an old credential of db stays valid") })
         #expect(try credentials() == ["db1", "db2"])

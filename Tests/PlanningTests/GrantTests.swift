@@ -210,7 +210,7 @@ extension World {
         world.set(2, .ready, level: 0)
         #expect(
             world.problems.map(\.sentence) == [
-                "a folder of grant web has failed on n1: no space", "n2 can't hold grant web before an upgrade",
+                "a folder of grant web has failed on n1: no space", "n2 can't hold grant web until upgraded",
             ])
     }
 }

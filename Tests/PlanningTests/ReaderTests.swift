@@ -32,7 +32,7 @@ struct ReaderTests {
 
     @Test func `the credential goes once the task has opened the new version`() throws {
         var leader = try Self.rotated(opened: [2, 1])
-        #expect(leader.world.problems.first?.sentence.hasSuffix("task web.2 has opened v1 last, and not v2") == true)
+        #expect(leader.world.problems.first?.sentence.hasSuffix("task web.2 last opened v1, not v2") == true)
         leader.world.opened = [2, 2]
         leader.world.pass(milliseconds: 1000)
         #expect(leader.first[version: 1]?.credential == .retired)

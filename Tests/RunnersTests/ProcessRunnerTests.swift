@@ -28,7 +28,7 @@ struct ProcessRunnerTests {
         let node = try TestNode(bubblewrap: monitor)
         let task = try node.launch("true")
         try node.start(task)
-        #expect(node.end(task) == .failed(reason: "the sandbox could not be made"))
+        #expect(node.end(task) == .failed(reason: "the sandbox could not be created"))
         let pid = try #require(text("\(scratch.path)/bwrap.child").flatMap { Int32($0) })
         let child = try? node.host.processes.adoptProcess(pid: pid, startTime: nil)
         var isGone = child == nil

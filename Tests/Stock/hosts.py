@@ -48,7 +48,7 @@ def diagnose(guest):
         mount --bind /srv/broken $(which {runtime}); mount --bind /srv/old /usr/bin/bwrap
         systemctl restart conclaved"""
     with changed(guest, breakage, f"umount -l /usr/bin/bwrap $(which {runtime})"):
-        broken = r"bubblewrap +broken.*engines +broken.*0\.5\.0.*a trial container failed"
+        broken = r"bubblewrap +broken.*engines +broken.*0\.5\.0.*a test container failed"
         guest.check("diagnose finds both runners broken", "conclaved diagnose", broken)
         guest.check("the node says why", "conclave node inspect self", "process-unavailable.*too old", soon=True)
         guest.create("waiting", "process", "", SERVER)

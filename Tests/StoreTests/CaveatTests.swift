@@ -29,5 +29,5 @@ func `a config that names a secret and is no template gets a warning`(text: Stri
         ($0.id, $0.spec, $0.data) = (ConfigID(high: 7, low: 1), ConfigSpec { $0.name = "app" }, Bytes(utf8: text))
     }
     let (after, changes) = try Hand().store.previewing(Proposal(.createConfig(create), at: .zero), sealed: [])
-    #expect(Caveats(after).text(of: changes).contains("config app is no template") == isTold)
+    #expect(Caveats(after).text(of: changes).contains("config app is not a template") == isTold)
 }

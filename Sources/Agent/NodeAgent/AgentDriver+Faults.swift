@@ -55,7 +55,7 @@ extension AgentDriver {
         } done: { [self] error in
             isProbingDisk = false
             guard !isShut else { return }
-            let fault = error.map { Fault(.diskFailed, text: "its state directory takes no files: \($0.detail)") }
+            let fault = error.map { Fault(.diskFailed, text: "its state directory can't be written: \($0.detail)") }
             if exchange(&diskFault, with: fault) != fault { describeNode() }
             if fault != nil { environment.time.after(Self.probePause) { [weak self] in self?.probeDisk() } }
         }

@@ -29,7 +29,7 @@ extension AuditRecord {
         "unlock": "was unlocked by its peers", "store": "was stored", "rehearse": "was rehearsed", "fail": "failed",
         "upgrade": "has a new feature level", "token.rotate": "replaces the standing token",
         "keys.rotate": "were rotated",
-        "cluster.create": "was founded", "user.login": "has logged in", "user.resume": "is let in again",
-        "stack.allow": "has other allowances", "logs.read": "were read",
+        "cluster.create": "was founded", "user.login": "has logged in", "user.resume": "was resumed",
+        "stack.allow": "has changed allowances", "logs.read": "were read",
     ]
 }

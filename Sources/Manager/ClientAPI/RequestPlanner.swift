@@ -236,7 +236,7 @@ extension RequestPlanner {
     }
 
     private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
-        guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
+        guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback can't be given a new value") }
         guard
             hasContent || hasSpec || change.rollback || change.retire || change.rotate || change.checks
                 || change.retiresOld || !change.note.isEmpty

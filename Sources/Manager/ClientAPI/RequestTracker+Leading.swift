@@ -86,7 +86,7 @@ extension RequestTracker {
             let failure = Failure(
                 .conflict, "secret \(name) is newer than its file",
                 why: "the file has the value of version \(version), which has since been replaced",
-                try: "the newest value in the file; or to go back: conclave secret rollback \(name)@\(version), "
+                try: "the newest value in the file; or to roll back: conclave secret rollback \(name)@\(version), "
                     + "or deploy with --force")
             confirmLeader(for: asked, then: .refuse(failure))
         }

@@ -83,7 +83,7 @@ extension ReplicatedStore {
 
     private static func obstacle(after last: StoredTask?, _ room: FolderRoom) -> Failure? {
         if let error = last?.status?.error, !error.isEmpty {
-            return Failure(.unavailable, "the folder could not be made", why: error.prefix(bytes: 512))
+            return Failure(.unavailable, "the folder could not be created", why: error.prefix(bytes: 512))
         }
         guard room.isFull else { return nil }
         return Failure(

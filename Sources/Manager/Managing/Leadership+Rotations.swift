@@ -109,7 +109,7 @@ extension Leadership {
             leadership.runProgram(launch, of: run) { leadership, end in
                 if end.failure != nil {
                     leadership.manager.logger.warning(
-                        "an unused lease could not be retired, and stays until it ends",
+                        "an unused lease could not be retired, and stays valid until it expires",
                         ["secret": run.secret.name, "handle": lease])
                 }
                 leadership.stepHooks(ended)

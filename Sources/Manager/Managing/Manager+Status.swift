@@ -94,7 +94,7 @@ extension Manager {
             guard !shown.reachable else { return shown }
             shown.need =
                 unlocking.isLocked(known.nodeID, at: now)
-                ? "it is locked: conclave swarm unlock on it"
+                ? "it is locked: run conclave swarm unlock on it"
                 : (links.dialFailures[known.nodeID].map { "\($0); " } ?? "")
                     + "start it, or if it has moved: conclaved --peer \(known.shownName)=ADDRESS here"
             return shown

@@ -55,7 +55,9 @@ extension Manager {
             peer.sendFrame(.unlockAnswer, flags: [.end, .response], body)
             peer.closeChannel()
             guard part != nil else { return }
-            logger.warning("a locked manager was handed its part", ["node": node.description, "address": peer.address])
+            logger.warning(
+                "a locked manager was sent the key that unlocks it",
+                ["node": node.description, "address": peer.address])
         }
         switch unlocking.authorizeAsker(node, isAtItsAddress: isAtItsAddress, lock: keys.holder.keyring.lock, self) {
         case .refuse(let failure): answer(failure)

@@ -33,7 +33,7 @@ final class ZoneFiles: ZoneDatabase {
         } catch {
             if silentUntil ?? now <= now {
                 logger.warning(
-                    "a schedule's time zone can't be read; no job runs by it while this manager leads",
+                    "a schedule's time zone can't be read; jobs in that zone do not run while this manager leads",
                     ["zone": name, "error": error.description])
                 silentUntil = now + Self.lifetime
             }

@@ -55,9 +55,10 @@ struct PathBreak: Sendable {
                 advice: "at the other end and in any firewall between them, open UDP port \(port) in both directions")
         case .size(let mtu?, let link) where link.isPlainName:
             return Fault(
-                .packetsTooLarge, text: "\(text), since the way has an MTU of about \(mtu), less than that of \(link)",
+                .packetsTooLarge, text: "\(text), since the path has an MTU of about \(mtu), less than that of \(link)",
                 advice: "run this, and set the same MTU in the network's configuration: ip link set \(link) mtu \(mtu)")
-        case .size: return Fault(.packetsTooLarge, text: "\(text); the way likely has a lower MTU than the host's link")
+        case .size:
+            return Fault(.packetsTooLarge, text: "\(text); the path likely has a lower MTU than the host's link")
         case .unknown(isHere: true):
             return Fault(
                 .pathBroken, text: "\(text), and no rule of nftables drops the packets",

@@ -66,7 +66,8 @@ final class GatewayKeeper {
         }
         guard let program = HostPath.besideDaemon("conclave-gateway") else {
             return done(
-                "conclave-gateway is not installed beside conclaved; the package has it, the static tarball not")
+                "conclave-gateway is not installed beside conclaved; the package includes it, but the static tarball does not"
+            )
         }
         do throws(SystemError) {
             let user = try options.user.get()

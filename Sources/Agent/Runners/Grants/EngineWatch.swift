@@ -154,7 +154,7 @@ final class EngineWatch {
             guard let self else { return }
             let seen = runner.reader.sighting(of: id, inspected: (try? answer.get()) ?? .null)
             guard seen.awaited != nil else { return inspect([id]) }
-            runner.events?.inform("starting \(seen.name), whose granted folder has come")
+            runner.events?.inform("starting \(seen.name), whose granted folder is now available")
             engine?.send(.startContainer(id)) { [weak self] answer in
                 if case .failure(let error) = answer {
                     self?.runner.events?.notice("\(seen.name) did not start: \(error)")

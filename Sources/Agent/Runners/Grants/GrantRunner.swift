@@ -145,8 +145,8 @@ package final class GrantRunner: GrantHolder {
                 held.insert(position)
                 guard roll.consumers(of: position).isEmpty else { continue }
                 events?.notice(
-                    "process \(holder) has \(files.path(of: position)), and is neither verified nor told of changes: "
-                        + "it leads no container, and is behind no gate unit")
+                    "process \(holder) has \(files.path(of: position)), and is neither verified nor notified of changes: "
+                        + "it is not a container's first process, and has no gate unit")
             }
             stepDemand(.searched(positions, held: held))
         }

@@ -68,7 +68,7 @@ final class EngineRulesWatch {
         guard exchange(&wasLost, with: isLost), isLost else { return [] }
         let text =
             "\(product)'s firewall rules are gone, as after nft flush ruleset or a start of firewalld, so its own networks "
-            + "have no way out, and tasks of new networks may be rejected"
+            + "can't reach the outside, and tasks of new networks may be rejected"
         return [Fault(.engineRulesLost, text: text, advice: advice)]
     }
 
@@ -79,7 +79,7 @@ final class EngineRulesWatch {
             isNeeded && (chains.hasDockerRules || chains.hasPodmanRules)
             && KernelSettings.forwards == false
         guard exchange(&wasOff, with: isOff), isOff else { return [] }
-        let text = "the host's forwarding was switched off, so the engine's own networks have no way out"
+        let text = "the host's forwarding was switched off, so the engine's own networks can't reach the outside"
         return [
             Fault(
                 .engineRulesLost, text: text,
@@ -95,7 +95,7 @@ final class EngineRulesWatch {
                 Fault(
                     .bridgeClosed,
                     text:
-                        "Docker's nftables rules keep other nodes from network \($0.name), which an earlier Docker has made"
+                        "Docker's nftables rules keep other nodes from network \($0.name), which an earlier version of Docker created"
                 )
             }
     }

@@ -50,7 +50,7 @@ final class LocalFence {
         }
         guard let open else { return faults }
         let target = open.isInternal ? "its host" : "Podman's default network"
-        let text = "network \(open.name) was made before the upgrade, and is still open to \(target)"
+        let text = "network \(open.name) was created before the upgrade, and is still open to \(target)"
         return faults + [Fault(.notIsolated, text: text)]
     }
 }

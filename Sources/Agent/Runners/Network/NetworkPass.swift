@@ -155,7 +155,7 @@ final class NetworkPass {
         guard let code = refused[port], code != EADDRNOTAVAIL else { return nil }
         let name = "port \(PortConfig(port).publishedText)"
         return code == EADDRINUSE
-            ? "\(name) is taken by a program of the host" : "\(RunnerError.system("open \(name)", code))"
+            ? "\(name) is in use by another program on the host" : "\(RunnerError.system("open \(name)", code))"
     }
 
     // MARK: - The helpers

@@ -78,7 +78,8 @@ final class PathProber {
         if let since = untriedSince, seconds >= since + Self.patienceSeconds {
             found = [
                 Fault(
-                    .linkFailed, text: "its paths can't be tried, since conclave-net does not start or does not answer",
+                    .linkFailed,
+                    text: "its network paths can't be checked, since conclave-net does not start or does not answer",
                     advice: "look at the daemon's log, and run: conclaved diagnose")
             ]
         }

@@ -66,7 +66,7 @@ package final class SandboxSupport {
     }
 
     private func runSelfTest(with bubblewrap: Bubblewrap, done: @escaping (String?) -> Void) {
-        guard let selfTests else { preconditionFailure("the trials have not begun") }
+        guard let selfTests else { preconditionFailure("the self-tests have not begun") }
         let support = SandboxSupport(bubblewrap, host: host, options: options)
         let runner = ProcessRunner(host: host, options: options, support: support)
         SelfTestTask(on: runner, host: host, folder: selfTests.folder, user: selfTests.user).runSelfTest(done: done)
@@ -85,7 +85,7 @@ package final class SandboxSupport {
             return "bubblewrap is too old (\(failure.prefix(100))); install version 0.5.0 or later"
         }
         let isDenied = failure.contains("Permission denied") || failure.contains("not permitted")
-        return "a trial of the sandbox failed: \(failure.prefix(150))"
+        return "a test of the sandbox failed: \(failure.prefix(150))"
             + (isDenied ? "; bwrap and its child need root's capabilities: check the security policy" : "")
     }
 }

@@ -352,7 +352,7 @@ final class SandboxedTask: KeptTask {
             if respawn(after: report) { return }
             if !report.isEmpty || status.reaper == nil {
                 if !report.contains("helper: the program ") { runner.support.doubtSandbox() }
-                return reportFailure(report.isEmpty ? "the sandbox could not be made" : reason(for: report))
+                return reportFailure(report.isEmpty ? "the sandbox could not be created" : reason(for: report))
             }
             events(.started(pid: status.reaper ?? 0))
         }

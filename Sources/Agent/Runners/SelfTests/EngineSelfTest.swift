@@ -55,7 +55,7 @@ package final class EngineSelfTest {
             }
             SelfTestTask(on: runner, host: runner.host, folder: "\(folder)/trial", image: image).runSelfTest {
                 failure in
-                done(failure.map { "a trial container failed: \($0)" })
+                done(failure.map { "a test container failed: \($0)" })
             }
         }
     }

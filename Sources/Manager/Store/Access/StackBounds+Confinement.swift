@@ -146,7 +146,7 @@ extension Caveats {
         let old = deploying.isEmpty ? [] : store.allNodes.filter { $0.hasRegistered && !$0.knowsPaths }
         if !old.isEmpty {
             lines.append(
-                "\(Self.list(old.map(store.shownName))) can't report volumes before an upgrade, so a stack could use one there "
+                "\(Self.list(old.map(store.shownName))) can't report volumes until upgraded, so a stack could use one there "
                     + "that has its prefix and leads to the host")
         }
         if let service = try? store.findService(change.service), !change.service.isEmpty {

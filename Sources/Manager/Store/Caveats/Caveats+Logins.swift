@@ -8,15 +8,15 @@ extension Caveats {
             var lines: [String] = []
             if let name = secret.changingUserName, let user = store.secret(named: name), !ids.contains(user.id) {
                 lines.append(
-                    "service \(service.name) has \(secret.name) without \(name), the user's name that may change with it"
+                    "service \(service.name) has \(secret.name) without \(name), the user name that may change with it"
                 )
             }
             if let name = secret.changingUserName, let user = store.secret(named: name), ids.contains(user.id),
                 variables.contains(secret.source), !variables.contains(user.source)
             {
                 lines.append(
-                    "service \(service.name) has \(secret.name) in a variable, but \(name) in none; "
-                        + "the user's name changes with the password, so a fixed one is refused")
+                    "service \(service.name) has \(secret.name) in a variable, but not \(name); "
+                        + "the user name changes with the password, so a login with a fixed name will be refused")
             }
             if secret.head.isEmpty, secret[version: secret.completed]?.obtained?.isLease == true,
                 secret[version: secret.completed]?.expires != .zero,
@@ -24,7 +24,7 @@ extension Caveats {
                 store.isUnnotified(service.spec?.task, of: secret.source)
             {
                 lines.append(
-                    "the lease of \(secret.name) ends by itself, and no on-change tells service \(service.name) of the next; "
+                    "the lease of \(secret.name) expires, and service \(service.name) has no on-change action for the next one; "
                         + "unless its program reads the file again, add on-change=restart")
             }
             return lines
@@ -37,7 +37,8 @@ extension Caveats {
         let program = secret.hook.isEmpty ? secret.driverName : secret.hook
         let lacking = store.allNodes.filter { $0.role == .manager && $0.lacksProgram(program) }
         guard !lacking.isEmpty else { return nil }
-        return "\(Self.list(lacking.map(store.shownName))) can't run \(program), which every manager must; there: "
+        return
+            "\(Self.list(lacking.map(store.shownName))) can't run \(program), which every manager needs; on each of them: "
             + Node.cure(forLackOf: program)
     }
 }

@@ -60,7 +60,7 @@ extension Caveats {
         guard let version = config.versions.last, version.created == config.meta?.updated, version.template == nil,
             TemplateRules.namesValue(in: version.data)
         else { return nil }
-        return "config \(config.name) is no template, so {{secret …}} stays there as plain text; "
+        return "config \(config.name) is not a template, so {{secret …}} stays there as plain text; "
             + "create it with --template-driver golang, or give it template_driver: golang in its stack file"
     }
 
@@ -71,7 +71,7 @@ extension Caveats {
         var lines: [String] = []
         if service.isUnproven {
             lines.append(
-                "service \(service.name) goes back to a spec that has never worked, and stops its tasks for that")
+                "service \(service.name) is rolled back to a spec that has never worked, and its tasks are stopped")
         }
         let stack = service.meta?.stack ?? ""
         guard store.deployedChanges[CompositeKey(stack, service.id.description)]?.spec?.task == service.spec?.task
@@ -81,7 +81,7 @@ extension Caveats {
         guard !files.isEmpty else { return lines }
         return lines + [
             "\(Self.list(files.map { "\($0.source.kind) \($0.name)" })) changed in the same deploy as service "
-                + "\(service.name), and \(files.count == 1 ? "stays" : "stay") new; to take everything back: "
+                + "\(service.name), and \(files.count == 1 ? "stays" : "stay") new; to roll back everything: "
                 + "conclave stack rollback \(stack)"
         ]
     }

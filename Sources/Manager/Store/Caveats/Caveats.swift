@@ -49,7 +49,7 @@ package struct Caveats {
         let members = store.allNodes.filter(GrantNodes(grant).includes)
         guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
         let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
+        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can't hold grants until upgraded"]
     }
 
     /// An update replaces the change that is held back, and waits for the same dependencies.
@@ -84,7 +84,7 @@ package struct Caveats {
         let fatal = ["TERM", "KILL"].map { SignalName.number($0) }
         let signals = (service.spec?.task).files.compactMap(\.reaction?.signal).filter { !$0.isEmpty }
         return signals.first { fatal.contains(SignalName.number($0)) }.map {
-            "on-change=signal:\($0) may end all tasks of service \(service.name) at once; on-change=restart replaces them in turn"
+            "on-change=signal:\($0) may stop all tasks of service \(service.name) at once; on-change=restart replaces them in turn"
         }
     }
 
@@ -145,7 +145,7 @@ package struct Caveats {
                         ? "the old credential stays until each task has opened the new file, as far as its node can tell"
                         : "a program that does not read its file again loses its login when the old credential is retired"
                 }
-            return "no on-change tells \(noun) \(Self.list(names)) "
+            return "no on-change action notifies \(noun) \(Self.list(names)) "
                 + "of the new \(step.name): \(fate)"
         }
     }

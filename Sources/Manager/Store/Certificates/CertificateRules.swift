@@ -55,7 +55,7 @@ enum CertificateRules {
             throw Failure(.invalid, "invalid lifetime \(text.quoted)", try: "a duration from 10s to 2160h")
         }
         guard secret.rotationSpec.seeds.isEmpty else {
-            throw Failure(.invalid, "a certificate takes no seed", why: "the leader supplies the authority's key")
+            throw Failure(.invalid, "a certificate can't have a seed", why: "the leader supplies the authority's key")
         }
     }
 

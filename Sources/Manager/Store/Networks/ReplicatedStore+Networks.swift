@@ -53,7 +53,7 @@ extension ReplicatedStore {
         guard !held.isLocal || spec.isInternal == held.spec?.isInternal || at.level < FeatureLevel.order else {
             throw Failure(
                 .conflict, "internal can't be changed for the local network \(spec.name)",
-                why: "each node's engine has made it already",
+                why: "each node's engine has already created it",
                 try: "give the network another name, or remove the stack first")
         }
         guard spec != held.spec || held.isImplicit else { return }

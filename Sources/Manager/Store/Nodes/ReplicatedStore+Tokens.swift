@@ -24,7 +24,7 @@ extension ReplicatedStore {
             else {
                 throw Failure(
                     .conflict, "a cluster can have at most \(StoreLimits.limitedTokens) limited tokens",
-                    try: "conclave swarm join-token --rotate ends all tokens of a role")
+                    try: "conclave swarm join-token --rotate revokes all tokens of a role")
             }
         } else if cluster.keyState == nil {
             cluster.tokens.removeAll { $0.role == token.role }

@@ -34,7 +34,7 @@ extension ProblemFinder {
             let task = store.taskBehind(on: secret.source, observed: observed.tasks, ledger: observed.ledger)
             return rollout.state == .paused || rollout.state == .staged
                 ? "the rollout of \(secret.name) waits to be resumed"
-                : task.map { "task \($0.name) has not taken the new files yet" } ?? "its tasks are being watched"
+                : task.map { "task \($0.name) does not have the new files yet" } ?? "its tasks are being watched"
         }
         guard secret[version: secret.completed]?.obtained?.generation == state.generation else {
             return (secret.rotation?.fault ?? secret.rotation?.remark).map {
@@ -61,7 +61,7 @@ extension ProblemFinder {
                 .authorityHeld, ProblemObject(secret), since: state.since,
                 "the replacement of the authority's root waits: \(why)",
                 try: shown.reasons.isEmpty
-                    ? "conclave authority continue" : "mend that, or conclave authority continue --without SERVICE")
+                    ? "conclave authority continue" : "fix that, or conclave authority continue --without SERVICE")
         ]
     }
 
@@ -75,7 +75,7 @@ extension ProblemFinder {
             return Problem(
                 .unlockCommandFailed, .node(name, node.id),
                 fault.prefixed("the unlock command of \(name) would not open it: "),
-                try: "on that host, mend the command if it fails, and run: conclave swarm unlock-command")
+                try: "on that host, fix the command if it fails, and run: conclave swarm unlock-command")
         }
     }
 }

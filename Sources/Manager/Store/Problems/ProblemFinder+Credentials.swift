@@ -39,21 +39,21 @@ extension ProblemFinder {
         else { return nil }
         let why =
             reader == nil
-            ? "\(task.workload) is not told of changes and may still use it"
-            : "task \(task.name) has opened v\(number) last, and not v\(object.completed)"
+            ? "\(task.workload) is not notified of changes and may still use it"
+            : "task \(task.name) last opened v\(number), not v\(object.completed)"
         let end = object[version: number]?.obtained?.expires.unlessZero
         if let end, end <= time {
             return Problem(
                 .credentialLost, ProblemObject(object), since: end,
-                "an old credential of \(object.name) ended on \(end.wholeSecondsText), and \(why)",
+                "an old credential of \(object.name) expired on \(end.wholeSecondsText), and \(why)",
                 try: task.workload.restartAdvice)
         }
-        let until = end.map { " only until \($0.wholeSecondsText), when it ends at its source" } ?? ""
+        let until = end.map { " only until \($0.wholeSecondsText), when it expires at its source" } ?? ""
         return Problem(
             .credentialKept, ProblemObject(object), since: lastChange(of: object),
             "an old credential of \(object.name) stays valid\(until)\(end == nil ? ", since" : ";") \(why)",
             try: task.workload.restartAdvice
-                + (reader == nil ? "" : "; or, to retire it all the same: conclave secret retire \(object.name)"))
+                + (reader == nil ? "" : "; or, to retire it anyway: conclave secret retire \(object.name)"))
     }
 
     /// The credentials that were retired although a running task had opened them last.
@@ -69,7 +69,7 @@ extension ProblemFinder {
             return lost.map {
                 Problem(
                     .credentialLost, ProblemObject(secret), since: lastChange(of: secret),
-                    "task \($0.task.name) has opened v\($0.version) of \(secret.name) last, whose credential does not work any more",
+                    "task \($0.task.name) last opened v\($0.version) of \(secret.name), whose credential does not work any more",
                     try: $0.task.workload.restartAdvice)
             }
         }

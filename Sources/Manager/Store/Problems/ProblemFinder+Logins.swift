@@ -28,15 +28,17 @@ extension ProblemFinder {
         case .refused, .gone:
             add(
                 .loginRefused, "the login of \(secret.name) does not work: ",
-                try: "conclave secret rotate \(secret.name); or mend it at the server, then \(again)")
+                try: "conclave secret rotate \(secret.name); or fix it at the server, then \(again)")
         case .seedRefused:
             add(
                 .seedRefused, "the next rotation of \(secret.name) will fail: ",
-                try: "conclave secret update SEED; or mend it at the server, then \(again)")
+                try: "conclave secret update SEED; or fix it at the server, then \(again)")
         case .away where time < check.since.adding(milliseconds: Self.awayMilliseconds): break
         case .away:
-            add(.loginServerAway, "the server of \(secret.name) is away: ", try: "start the server, then \(again)")
-        default: add(.loginUnchecked, "the login of \(secret.name) can't be tried: ", try: again)
+            add(
+                .loginServerAway, "the server of \(secret.name) is unreachable: ",
+                try: "start the server, then \(again)")
+        default: add(.loginUnchecked, "the login of \(secret.name) can't be checked: ", try: again)
         }
         if !check.warning.isEmpty, secret.rotation?.remark == nil {
             let remark = Fault(
@@ -50,7 +52,7 @@ extension ProblemFinder {
             Problem(
                 .loginUnknown, object, since: check.since,
                 Fault(
-                    text: "the server of \(secret.name) has logins that a driver has made and no secret stands for",
+                    text: "the server of \(secret.name) has logins that a driver created and that belong to no secret",
                     output: names),
                 try: "remove them at the server, unless another cluster uses them; then \(again)")
         ]

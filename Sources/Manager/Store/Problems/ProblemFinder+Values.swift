@@ -155,7 +155,7 @@ extension ProblemFinder {
             ?? (rules.seedVersions(of: secret) == nil ? "one of its seeds has no valid value" : status.remark)
         return Problem(
             .rotationOverdue, object, since: due,
-            (why ?? Fault()).prefixed("\(subject) is overdue since \(due.wholeSecondsText): "), try: advice)
+            (why ?? Fault()).prefixed("\(subject) has been overdue since \(due.wholeSecondsText): "), try: advice)
     }
 }
 

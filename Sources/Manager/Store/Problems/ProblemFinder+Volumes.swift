@@ -35,7 +35,7 @@ extension ProblemFinder {
             .volumeLeftBehind, ProblemObject(service), since: home.since,
             "service \(service.name) has moved to node \(new), and the data of volume \(home.volume) has stayed on node \(old)\(others)",
             try:
-                "to go back: conclave volume move \(home.volume) \(old); to stay: conclave volume move \(home.volume) \(new)"
+                "to move back: conclave volume move \(home.volume) \(old); to stay: conclave volume move \(home.volume) \(new)"
         )
     }
 }

@@ -112,7 +112,7 @@ extension ProblemFinder {
         return found + [
             Problem(
                 .grantNeedsUpgrade, ProblemObject(grant), since: grant.meta?.created ?? .zero,
-                "\(Caveats.list(old)) can't hold \(grant.workload) before an upgrade", try: "upgrade Conclave there")
+                "\(Caveats.list(old)) can't hold \(grant.workload) until upgraded", try: "upgrade Conclave there")
         ]
     }
 

@@ -62,7 +62,8 @@ extension RolloutRules {
         guard let version = object[version: asked == 0 ? before : asked] else {
             throw Failure(
                 .notFound,
-                "\(kind) \(object.name) has no " + (asked == 0 ? "earlier version to go back to" : "version \(asked)"),
+                "\(kind) \(object.name) has no "
+                    + (asked == 0 ? "earlier version to roll back to" : "version \(asked)"),
                 try: "conclave \(kind) history \(object.name)")
         }
         return version.number
@@ -70,7 +71,7 @@ extension RolloutRules {
 
     func rollbackTargets(_ asked: [SourceVersion], beside first: Source) throws(Failure) -> [SourceVersion] {
         guard asked.count < StoreLimits.pieces else {
-            throw Failure(.invalid, "at most \(StoreLimits.pieces) secrets and configs can go back together")
+            throw Failure(.invalid, "at most \(StoreLimits.pieces) secrets and configs can be rolled back together")
         }
         var (seen, targets): (Set<Source>, [SourceVersion]) = ([first], [])
         for one in asked {

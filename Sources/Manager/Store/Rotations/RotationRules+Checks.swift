@@ -28,7 +28,7 @@ extension RotationRules {
         guard hasValueToCheck(secret) else {
             throw Failure(
                 .invalid, "secret \(secret.name) can't be checked",
-                why: secret.hasPrograms ? "it has no valid value" : "it has no driver or hook that could try it",
+                why: secret.hasPrograms ? "it has no valid value" : "it has no driver or hook that could check it",
                 try: secret.hasPrograms ? "conclave secret rotate \(secret.name)" : "")
         }
         var check = secret.lastCheck ?? CredentialCheck()

@@ -64,7 +64,7 @@ extension RotationRules {
                     && (target.version == secret.completed || !isObtained && store.users(of: other.source).isEmpty)
                 guard match != nil || isSpared else {
                     throw Failure(
-                        .conflict, "secret \(secret.name) can't go back to version \(target.version)",
+                        .conflict, "secret \(secret.name) can't be rolled back to version \(target.version)",
                         why: "\(other.name) belongs to its set, and would not have the value that goes with it",
                         try: "conclave secret history \(other.name)")
                 }

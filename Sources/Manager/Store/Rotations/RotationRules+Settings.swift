@@ -29,7 +29,7 @@ extension RotationRules {
             throw Failure(
                 .conflict, "secret \(secret.name) is not rotated again before \(status.restsUntil.wholeSecondsText)",
                 why: "its source has limits, which repeated requests would use up",
-                try: "to ask it all the same: conclave secret rotate --force \(secret.name)")
+                try: "to rotate it anyway: conclave secret rotate --force \(secret.name)")
         }
         let hasOtherSchedule = spec.schedule != old?.rotationSpec.schedule
         if secret.spec?.driver == nil {

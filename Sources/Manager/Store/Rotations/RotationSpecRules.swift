@@ -23,10 +23,12 @@ enum RotationSpecRules {
             throw Failure(.invalid, "only a driver can give a set of values", try: "--driver")
         }
         guard !spec.hook.isEmpty || rotation.hookOptions.isEmpty else {
-            throw Failure(.invalid, "secret \(spec.name) has no hooks to take the options", try: "--hook")
+            throw Failure(.invalid, "secret \(spec.name) has options, but no hooks that would use them", try: "--hook")
         }
         guard spec.driver != nil || !spec.hook.isEmpty || rotation.seeds.isEmpty else {
-            throw Failure(.invalid, "secret \(spec.name) has no program to take a seed", try: "--driver or --hook")
+            throw Failure(
+                .invalid, "secret \(spec.name) has a seed, but no driver or hook that would use it",
+                try: "--driver or --hook")
         }
         guard rotation.seeds.count <= StoreLimits.seeds, rotation.members.count <= StoreLimits.members else {
             throw Failure(

@@ -69,7 +69,7 @@ extension ReplicatedStore {
             })
         else { return }
         throw Failure(
-            .conflict, "the new certificate of \(object.source.kind) \(object.name) ended on \(end.wholeSecondsText)",
+            .conflict, "the new certificate of \(object.source.kind) \(object.name) expired on \(end.wholeSecondsText)",
             why: "it would replace a valid one under the tasks of \(task.workload)",
             try: "a valid certificate; or, to use this one anyway, --force")
     }

@@ -46,10 +46,11 @@ struct LaunchRules {
     private mutating func checkText(_ text: String, _ what: @autoclosure () -> String, most: Int, try advice: String) {
         if text.utf8.count > most {
             refuse(
-                "\(what()) has \(text.utf8.count) bytes; at most \(most) are allowed", why: "Linux takes no more",
+                "\(what()) has \(text.utf8.count) bytes; at most \(most) are allowed",
+                why: "that is the limit in Linux",
                 try: advice)
         } else if text.utf8.contains(0) {
-            refuse("\(what()) has a zero byte", why: "Linux takes that for the end of a text", try: "remove it")
+            refuse("\(what()) has a zero byte", why: "Linux treats that as the end of a string", try: "remove it")
         }
     }
 }
@@ -142,7 +143,7 @@ extension LaunchRules {
             return !program.environment.contains { $0.hasPrefix(name) }
         }
         let environment = program.environment + added
-        let why = "a host program's sandbox takes no more; PATH, HOSTNAME and HOME count too"
+        let why = "that is the limit of a host program's sandbox; PATH, HOSTNAME and HOME count too"
         checkCount(environment.count, "variables", most: LaunchLimits.variables, why: why, try: Self.configAdvice)
         checkCount(
             environment.reduce(0) { $0 + $1.utf8.count + 1 }, "bytes in its environment",

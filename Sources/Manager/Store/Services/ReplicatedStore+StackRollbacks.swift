@@ -137,8 +137,8 @@ extension ReplicatedStore {
         let rollback = StackRollback(of: command.stack, in: self)
         guard !rollback.services.isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty else {
             throw Failure(
-                .notFound, "stack \(command.stack.quoted) has no deploy to take back",
-                why: (["nothing is left that could go back"] + rollback.kept.prefix(3)).joined(separator: "; "),
+                .notFound, "stack \(command.stack.quoted) has no deploy to roll back",
+                why: (["nothing is left that could be rolled back"] + rollback.kept.prefix(3)).joined(separator: "; "),
                 try: "deploy the files that it should have")
         }
         var (draft, at) = (self, at)

@@ -53,7 +53,7 @@ enum TaskRules {
             throw Failure(
                 .invalid, "ContainerSpec: \"\(container.image)\" is not a valid repository/tag",
                 try: container.image.hasPrefix("/") || container.image.hasPrefix(".")
-                    ? "--process, to run a program of the host" : "an image name in lower case, such as nginx:latest")
+                    ? "--process, to run a host program" : "an image name in lower case, such as nginx:latest")
         }
         try Names.checkLabels(labels: container.labels)
     }

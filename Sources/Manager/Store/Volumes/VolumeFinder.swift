@@ -135,7 +135,7 @@ extension VolumeFinder {
         Fault(
             reason,
             text:
-                "volume \(volume) is on node \(node.name), which can't take the task (\(why)); mend that, or \(waysOut(volume))"
+                "volume \(volume) is on node \(node.name), which can't take the task (\(why)); fix that, or \(waysOut(volume))"
         )
     }
 
