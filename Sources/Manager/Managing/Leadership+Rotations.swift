@@ -91,7 +91,7 @@ extension Leadership {
         commitRotation(rotation, result, sealed: Bytes())
     }
 
-    /// Proposes the result, and then retires a lease that no version has got.
+    /// Proposes the result, and then retires the run's lease if no version holds it.
     private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
         let (run, ended) = (rotation.run, HookPacer.Event.ended(rotation.run.call, rotation.end.ending))
         var result = result
@@ -109,7 +109,7 @@ extension Leadership {
             leadership.runProgram(launch, of: run) { leadership, end in
                 if end.failure != nil {
                     leadership.manager.logger.warning(
-                        "an unused lease could not be retired, and stays until it ends",
+                        "an unused lease could not be retired, and stays valid until it expires",
                         ["secret": run.secret.name, "handle": lease])
                 }
                 leadership.stepHooks(ended)

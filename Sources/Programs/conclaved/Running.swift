@@ -73,7 +73,7 @@ final class Running {
             // Testing the sandbox first makes the node's first description accurate. The wait is short, since running
             // tasks need their lease renewed. The test runs as a user that every host has, because a service may
             // specify its own user where `--task-uids` can't be used.
-            sandboxSupport.beginTrials(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(1)) {
+            sandboxSupport.beginSelfTests(in: "\(options.runDirectory)/trial", as: 65534, patience: .seconds(1)) {
                 [self] in
                 awaitEngineSearch { [self] in
                     do throws(Failure) { try beginServing(daemon) } catch { Main.exitWithFailure(error, logger) }

@@ -1,14 +1,14 @@
 import Model
 import Wire
 
-/// Words what a command is told beside its success.
+/// Builds the warnings that accompany a successful command.
 package struct Caveats {
     let store: ReplicatedStore
 
     /// - Parameter store: with the command applied.
     package init(_ store: ReplicatedStore) { self.store = store }
 
-    /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
+    /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
         guard changes.contains(where: { $0.object.kind != .secret }) || !store.indexes.secrets.byProgram.isEmpty else {
             return ""
@@ -18,16 +18,18 @@ package struct Caveats {
             switch change.object {
             case .service(let id): store.services[id].map(workloadCaveats) ?? []
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
-            case .rollout(let id): store.rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
+            case .rollout(let id): store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
             case .secret(let id): store.secrets[id].flatMap { programCaveat($0, change) }.map { [$0] } ?? []
             case .cluster, .task: []
             }
         }
-        var said: Set<String> = []
-        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }
-            .prefix(10).joined(separator: "\n")
+        var seenLines: Set<String> = []
+        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter {
+            seenLines.insert($0).inserted
+        }
+        .prefix(10).joined(separator: "\n")
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {
@@ -47,10 +49,10 @@ package struct Caveats {
         let members = store.allNodes.filter(GrantNodes(grant).includes)
         guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
         let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can hold no grant before an upgrade"]
+        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can't hold grants until upgraded"]
     }
 
-    /// An update takes the place of the change that is held back, and waits like it.
+    /// An update replaces the change that is held back, and waits for the same dependencies.
     private func holdCaveat(_ service: Service) -> String? {
         guard let hold = service.hold, hold.since == service.meta?.updated, hold.spec != nil,
             let first = service.spec?.dependencies.first(where: { dependency in
@@ -82,7 +84,7 @@ package struct Caveats {
         let fatal = ["TERM", "KILL"].map { SignalName.number($0) }
         let signals = (service.spec?.task).files.compactMap(\.reaction?.signal).filter { !$0.isEmpty }
         return signals.first { fatal.contains(SignalName.number($0)) }.map {
-            "on-change=signal:\($0) may end all tasks of service \(service.name) at once; on-change=restart replaces them in turn"
+            "on-change=signal:\($0) may stop all tasks of service \(service.name) at once; on-change=restart replaces them in turn"
         }
     }
 
@@ -104,7 +106,7 @@ package struct Caveats {
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
 
-    /// The tasks that replace those of an updated service have no place to verify in before their programs run.
+    /// The new tasks of an updated service can't verify the files before their programs start.
     private func jointCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state == .running else { return [] }
         let names = rollout.steps.flatMap { step in
@@ -122,28 +124,28 @@ package struct Caveats {
         ]
     }
 
-    private func untoldCaveats(_ rollout: Rollout) -> [String] {
+    private func unnotifiedCaveats(_ rollout: Rollout) -> [String] {
         guard rollout.state.isForward, rollout.state != .paused else { return [] }
         return rollout.steps.compactMap { step in
-            // An old value that keeps working harms nobody; one that is retired or expires does.
+            // An old value needs a warning only if it will be retired or will expire.
             guard step.to != step.from, let secret = store.secrets[step.secretID],
                 secret.hasCredential(step.from) || secret[version: step.from]?.expires ?? .zero != .zero
             else { return nil }
-            let (noun, names) = Set(store.untoldTasks(of: step.source).map(\.workload)).sorted().nounAndNames
+            let (noun, names) = Set(store.unnotifiedTasks(of: step.source).map(\.workload)).sorted().nounAndNames
             guard !names.isEmpty else { return nil }
             let fate =
                 if !secret.hasCredential(step.from) {
                     "a program that does not read its file again keeps the old value, which expires"
                 } else if let end = secret[version: step.from]?.obtained?.expires.unlessZero {
                     "a program that does not read its file again loses its login on \(end.wholeSecondsText)"
-                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false {
+                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUnnotified != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
                     store.level >= FeatureLevel.logins
                         ? "the old credential stays until each task has opened the new file, as far as its node can tell"
                         : "a program that does not read its file again loses its login when the old credential is retired"
                 }
-            return "no on-change tells \(noun) \(Self.list(names)) "
+            return "no on-change action notifies \(noun) \(Self.list(names)) "
                 + "of the new \(step.name): \(fate)"
         }
     }

@@ -3,8 +3,8 @@ import Model
 import Text
 import Wire
 
-/// What the secrets of the certificate authority, and of its certificates, may be. The authority's keys go to its own two
-/// drivers, and nowhere else.
+/// The rules for the secrets of the certificate authority and of its certificates. The authority's keys go to its own
+/// two drivers, and nowhere else.
 enum CertificateRules {
     private static let lifetimeSeconds: ClosedRange<Int64> = 10...90 * 86_400
 
@@ -55,7 +55,7 @@ enum CertificateRules {
             throw Failure(.invalid, "invalid lifetime \(text.quoted)", try: "a duration from 10s to 2160h")
         }
         guard secret.rotationSpec.seeds.isEmpty else {
-            throw Failure(.invalid, "a certificate takes no seed", why: "the leader supplies the authority's key")
+            throw Failure(.invalid, "a certificate can't have a seed", why: "the leader supplies the authority's key")
         }
     }
 

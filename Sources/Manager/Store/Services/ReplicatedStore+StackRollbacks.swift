@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-// What one deploy has changed goes back together: a program may be unable to read another release's files.
+// The changes of one deploy are rolled back together: a program may be unable to read another release's files.
 
 extension ReplicatedStore {
     /// Notes what a deploy has changed, in place of the last deploy's changes. While one of those has not worked, they
@@ -73,12 +73,12 @@ extension ReplicatedStore {
 
 // MARK: - Going back
 
-/// What a rollback of a stack takes back, and what it leaves.
+/// The objects that a rollback of a stack reverts, and those that it leaves unchanged.
 package struct StackRollback {
     fileprivate var services: [DeployedChange] = []
     /// The services and jobs that run once, and have not completed.
     fileprivate var withdrawn: [ServiceID] = []
-    /// The steps of the deploy whose versions go back.
+    /// The steps of the deploy whose versions are rolled back.
     package fileprivate(set) var files: [RolloutStep] = []
     /// A sentence for each changed object that stays as it is.
     package fileprivate(set) var kept: [String] = []
@@ -92,7 +92,8 @@ package struct StackRollback {
 
     private mutating func addService(_ change: DeployedChange, _ store: ReplicatedStore) {
         guard let service = store.services[change.serviceID] else { return }
-        // A service that has gone back alone may be failing on the new files, which says nothing against the old ones.
+        // A service that was rolled back alone may be failing on the new files, which says nothing against the old
+        // ones.
         let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
         guard service.spec != change.spec || followsFiles else { return }
         if service.spec?.job?.isScheduled == true, change.spec?.job?.isScheduled == true {
@@ -136,30 +137,30 @@ extension ReplicatedStore {
         let rollback = StackRollback(of: command.stack, in: self)
         guard !rollback.services.isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty else {
             throw Failure(
-                .notFound, "stack \(command.stack.quoted) has no deploy to take back",
-                why: (["nothing is left that could go back"] + rollback.kept.prefix(3)).joined(separator: "; "),
+                .notFound, "stack \(command.stack.quoted) has no deploy to roll back",
+                why: (["nothing is left that could be rolled back"] + rollback.kept.prefix(3)).joined(separator: "; "),
                 try: "deploy the files that it should have")
         }
-        var (trial, at) = (self, at)
+        var (draft, at) = (self, at)
         at.defersCrossChecks = true
         var outcome = Outcome { $0.revision = at.index }
         var pace = command.rollout ?? RolloutSpec()
         pace.rollback = true
         let targets = rollback.files.map { SourceVersion($0.source, $0.from) }
-        outcome.rolloutID = trial.rolloutRules.rollOut(targets, pace, at).rollout
-        for change in rollback.services { try trial.returnService(to: change, at) }
+        outcome.rolloutID = draft.rolloutRules.rollOut(targets, pace, at).rollout
+        for change in rollback.services { try draft.returnService(to: change, at) }
         for var service in rollback.withdrawn.compactMap({ services[$0] }) {
             (service.isWithdrawn, service.hold) = (true, nil)
-            trial.put(service, at)
+            draft.put(service, at)
         }
         let returned = rollback.services.map(\.serviceID)
-        trial.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
-        for service in returned.compactMap({ trial.services[$0] }) { try trial.addressRules.checkPortsAreFree(service) }
+        draft.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
+        for service in returned.compactMap({ draft.services[$0] }) { try draft.addressRules.checkPortsAreFree(service) }
         for target in targets {
-            let template = trial.versioned(target.source)?[version: target.version]?.template
-            try trial.checkFollowers(of: target.source, taking: template)
+            let template = draft.versioned(target.source)?[version: target.version]?.template
+            try draft.checkFollowers(of: target.source, taking: template)
         }
-        self = trial
+        self = draft
         return outcome
     }
 

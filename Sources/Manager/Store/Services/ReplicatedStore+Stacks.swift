@@ -53,18 +53,18 @@ extension ReplicatedStore {
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
                 why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
         }
-        var trial = self
-        trial.forgetDeployment(command.deployment)
+        var draft = self
+        draft.forgetDeployment(command.deployment)
         var outcome = Self.successOutcome(command.deployment, at)
         do throws(Failure) {
-            (outcome.rolloutID, outcome.unchanged) = try trial.publishPieces(deployment, command, at)
+            (outcome.rolloutID, outcome.unchanged) = try draft.publishPieces(deployment, command, at)
         } catch {
             // A retry starts from scratch; these pieces would only take up room that other deployments need.
             forgetDeployment(command.deployment)
             throw error
         }
-        trial.dropDeployments(expiredAt: at)
-        self = trial
+        draft.dropDeployments(expiredAt: at)
+        self = draft
         return outcome
     }
 
@@ -150,7 +150,7 @@ extension ReplicatedStore {
         for (id, deployment) in deployments where Self.isExpired(deployment, at) { forgetDeployment(id) }
     }
 
-    /// A deployment belongs to whoever has begun it.
+    /// A deployment belongs to the user who started it.
     func deployment(_ id: DeploymentID, of actor: Actor?) -> Deployment? {
         deployments[id].flatMap { $0.owner == actor?.userID ?? .none ? $0 : nil }
     }
