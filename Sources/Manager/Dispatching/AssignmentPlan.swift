@@ -125,7 +125,7 @@ struct AssignmentPlan {
         task.kind == .grant && task.needsValues && sent.revisions[task.id] != task.serviceRevision
     }
 
-    /// Adds a folder whose node may have another spec of its grant. The way back is not verified.
+    /// Adds a folder whose node may have another spec of its grant. A rollback is not verified.
     private mutating func changeFolder(_ task: StoredTask) {
         if store.service(task.serviceID)?.updateStatus?.state == .rollbackStarted, var versions = due[task.id] {
             for index in versions.indices where !versions[index].trial { versions[index].returning = true }
@@ -149,7 +149,7 @@ struct AssignmentPlan {
     private mutating func addFiles(of task: StoredTask) {
         guard let versions = due[task.id], !versions.isEmpty else { return }
         addContents(versions, of: task.id)
-        guard versions.isNews(after: sent.versions[task.id], for: task) || owesSpec(task) else { return }
+        guard versions.needsSending(after: sent.versions[task.id], for: task) || owesSpec(task) else { return }
         directions.append(.ready(AssignmentChange(.versions(store.assignedVersions(versions, of: task)))))
     }
 

@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - Demands for folders
 
-// The planner gives a node the folders that it may have; the dispatcher tells it why it does not get the others.
+// The planner gives a node the folders that it may have; the dispatcher reports why it does not get the others.
 
 extension Dispatcher {
     mutating func recordDemands(_ stated: GrantDemands?, of node: NodeID) {
@@ -83,7 +83,7 @@ extension ReplicatedStore {
 
     private static func obstacle(after last: StoredTask?, _ room: FolderRoom) -> Failure? {
         if let error = last?.status?.error, !error.isEmpty {
-            return Failure(.unavailable, "the folder could not be made", why: error.prefix(bytes: 512))
+            return Failure(.unavailable, "the folder could not be created", why: error.prefix(bytes: 512))
         }
         guard room.isFull else { return nil }
         return Failure(

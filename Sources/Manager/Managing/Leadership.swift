@@ -10,7 +10,7 @@ import Store
 import Transport
 import Wire
 
-/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and the turner of keys.
+/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and key rotator.
 package final class Leadership {
     package private(set) var dispatcher: Dispatcher
     unowned let manager: Manager
@@ -77,7 +77,7 @@ package final class Leadership {
         stepHooks(.tick)
     }
 
-    /// Tells dispatcher and planner of one entry's changes.
+    /// Notifies the dispatcher and the planner of one entry's changes.
     func storeChanged(_ changes: [Change]) {
         var nodes: [NodeID] = []
         var sources: [Source] = []
@@ -157,7 +157,7 @@ extension Leadership {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
-            news: dispatcher.takeChangedTasks(),
+            changedTasks: dispatcher.takeChangedTasks(),
             zones: manager.zones, isSilent: { self.dispatcher.isSilent($0, at: self.manager.now) },
             at: manager.wallClock)
         if let reportViolation,

@@ -9,9 +9,11 @@ extension Planner {
     ///
     /// - Parameters:
     ///   - created: the tasks that the plan creates.
-    ///   - news: as for `plan`.
-    mutating func planRollouts(_ view: PlanView, created: [StoredTask], news: Set<TaskID>?, _ plan: inout Plan) {
-        // A rollout that this plan has no time for misses the news, and so loses its wait.
+    ///   - changedTasks: as for `plan`.
+    mutating func planRollouts(_ view: PlanView, created: [StoredTask], changedTasks: Set<TaskID>?, _ plan: inout Plan)
+    {
+        // A rollout that this plan has no time for does not see `changedTasks`, so its cached wait becomes stale and is
+        // dropped.
         var waits = rolloutWaits
         rolloutWaits = [:]
         var looked = 0
@@ -22,9 +24,9 @@ extension Planner {
             guard plan.rolloutBytes < PlanLimits.rolloutBytes, looked < PlanLimits.lookedTasks else {
                 return (plan.isPartial, nextRollout) = (true, id)
             }
-            if let news, var wait = waits.removeValue(forKey: id) {
-                looked += news.count
-                if wait.lasts(after: news, view) {
+            if let changedTasks, var wait = waits.removeValue(forKey: id) {
+                looked += changedTasks.count
+                if wait.lasts(after: changedTasks, view) {
                     wait.isReused = true
                     rolloutWaits[id] = wait
                     if let wake = wait.wakeAt { plan.wake(at: wake) }
@@ -40,7 +42,7 @@ extension Planner {
             if let wake = supervisor.wakeAt { plan.wake(at: wake) }
             looked += supervisor.slots.count + 1
         }
-        // News may have come for the rollouts that earlier plans of this round examined.
+        // Tasks may have changed for the rollouts that earlier plans of this round examined.
         if nextRollout != .none { plan.wake(at: view.time.adding(milliseconds: 1000)) }
         nextRollout = .none
     }

@@ -7,8 +7,8 @@ import Platform
 /// Watches what a node's tasks need of the engine's own firewall, also on a node without networks of the cluster.
 final class EngineRulesWatch {
     private(set) var faults: [Fault] = []
-    /// Who has made the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew without
-    /// rules is meant to have none.
+    /// The owners of the rules that were last seen: Docker's processes, or `podman`. An engine that was started anew
+    /// without rules is meant to have none.
     var owners: Set<String> = []
     /// Whether a task runs on the engine's default bridge.
     var hasBridgedTask = false
@@ -28,12 +28,12 @@ final class EngineRulesWatch {
 
     init(host: any Host) { (self.host, fence) = (host, LocalFence(host: host)) }
 
-    /// Docker has missed its rules, which may have gone before this daemon has ever seen them.
+    /// Docker has reported missing rules, which may have been removed before this daemon ever saw them.
     func expectRules() { (areExpected, dueAt) = (true, nil) }
 
     /// - Parameter networks: the engine's, as it has just listed them.
     func lookIfDue(_ networks: [EngineNetwork], isPodman: Bool) {
-        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fence.isStanding else {
+        guard !isLooking, dueAt.map({ host.time.now >= $0 }) ?? true || wasLost || wasOff || fence.isNeeded else {
             return
         }
         (isLooking, dueAt) = (true, host.time.now + Self.pause)
@@ -68,7 +68,7 @@ final class EngineRulesWatch {
         guard exchange(&wasLost, with: isLost), isLost else { return [] }
         let text =
             "\(product)'s firewall rules are gone, as after nft flush ruleset or a start of firewalld, so its own networks "
-            + "have no way out, and tasks of new networks may be rejected"
+            + "can't reach the outside, and tasks of new networks may be rejected"
         return [Fault(.engineRulesLost, text: text, advice: advice)]
     }
 
@@ -79,7 +79,7 @@ final class EngineRulesWatch {
             isNeeded && (chains.hasDockerRules || chains.hasPodmanRules)
             && KernelSettings.forwards == false
         guard exchange(&wasOff, with: isOff), isOff else { return [] }
-        let text = "the host's forwarding was switched off, so the engine's own networks have no way out"
+        let text = "the host's forwarding was switched off, so the engine's own networks can't reach the outside"
         return [
             Fault(
                 .engineRulesLost, text: text,
@@ -95,7 +95,7 @@ final class EngineRulesWatch {
                 Fault(
                     .bridgeClosed,
                     text:
-                        "Docker's nftables rules keep other nodes from network \($0.name), which an earlier Docker has made"
+                        "Docker's nftables rules keep other nodes from network \($0.name), which an earlier version of Docker created"
                 )
             }
     }

@@ -41,7 +41,8 @@ extension Caveats {
             + "to replace them: conclave service update --force \(service.name)"
     }
 
-    /// Only variables and templates are filled with values. Elsewhere the words would become the password.
+    /// Only variables and templates are filled with values. Anywhere else the template's text itself would be used as
+    /// the password.
     private func templateCaveat(_ service: Service) -> String? {
         guard let program = service.spec?.task?.program else { return nil }
         let labels = service.spec?.labels.pairs ?? []
@@ -59,7 +60,7 @@ extension Caveats {
         guard let version = config.versions.last, version.created == config.meta?.updated, version.template == nil,
             TemplateRules.namesValue(in: version.data)
         else { return nil }
-        return "config \(config.name) is no template, so {{secret …}} stays there as plain text; "
+        return "config \(config.name) is not a template, so {{secret …}} stays there as plain text; "
             + "create it with --template-driver golang, or give it template_driver: golang in its stack file"
     }
 
@@ -70,7 +71,7 @@ extension Caveats {
         var lines: [String] = []
         if service.isUnproven {
             lines.append(
-                "service \(service.name) goes back to a spec that has never worked, and stops its tasks for that")
+                "service \(service.name) is rolled back to a spec that has never worked, and its tasks are stopped")
         }
         let stack = service.meta?.stack ?? ""
         guard store.deployedChanges[CompositeKey(stack, service.id.description)]?.spec?.task == service.spec?.task
@@ -80,12 +81,12 @@ extension Caveats {
         guard !files.isEmpty else { return lines }
         return lines + [
             "\(Self.list(files.map { "\($0.source.kind) \($0.name)" })) changed in the same deploy as service "
-                + "\(service.name), and \(files.count == 1 ? "stays" : "stay") new; to take everything back: "
+                + "\(service.name), and \(files.count == 1 ? "stays" : "stay") new; to roll back everything: "
                 + "conclave stack rollback \(stack)"
         ]
     }
 
-    /// What a rollback of a stack has left as it was.
+    /// Lists the objects that a rollback of a stack has left unchanged.
     package func text(afterRollbackOf stack: String) -> String {
         StackRollback(of: stack, in: store).kept.prefix(20).joined(separator: "\n")
     }

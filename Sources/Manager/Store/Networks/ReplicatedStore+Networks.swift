@@ -53,14 +53,14 @@ extension ReplicatedStore {
         guard !held.isLocal || spec.isInternal == held.spec?.isInternal || at.level < FeatureLevel.order else {
             throw Failure(
                 .conflict, "internal can't be changed for the local network \(spec.name)",
-                why: "each node's engine has made it already",
+                why: "each node's engine has already created it",
                 try: "give the network another name, or remove the stack first")
         }
         guard spec != held.spec || held.isImplicit else { return }
         try checkFootprint(of: spec, replacing: held.spec, at)
         held.spec = spec
         held.isImplicit = false
-        // A network that nobody had declared joins the stack.
+        // An implicitly created network joins the stack.
         held.meta?.stack = stack
         putSilently(held)
         put(held, at, spec: true)
@@ -81,8 +81,8 @@ extension ReplicatedStore {
         network.isLocal = false
         // The engines keep the old bridge until its last task has ended.
         network.engineName = "\(name).\(network.id.short)"
-        var trial = self
-        trial.put(network, at, spec: true)
+        var draft = self
+        draft.put(network, at, spec: true)
         for var service in services(naming: name) {
             // A job, or a task that has done its work, must not run again.
             if var spec = service.spec, spec.job == nil, tasks(of: service.id).contains(where: \.isActive) {
@@ -90,9 +90,9 @@ extension ReplicatedStore {
                 service.replaceSpec(by: spec, at)
                 service.updateStatus = nil
             }
-            trial.putConnected(try trial.connecting(service, at), at)
+            draft.putConnected(try draft.connecting(service, at), at)
         }
-        self = trial
+        self = draft
         return Self.successOutcome(network.id, at)
     }
 

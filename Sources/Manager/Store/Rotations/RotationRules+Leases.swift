@@ -2,7 +2,7 @@ import Model
 import Text
 import Wire
 
-// MARK: - No way back to a value that has ended
+// MARK: - No rollback to a value that no longer works
 
 extension RotationRules {
     /// Why a version from a driver does not work and can't be made to; `nil`: as far as the cluster knows, it can.
@@ -21,7 +21,7 @@ extension RotationRules {
     }
 
     /// Why a rollout's tasks can't return to the versions that they came from.
-    func endOfWayBack(_ rollout: Rollout, at time: Timestamp) -> String? {
+    func rollbackObstacle(_ rollout: Rollout, at time: Timestamp) -> String? {
         rollout.steps.lazy.filter { $0.from != $0.to }.compactMap {
             endOfValue(SourceVersion($0.source, $0.from), at: time)
         }.first
@@ -34,7 +34,7 @@ extension RotationRules {
             try: "a new value: conclave secret rotate \(store.head(of: secret).name)")
     }
 
-    /// Refuses to resume or abort a rollout if that would send tasks to a value that has ended.
+    /// Refuses to resume or abort a rollout if that would send tasks to a value that no longer works.
     func checkDestination(of command: SteerRollout, _ rollout: Rollout, _ at: ApplyContext) throws(Failure) {
         guard rollout.state.isForward, command.action == .resume || command.action == .abort && !rollout.batches.isEmpty
         else { return }
@@ -57,13 +57,14 @@ extension RotationRules {
                     (named ?? $0.number) == $0.number
                         && (isObtained ? $0.obtained != nil && $0.number == target.version : $0.obtained == nil)
                 }
-                // A member that came with the driver has no earlier value, and nobody misses that unless it is in use.
+                // A member that was created by the driver has no earlier value, which matters only if the member is in
+                // use.
                 let isSpared =
                     named == nil
                     && (target.version == secret.completed || !isObtained && store.users(of: other.source).isEmpty)
                 guard match != nil || isSpared else {
                     throw Failure(
-                        .conflict, "secret \(secret.name) can't go back to version \(target.version)",
+                        .conflict, "secret \(secret.name) can't be rolled back to version \(target.version)",
                         why: "\(other.name) belongs to its set, and would not have the value that goes with it",
                         try: "conclave secret history \(other.name)")
                 }

@@ -134,7 +134,7 @@ extension ReplicatedStore {
     func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
         let followed = reactingFiles(of: task.spec).filter { $0.pin == 0 }
         var fixed = Set(
-            followed.filter { $0.reaction?.restart == true && !isToldByDriver(task, of: $0.source) }.map(\.source))
+            followed.filter { $0.reaction?.restart == true && !isUpdatedByDriver(task, of: $0.source) }.map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
             fixed.formUnion(versioned(source).flatMap { activeRollout(of: $0) }?.steps.map(\.source) ?? [])
@@ -350,7 +350,8 @@ extension StoredVersion {
         if change.expires != .zero { overrideEnd(change.expires) }
     }
 
-    /// Sets an end that a user or a driver gives. Another one than the certificates' has a life of its own.
+    /// Sets an expiry that a user or a driver gives. If it differs from the current one, the certificates' warning time
+    /// no longer applies.
     mutating func overrideEnd(_ end: Timestamp) {
         if end != expires { certificateWarning = .zero }
         expires = end

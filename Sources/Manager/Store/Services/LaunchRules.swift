@@ -46,10 +46,11 @@ struct LaunchRules {
     private mutating func checkText(_ text: String, _ what: @autoclosure () -> String, most: Int, try advice: String) {
         if text.utf8.count > most {
             refuse(
-                "\(what()) has \(text.utf8.count) bytes; at most \(most) are allowed", why: "Linux takes no more",
+                "\(what()) has \(text.utf8.count) bytes; at most \(most) are allowed",
+                why: "that is the limit in Linux",
                 try: advice)
         } else if text.utf8.contains(0) {
-            refuse("\(what()) has a zero byte", why: "Linux takes that for the end of a text", try: "remove it")
+            refuse("\(what()) has a zero byte", why: "Linux treats that as the end of a string", try: "remove it")
         }
     }
 }
@@ -121,7 +122,7 @@ extension LaunchRules {
     private mutating func checkOwners() {
         func isDecimal(_ text: String) -> Bool { text.utf8.allSatisfy { (0x30...0x39).contains($0) } }
         let targets = program.secrets.compactMap(\.target) + program.configs.compactMap(\.target)
-        // Apply refuses an owner that is no number at all; a user or a group may be a name.
+        // Apply refuses an owner that is not a number; a user or a group may be a name.
         let owners = targets.flatMap { [$0.uid, $0.gid] }.filter { UInt32($0) != nil }
         let users = (program.user.split(separator: ":").map(String.init) + program.groups).filter(isDecimal)
         for id in owners + users where !isDecimal(id) || UInt32(id) ?? .max == .max {
@@ -142,7 +143,7 @@ extension LaunchRules {
             return !program.environment.contains { $0.hasPrefix(name) }
         }
         let environment = program.environment + added
-        let why = "a host program's sandbox takes no more; PATH, HOSTNAME and HOME count too"
+        let why = "that is the limit of a host program's sandbox; PATH, HOSTNAME and HOME count too"
         checkCount(environment.count, "variables", most: LaunchLimits.variables, why: why, try: Self.configAdvice)
         checkCount(
             environment.reduce(0) { $0 + $1.utf8.count + 1 }, "bytes in its environment",
@@ -227,7 +228,7 @@ extension ReplicatedStore {
         let held = indexes.services.byName[spec.workload.storedName.folded].flatMap { services[$0]?.spec }
         let known = Set(held.map { LaunchRules($0).faults.map(\.message) } ?? [])
         guard let fault = faults.first(where: { !known.contains($0.message) }), let task = spec.task else { return }
-        // What apply would refuse anyway keeps its message and its code.
+        // A spec that apply would refuse anyway gets apply's message and code.
         do throws(Failure) {
             try TaskRules.checkTaskSpec(task)
             _ = try Placeholders(tryOut: spec, level: level).filled(task.program ?? ProgramSpec())
