@@ -42,6 +42,11 @@ package struct JSONObject: Equatable, Sendable {
 
     /// Adds a member that the caller knows to be new.
     package mutating func append(_ key: String, _ value: JSON) {
+        // Most objects are small, and an array would reach this size in four allocations.
+        if isEmpty {
+            keys.reserveCapacity(6)
+            values.reserveCapacity(6)
+        }
         keys.append(key)
         values.append(value)
     }

@@ -60,9 +60,14 @@ extension JSON {
     }
 
     private static func quote(_ text: String, to output: inout [UInt8]) {
-        let isPlain = text.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7f && $0 != 0x22 && $0 != 0x5c }
         output.append(0x22)
-        output += (isPlain ? text : escaping(text)).utf8
+        var text = text
+        let isPlain = text.withUTF8 { bytes in
+            guard unsafe bytes.allSatisfy({ $0 >= 0x20 && $0 < 0x7f && $0 != 0x22 && $0 != 0x5c }) else { return false }
+            unsafe output.append(contentsOf: bytes)
+            return true
+        }
+        if !isPlain { output += escaping(text).utf8 }
         output.append(0x22)
     }
 

@@ -115,7 +115,7 @@ enum DockerHabits {
 
     /// The options of `swarm ca` that bring a root from outside.
     static let rootFlags = table([
-        (["external-ca"], "the managers sign all certificates, which are not X.509"),
+        (["external-ca"], "the managers sign the nodes' certificates, which are not X.509"),
         (["ca-cert", "ca-key"], "the cluster creates its own root key; use conclave swarm ca --rotate"),
     ])
 

@@ -37,7 +37,7 @@ extension Diagnose {
         support.beginSelfTests(in: "\(folder)/trial", as: options.taskUsers.range.lowerBound, patience: patience * 2) {
             isOver = true
         }
-        guard host.loop.run(until: { isOver }, limit: patience) else { return "a trial of the sandbox does not end" }
+        guard host.loop.run(until: { isOver }, limit: patience) else { return "a test of the sandbox does not finish" }
         return support.isInstalled ? support.unavailable ?? "works" : ""
     }
 

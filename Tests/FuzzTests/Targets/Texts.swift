@@ -94,7 +94,9 @@ extension FuzzTarget {
             let bytes = unsafe Bytes(input)
             _ = (CertificateEnd.find(in: bytes), CertificateEnd.findFirst(in: bytes))
             // The labels of a PEM file are no secret, and stay.
-            let hasLabel = String(decoding: bytes, as: UTF8.self).utf8.contains("-----".utf8)
+            let hasLabel = bytes.split(separator: 0x0a).contains {
+                $0.starts(with: "-----BEGIN ".utf8) || $0.starts(with: "-----END ".utf8)
+            }
             guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512, !hasLabel else { return }
             var tail = OutputTail()
             tail.appendOutput(bytes)
