@@ -13,7 +13,7 @@ import Model
 /// that write's batch.
 ///
 /// The driver delivers events in any number and ends the turn with `endTurn`; effects are carried out in order.
-/// Invariants, by the names of the architecture page: R1 one leader per term · R2 votes durable before sent ·
+/// Invariants, by their names in `Contributors/Invariants.md`: R1 one leader per term · R2 votes durable before sent ·
 /// R3 log matching · R4 applied ≤ commit ≤ last, never back · R5 committed entries in every later leader ·
 /// R6 a leader counts itself only once durable · R7 it counts only for its own term · R8 one change at a time ·
 /// R9 the log has no gaps and its terms never fall · R10 batches complete in order · R11 the window's bytes are

@@ -35,7 +35,7 @@ extension Dictionary {
     }
 }
 
-extension OrderedMap where Value == Present {
+extension OrderedMap {
     /// The second keys that are paired with `first`, ascending.
     func secondKeys<First, Second>(of first: First, from lowest: Second) -> [Second]
     where Key == CompositeKey<First, Second> {

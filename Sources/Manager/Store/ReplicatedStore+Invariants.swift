@@ -75,7 +75,7 @@ extension ReplicatedStore {
         return nil
     }
 
-    /// Stops the process when an invariant of the store is broken; see the architecture page. For tests and the
+    /// Stops the process when an invariant of the store is broken; see `Contributors/Invariants.md`. For tests and the
     /// simulator: it walks the whole store.
     package func checkInvariants() {
         if let fault = brokenInvariant() { preconditionFailure(fault) }

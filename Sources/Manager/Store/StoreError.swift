@@ -19,7 +19,7 @@ package enum SavedFault: Error, Equatable {
     case malformed(record: Int)
     /// A record's message can't be decoded.
     case message(record: Int, WireError)
-    /// An object breaks an invariant of the store, named as on the architecture page.
+    /// An object breaks an invariant of the store, named as in `Contributors/Invariants.md`.
     case inconsistent(String)
     /// The stream ended early, or goes on after its end.
     case length

@@ -34,7 +34,7 @@ enum RuntimeFlags {
         ] + shared
 
     private static let shared: [Flag] = [
-        .text("log-driver", nil, "string", "Log driver of the containers (default json-file)")
+        .text("log-driver", nil, "string", "Log driver of the containers (default: that of the node's engine)")
             .offering([.words(["json-file", "local", "journald", "syslog", "fluentd", "gelf", "none"])]),
         .list("log-opt", nil, "list", "Option of the log driver, as key=value"),
         .text("shm-size", nil, "bytes", "Size of /dev/shm, such as 256m"),

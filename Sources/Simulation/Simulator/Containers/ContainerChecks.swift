@@ -3,7 +3,7 @@ import Model
 
 /// Compares the events and effects of one `ContainerLifecycle` with what really happens to its container.
 ///
-/// The invariants E1 to E9 are described in `Sources/README.md`.
+/// The invariants E1 to E9 are described in `Contributors/Invariants.md`.
 final class ContainerChecks {
     private enum Reported {
         case nothing, started, over
