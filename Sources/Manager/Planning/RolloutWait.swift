@@ -4,34 +4,35 @@ import Store
 /// What a rollout waited for when its supervisor last had nothing to decide.
 ///
 /// Thousands of tasks confirm a version one by one, and only the last confirmation or a failure changes the decision.
-/// So a wait checks just the tasks that have news, and the supervisor examines all of them again only when it is over.
+/// So a wait checks just the tasks that have changed, and the supervisor examines all of them again only when it is
+/// over.
 struct RolloutWait: Sendable {
     let sources: Set<Source>
     let services: Set<ServiceID>
     /// The tasks that keep the rollout from its next step.
     var behind: Set<TaskID>
     let wakeAt: Timestamp?
-    /// Whether the decision depended on a silent node, whose return brings no news.
+    /// Whether the decision depended on a silent node, whose return changes no task.
     let hasSilentNode: Bool
     /// Whether a plan has relied on this wait instead of asking the supervisor.
     var isReused = false
 
     /// Whether the supervisor would still have nothing to decide, given that the rollout's part of the store is
     /// unchanged.
-    mutating func lasts(after news: Set<TaskID>, _ view: PlanView) -> Bool {
+    mutating func lasts(after changedTasks: Set<TaskID>, _ view: PlanView) -> Bool {
         if let wakeAt, wakeAt <= view.time { return false }
         if hasSilentNode { return false }
-        var hasNews = false
-        for id in news {
+        var isAffected = false
+        for id in changedTasks {
             guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }
-            hasNews = true
+            isAffected = true
             switch view.deliveryStatus(of: sources, by: task.value) {
             case .failed, .obstructed: return false
             case .confirmed: behind.remove(id)
             case .behind: break
             }
         }
-        return !hasNews || !behind.isEmpty
+        return !isAffected || !behind.isEmpty
     }
 }
 

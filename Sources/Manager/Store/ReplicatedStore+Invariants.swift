@@ -75,7 +75,7 @@ extension ReplicatedStore {
         return nil
     }
 
-    /// Stops the process when an invariant of the store is broken; see the architecture page. For tests and the
+    /// Stops the process when an invariant of the store is broken; see `Contributors/Invariants.md`. For tests and the
     /// simulator: it walks the whole store.
     package func checkInvariants() {
         if let fault = brokenInvariant() { preconditionFailure(fault) }
@@ -85,6 +85,16 @@ extension ReplicatedStore {
             counted.servicesBySource == indexes.tasks.servicesBySource
                 && counted.heldVersions == indexes.tasks.heldVersions,
             "S1: the counts of the tasks' references differ from the tasks")
+        var stacks: [Source: [String: Int]] = [:]
+        for (_, service) in services {
+            for source in service.namedSecrets.map(Source.secret) + service.namedConfigs.map(Source.config) {
+                stacks.addCount(1, of: service.stack, under: source)
+            }
+        }
+        for (key, count) in indexes.services.stacksBySource {
+            stacks.addCount(-count, of: key.second, under: key.first)
+        }
+        precondition(stacks.isEmpty, "S1: the counts of the stacks' references differ from the services")
     }
 }
 

@@ -55,9 +55,10 @@ struct PathBreak: Sendable {
                 advice: "at the other end and in any firewall between them, open UDP port \(port) in both directions")
         case .size(let mtu?, let link) where link.isPlainName:
             return Fault(
-                .packetsTooLarge, text: "\(text), since the way has an MTU of about \(mtu), less than that of \(link)",
+                .packetsTooLarge, text: "\(text), since the path has an MTU of about \(mtu), less than that of \(link)",
                 advice: "run this, and set the same MTU in the network's configuration: ip link set \(link) mtu \(mtu)")
-        case .size: return Fault(.packetsTooLarge, text: "\(text); the way likely has a lower MTU than the host's link")
+        case .size:
+            return Fault(.packetsTooLarge, text: "\(text); the path likely has a lower MTU than the host's link")
         case .unknown(isHere: true):
             return Fault(
                 .pathBroken, text: "\(text), and no rule of nftables drops the packets",
@@ -89,7 +90,7 @@ struct PathBreak: Sendable {
     }
 
     private static func symptom(of step: PathStep, _ peers: [NetworkPlan.Peer]) -> String {
-        // A leader of an earlier release tells no names.
+        // A leader of an earlier release sends no names.
         let names = peers.sorted { $0.name < $1.name }.prefix(3).map { peer in
             peer.name.isEmpty
                 ? peer.endpoint : peer.name.prefix(bytes: 40) + (step == .tunnel ? " (\(peer.endpoint))" : "")

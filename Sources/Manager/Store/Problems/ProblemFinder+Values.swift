@@ -61,7 +61,8 @@ extension ProblemFinder {
             try: "\(command) abort \(id), or to keep the new version, \(command) resume \(id)")
     }
 
-    /// A rollback that failed is a problem for a day, unless a later rollout has followed it. One that worked is none.
+    /// A rollback that failed is a problem for a day, unless a later rollout has followed it. A successful rollback is
+    /// not a problem.
     private var failedRollbacks: [Problem] {
         store.rollouts.compactMap { id, rollout in
             guard rollout.state == .rolledBack, let ended = rollout.meta?.updated,
@@ -78,13 +79,13 @@ extension ProblemFinder {
 
     /// For each secret and config, the tasks that failed to take their version, or lack it after its rollout.
     private var tasksBehind: [Problem] {
-        var standings: [Source: (completed: UInt64, isRolling: Bool)] = [:]
+        var states: [Source: (completed: UInt64, isRolling: Bool)] = [:]
         var behind: [Source: [(task: StoredTask, line: HeldVersion)]] = [:]
         for line in observed.ledger.values.joined() {
-            if standings[line.source] == nil, let object = store.versioned(line.source) {
-                standings[line.source] = (object.completed, store.activeRollout(of: object) != nil)
+            if states[line.source] == nil, let object = store.versioned(line.source) {
+                states[line.source] = (object.completed, store.activeRollout(of: object) != nil)
             }
-            guard let (completed, isRolling) = standings[line.source],
+            guard let (completed, isRolling) = states[line.source],
                 !line.error.isEmpty || !isRolling && line.shown != 0 && line.shown != completed,
                 let task = store.tasks[line.taskID], task.isActive,
                 !task.spec.references(following: [line.source]).isEmpty
@@ -154,7 +155,7 @@ extension ProblemFinder {
             ?? (rules.seedVersions(of: secret) == nil ? "one of its seeds has no valid value" : status.remark)
         return Problem(
             .rotationOverdue, object, since: due,
-            (why ?? Fault()).prefixed("\(subject) is overdue since \(due.wholeSecondsText): "), try: advice)
+            (why ?? Fault()).prefixed("\(subject) has been overdue since \(due.wholeSecondsText): "), try: advice)
     }
 }
 

@@ -20,7 +20,7 @@ extension RotationRules {
 
         var status = secret.rotation ?? RotationStatus()
         let hasOtherInputs = secret.hasOtherInputs(than: old)
-        // Settings that are taken back after a failed order have their certificate already.
+        // Settings that are reverted after a failed order already have their certificate.
         let isTakenBack =
             hasOtherInputs && secret.driverName == CertificateContract.acme && secret.hasInputsOfValue
             && spec.members == old?.rotationSpec.members && status.asked == .zero
@@ -29,7 +29,7 @@ extension RotationRules {
             throw Failure(
                 .conflict, "secret \(secret.name) is not rotated again before \(status.restsUntil.wholeSecondsText)",
                 why: "its source has limits, which repeated requests would use up",
-                try: "to ask it all the same: conclave secret rotate --force \(secret.name)")
+                try: "to rotate it anyway: conclave secret rotate --force \(secret.name)")
         }
         let hasOtherSchedule = spec.schedule != old?.rotationSpec.schedule
         if secret.spec?.driver == nil {
@@ -54,7 +54,7 @@ extension RotationRules {
         if isAsked, change?.force == true { secret.redirectFailedRetires(at) }
     }
 
-    /// Refuses what would go around a driver.
+    /// Refuses changes that would bypass the secret's driver.
     private func checkOwnership(of secret: Secret, after old: Secret?, isAsked: Bool, _ at: ApplyContext)
         throws(Failure)
     {
