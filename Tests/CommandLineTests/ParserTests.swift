@@ -11,8 +11,8 @@ private var withRefusals: Command<String> {
 let program = Command<String>(
     "tool", "Does what tools do",
     flags: [
-        .text("host", "H", "string", "Whom to ask", standard: "unix:///run/tool", variable: "TOOL_HOST"),
-        .truth("verbose", "v", "Say more"),
+        .text("host", "H", "string", "Whom to ask", defaultValue: "unix:///run/tool", variable: "TOOL_HOST"),
+        .boolean("verbose", "v", "Say more"),
     ],
     commands: [
         Command(
@@ -26,7 +26,7 @@ let program = Command<String>(
                     arguments: [Argument("SECRET"), Argument("FILE|-", .optional)], action: "create"),
                 Command(
                     "ls", aliases: ["list"], "List secrets",
-                    flags: [.truth("quiet", "q", "Show IDs only"), .choice("sort", nil, ["name", "age"], "Order")],
+                    flags: [.boolean("quiet", "q", "Show IDs only"), .choice("sort", nil, ["name", "age"], "Order")],
                     action: "ls"),
                 withRefusals,
             ]),
@@ -36,7 +36,7 @@ let program = Command<String>(
                 + "as it is, whatever it looks like.",
             examples: [Example("tool exec -it web.1 sh", "A shell")],
             flags: [
-                .truth("interactive", "i", "Hand on standard input"), .truth("tty", "t", "Give it a terminal"),
+                .boolean("interactive", "i", "Hand on standard input"), .boolean("tty", "t", "Give it a terminal"),
                 .list("env", "e", "list", "Variable"),
             ],
             arguments: [Argument("TASK"), Argument("PROGRAM"), Argument("ARG", .rest)], action: "exec"),

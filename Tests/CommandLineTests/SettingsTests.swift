@@ -7,8 +7,8 @@ struct SettingsTests {
     private let settings = Settings(
         program: "app-d", path: "/nonexistent/app.conf",
         flags: [
-            .text("log-dir", nil, "path", "Folder", standard: "/log"), .list("peer", nil, "name", "Peer"),
-            .number("keep", nil, "Count"), .truth("fast", nil, "Hurry"),
+            .text("log-dir", nil, "path", "Folder", defaultValue: "/log"), .list("peer", nil, "name", "Peer"),
+            .number("keep", nil, "Count"), .boolean("fast", nil, "Hurry"),
         ])
 
     private func parse(_ words: [String] = [], file: String, _ variables: [String: String] = [:]) throws -> Parsed<Int>

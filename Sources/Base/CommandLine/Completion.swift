@@ -45,8 +45,8 @@ extension Command {
         let typed = words.last ?? ""
         var parser = Parser(program: self, words: words.dropLast())
         do { try parser.parseWords() } catch { if parser.unfinished == nil { return Completion() } }
-        let said = parser.said
-        func lookUp(_ kind: String) -> [String] { names(kind, said) }
+        let givenValues = parser.givenValues
+        func lookUp(_ kind: String) -> [String] { names(kind, givenValues) }
         var completion = Completion()
         if let flag = parser.unfinished {
             completion.addCandidates(flag.offers, for: typed[...], names: lookUp)

@@ -3,7 +3,7 @@ package struct Flag: Sendable {
     /// The kind of value that the option takes, checked when the line is parsed.
     package enum Value: Equatable, Sendable {
         /// Nothing, or `=true` and `=false`.
-        case truth
+        case boolean
         /// Any text.
         case text
         /// A non-negative integer that fits 64 bits.
@@ -17,14 +17,14 @@ package struct Flag: Sendable {
     package var short: Character?
     /// Other long names, which are understood but not shown.
     package var aliases: [String] = []
-    package var value = Value.truth
+    package var value = Value.boolean
     /// The value's name in help: `string`, `list`, `duration`, `bytes`.
     package var placeholder = ""
     package var isRepeatable = false
     /// One sentence, without a full stop.
     package var help: String
     /// The default, used when neither the line nor the environment gives a value; empty: none.
-    package var standard = ""
+    package var defaultValue = ""
     /// The environment variable that is read when the line gives no value; empty: none.
     package var variable = ""
     /// The completions that a shell offers for the value.
@@ -37,19 +37,19 @@ package struct Flag: Sendable {
     }
 
     /// A Boolean option.
-    package static func truth(_ name: String, _ short: Character? = nil, _ help: String) -> Flag {
+    package static func boolean(_ name: String, _ short: Character? = nil, _ help: String) -> Flag {
         Flag(name, short, help)
     }
 
     /// An option with a text value; if it is given twice, the last one wins.
     package static func text(
         _ name: String, _ short: Character? = nil, _ placeholder: String = "string", _ help: String,
-        standard: String = "", variable: String = "", aliases: [String] = []
+        defaultValue: String = "", variable: String = "", aliases: [String] = []
     ) -> Flag {
         var flag = Flag(name, short, help)
         flag.value = .text
         flag.placeholder = placeholder
-        flag.standard = standard
+        flag.defaultValue = defaultValue
         flag.variable = variable
         flag.aliases = aliases
         if placeholder == "path" { flag.offers = [.files] }
@@ -67,23 +67,23 @@ package struct Flag: Sendable {
 
     /// An option whose value is a non-negative integer.
     package static func number(
-        _ name: String, _ short: Character? = nil, _ help: String, standard: String = ""
+        _ name: String, _ short: Character? = nil, _ help: String, defaultValue: String = ""
     ) -> Flag {
         var flag = Flag(name, short, help)
         flag.value = .number
         flag.placeholder = "number"
-        flag.standard = standard
+        flag.defaultValue = defaultValue
         return flag
     }
 
     /// An option whose value is one of a few words, which help lists.
     package static func choice(
-        _ name: String, _ short: Character? = nil, _ words: [String], _ help: String, standard: String = ""
+        _ name: String, _ short: Character? = nil, _ words: [String], _ help: String, defaultValue: String = ""
     ) -> Flag {
         var flag = Flag(name, short, help)
         flag.value = .choice(words)
         flag.placeholder = "string"
-        flag.standard = standard
+        flag.defaultValue = defaultValue
         return flag.offering([.words(words)])
     }
 
@@ -96,7 +96,7 @@ package struct Flag: Sendable {
 }
 
 extension Flag {
-    var takesValue: Bool { value != .truth }
+    var takesValue: Bool { value != .boolean }
 
     /// Whether `name`, a long name without dashes, means this option.
     func answers(to name: String) -> Bool { self.name == name || aliases.contains(name) }
@@ -105,7 +105,7 @@ extension Flag {
     func complaint(about text: String) -> String? {
         switch value {
         case .text: return nil
-        case .truth: return Flag.truth(of: text) == nil ? "give true or false" : nil
+        case .boolean: return Flag.boolean(of: text) == nil ? "give true or false" : nil
         case .number:
             guard !text.isEmpty, text.utf8.allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains) else {
                 return "give a whole number, 0 or more"
@@ -116,7 +116,7 @@ extension Flag {
         }
     }
 
-    static func truth(of text: String) -> Bool? {
+    static func boolean(of text: String) -> Bool? {
         switch text {
         case "true", "True", "TRUE", "1", "t", "T": true
         case "false", "False", "FALSE", "0", "f", "F": false

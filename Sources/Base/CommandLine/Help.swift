@@ -64,7 +64,7 @@ extension Flag {
         var text = help
         var notes: [String] = []
         if case .choice(let words) = value { notes.append(words.map { "\"\($0)\"" }.joined(separator: ", ")) }
-        if !standard.isEmpty { notes.append("default \(value == .text ? "\"\(standard)\"" : standard)") }
+        if !defaultValue.isEmpty { notes.append("default \(value == .text ? "\"\(defaultValue)\"" : defaultValue)") }
         if !variable.isEmpty { notes.append("or $\(variable)") }
         if !notes.isEmpty { text += " (\(notes.joined(separator: "; ")))" }
         return text

@@ -9,26 +9,26 @@ package struct Parsed<Action> {
     /// The number of arguments before a `--`; all of them if there is no `--`.
     package let beforeDashes: Int
     /// The values given on the line or by `Settings`, by option and in order.
-    var said: [String: [String]]
+    var givenValues: [String: [String]]
     /// The value of each option that the line omits, from the environment or the declaration.
-    var standards: [String: String]
+    var defaults: [String: String]
     /// The values in `said` that are not from the line.
     var settings: [String: [Setting]] = [:]
 
     /// The text of an option; `nil` when neither line, environment nor declaration has one.
-    package func text(_ name: String) -> String? { said[name]?.last ?? standards[name] }
+    package func text(_ name: String) -> String? { givenValues[name]?.last ?? defaults[name] }
 
     /// Every text of a repeatable option, in order.
-    package func list(_ name: String) -> [String] { said[name] ?? standards[name].map { [$0] } ?? [] }
+    package func list(_ name: String) -> [String] { givenValues[name] ?? defaults[name].map { [$0] } ?? [] }
 
     /// Whether a Boolean option is set.
-    package func has(_ name: String) -> Bool { text(name).flatMap(Flag.truth(of:)) ?? false }
+    package func has(_ name: String) -> Bool { text(name).flatMap(Flag.boolean(of:)) ?? false }
 
     /// The value of a number option, which the parser has checked.
     package func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }
 
     /// Whether the option was given, on the line itself or by `Settings`.
-    package func isGiven(_ name: String) -> Bool { said[name] != nil }
+    package func isGiven(_ name: String) -> Bool { givenValues[name] != nil }
 
     /// Where an option's value comes from, as text for people.
     package func origin(of name: String) -> String {

@@ -23,7 +23,7 @@ struct Parser<Action> {
     var command: Command<Action>
     var path: String
     var words: ArraySlice<String>
-    var said: [String: [String]] = [:]
+    var givenValues: [String: [String]] = [:]
     var arguments: [String] = []
     var wantsHelp = false
     var beforeDashes: Int?
@@ -52,8 +52,8 @@ struct Parser<Action> {
         return .run(
             Parsed(
                 command: command, path: path, arguments: arguments,
-                beforeDashes: beforeDashes ?? arguments.count, said: said,
-                standards: try defaultValues(environment)))
+                beforeDashes: beforeDashes ?? arguments.count, givenValues: givenValues,
+                defaults: try defaultValues(environment)))
     }
 
     /// Reads all words.
@@ -148,17 +148,17 @@ struct Parser<Action> {
         try takeValue(of: flag, named: "--\(parts[0])")
     }
 
-    private mutating func takeValue(of flag: Flag, named said: String) throws(UsageError) {
+    private mutating func takeValue(of flag: Flag, named givenValues: String) throws(UsageError) {
         guard let value = words.popFirst() else {
             unfinished = flag
-            throw failure("flag needs an argument: \(said)")
+            throw failure("flag needs an argument: \(givenValues)")
         }
         try recordOption(flag, value)
     }
 
     /// The error for an option that is declared as unsupported.
-    private func refusal(of name: String, as said: String) -> UsageError? {
-        command.refused[name].map { failure("\(said) is not supported: \($0)") }
+    private func refusal(of name: String, as givenValues: String) -> UsageError? {
+        command.refused[name].map { failure("\(givenValues) is not supported: \($0)") }
     }
 
     private mutating func parseShortOptions(_ word: String) throws(UsageError) {
@@ -191,25 +191,25 @@ struct Parser<Action> {
     private mutating func recordOption(_ flag: Flag, _ value: String) throws(UsageError) {
         if let complaint = flag.complaint(about: value) { throw invalid(value, flag, complaint) }
         if flag.isRepeatable {
-            said[flag.name, default: []].append(value)
+            givenValues[flag.name, default: []].append(value)
         } else {
-            said[flag.name] = [value]
+            givenValues[flag.name] = [value]
         }
     }
 
     private func defaultValues(_ environment: (String) -> String?) throws(UsageError) -> [String: String] {
-        var standards: [String: String] = [:]
+        var defaults: [String: String] = [:]
         for flag in known {
             if !flag.variable.isEmpty, let value = environment(flag.variable), !value.isEmpty {
                 if let complaint = flag.complaint(about: value) {
                     throw failure("invalid value \"\(value)\" of the variable \(flag.variable): \(complaint)")
                 }
-                standards[flag.name] = value
-            } else if !flag.standard.isEmpty {
-                standards[flag.name] = flag.standard
+                defaults[flag.name] = value
+            } else if !flag.defaultValue.isEmpty {
+                defaults[flag.name] = flag.defaultValue
             }
         }
-        return standards
+        return defaults
     }
 
     private func invalid(_ value: String, _ flag: Flag, _ complaint: String) -> UsageError {

@@ -7,7 +7,7 @@ import Text
 /// taken whole from the first of them that has it. The file has lines `option = value`, and comments after `#`.
 package struct Settings: Sendable {
     private let program: String
-    private let standardPath: String
+    private let defaultPath: String
     package let flags: [Flag]
 
     private static let fileBytes = 1 << 20
@@ -15,20 +15,20 @@ package struct Settings: Sendable {
     /// - Parameter path: the file that is read, if it exists, unless `--config` names another.
     package init(program: String, path: String, flags: [Flag]) {
         self.program = program
-        standardPath = path
+        defaultPath = path
         self.flags = flags
     }
 
     /// The option that names the file.
     package var fileFlag: Flag {
-        .text("config", nil, "path", "Configuration file", standard: standardPath)
+        .text("config", nil, "path", "Configuration file", defaultValue: defaultPath)
     }
 
     /// The rule of precedence, for the program's help.
     package var discussion: String {
         """
         Each option can also be set in the environment, for example \(variable(flags[0].name)) for --\(flags[0].name), or in \
-        \(standardPath), as a line "option = value". The command line overrides the environment, and the \
+        \(defaultPath), as a line "option = value". The command line overrides the environment, and the \
         environment overrides the file.
         """
     }
@@ -40,7 +40,7 @@ package struct Settings: Sendable {
             + "\(variable(flags[0].name)) override this file. Repeat the line of an option that takes several values."
         func comment(_ text: String) -> String { Wrap.lines(text, width: 78).map { "# \($0)\n" }.joined() }
         return flags.reduce(comment(head)) { text, flag in
-            let value = flag.takesValue ? flag.standard : "false"
+            let value = flag.takesValue ? flag.defaultValue : "false"
             return text + "\n" + comment(flag.helpText + ".") + "#\(flag.name) =\(value.isEmpty ? "" : " ")\(value)\n"
         }
     }
@@ -51,8 +51,8 @@ package struct Settings: Sendable {
     package func complete<Action>(_ parsed: Parsed<Action>, environment: (String) -> String?) throws(UsageError)
         -> Parsed<Action>
     {
-        let named = parsed.said["config"]?.last ?? environment(variable("config"))
-        let path = named ?? standardPath
+        let named = parsed.givenValues["config"]?.last ?? environment(variable("config"))
+        let path = named ?? defaultPath
         let filed = try read(Self.content(of: path, isOptional: named == nil), path: path)
         var parsed = parsed
         for flag in flags where !parsed.isGiven(flag.name) {
@@ -64,11 +64,11 @@ package struct Settings: Sendable {
                 for setting in values { try setting.check(flag) }
             }
             // A command that reads the settings need not declare them all as its own options.
-            if parsed.standards[flag.name] == nil, !flag.standard.isEmpty {
-                parsed.standards[flag.name] = flag.standard
+            if parsed.defaults[flag.name] == nil, !flag.defaultValue.isEmpty {
+                parsed.defaults[flag.name] = flag.defaultValue
             }
             guard !values.isEmpty else { continue }
-            parsed.said[flag.name] = values.map(\.value)
+            parsed.givenValues[flag.name] = values.map(\.value)
             parsed.settings[flag.name] = values
         }
         return parsed

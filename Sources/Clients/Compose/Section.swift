@@ -64,7 +64,7 @@ struct Section {
         guard let node = node(key) else { return nil }
         if case .scalar(let scalar) = node.content {
             // A substituted variable is a string, but may still spell a Boolean.
-            if let truth = Scalar(scalar.text, isPlain: true).truth { return truth }
+            if let value = Scalar(scalar.text, isPlain: true).boolean { return value }
         }
         report.error(node.mark, "\(name(key)) must be true or false")
         return nil

@@ -17,7 +17,7 @@ struct Main {
             a secret that was created with "conclave secret create --driver". The help of each command lists the settings of \
             that driver.
             """,
-        flags: [.truth("version", nil, "Show the version")], action: .showVersion
+        flags: [.boolean("version", nil, "Show the version")], action: .showVersion
     ).with(
         commands: [.completion(.showSupportFile)] + ShippedDriver.all.map(command) + [
             Command(

@@ -16,8 +16,10 @@ struct Main {
         flags: [
             .text(
                 "listen", nil, "string", "Unix socket to serve on, as unix:///path",
-                standard: "unix:///run/conclave-gateway/docker.sock"),
-            .text("host", "H", "string", "Control socket of the daemon", standard: "unix:///run/conclave/control.sock"),
+                defaultValue: "unix:///run/conclave-gateway/docker.sock"),
+            .text(
+                "host", "H", "string", "Control socket of the daemon", defaultValue: "unix:///run/conclave/control.sock"
+            ),
             .text("user", nil, "name", "User to switch to from root after the socket is created"),
         ])
 
@@ -32,7 +34,7 @@ struct Main {
             \(settings.discussion)
             """,
         examples: [Example("conclave-gateway --listen unix:///run/swarm.sock", "Serve on another socket")],
-        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .serveHost
+        flags: settings.flags + [settings.fileFlag, .boolean("version", nil, "Show the version")], action: .serveHost
     ).with(commands: [
         .completion(.showSupportFile),
         Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),
@@ -44,14 +46,14 @@ struct Main {
                 .text(
                     "engine", nil, "string", "Socket of the container engine, to which all other requests are forwarded"
                 ),
-                .truth("as-user", nil, "Give the task the role of the user that the daemon's socket acts as"),
+                .boolean("as-user", nil, "Give the task the role of the user that the daemon's socket acts as"),
             ], arguments: [Argument("TASK")], action: .serveTask),
         Command(
             "user", "Serve one user; conclave proxy starts this itself",
             flags: [
                 .text("listen", nil, "string", "Socket to serve on"),
                 .text("host", "H", "string", "Context or control socket to connect to"),
-                .truth("announce", nil, "Print the value for DOCKER_HOST"),
+                .boolean("announce", nil, "Print the value for DOCKER_HOST"),
             ], action: .serveUser),
     ])
 

@@ -16,7 +16,7 @@ struct Main {
             it reads from the network. It never sees a secret. It keeps running when the daemon stops, reads its \
             instructions from a file in FOLDER, and exits when that folder is removed.
             """,
-        flags: [.truth("version", nil, "Show the version")], action: .showVersion
+        flags: [.boolean("version", nil, "Show the version")], action: .showVersion
     ).with(commands: [
         .completion(.showSupportFile),
         Command(

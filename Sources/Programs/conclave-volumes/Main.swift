@@ -25,15 +25,15 @@ struct Main {
         flags: [
             .text(
                 "listen", nil, "string", "Socket to serve on, unless systemd passes one",
-                standard: "unix:///run/docker/plugins/\(GrantedFolder.driver).sock"),
+                defaultValue: "unix:///run/docker/plugins/\(GrantedFolder.driver).sock"),
             .text(
                 "state-dir", nil, "path", "Folder in which the plugin records the names of its volumes",
-                standard: "/var/lib/conclave-volumes"),
-            .number("wait", nil, "Seconds that a mount waits for its values, from 1 to 60", standard: "3"),
+                defaultValue: "/var/lib/conclave-volumes"),
+            .number("wait", nil, "Seconds that a mount waits for its values, from 1 to 60", defaultValue: "3"),
             .text(
                 "host", "H", "string", "The daemon's socket for grants",
-                standard: "unix:///run/conclave/\(GrantedFolder.socketName)"),
-            .truth("version", nil, "Show the version"),
+                defaultValue: "unix:///run/conclave/\(GrantedFolder.socketName)"),
+            .boolean("version", nil, "Show the version"),
         ], action: .serve
     ).with(commands: [
         .completion(.showSupportFile)

@@ -15,11 +15,12 @@ struct Main {
         program: "conclave-web", path: "/etc/conclave/conclave-web.conf",
         flags: [
             .text(
-                "listen", nil, "string", "Address and port, or unix:///path, to serve on", standard: "127.0.0.1:9377"),
+                "listen", nil, "string", "Address and port, or unix:///path, to serve on",
+                defaultValue: "127.0.0.1:9377"),
             .text("token-file", nil, "path", "File with the token that clients must send; created if it is missing"),
             .text(
                 "host", "H", "string", "Monitor socket, or control socket, of the daemon",
-                standard: "unix:///run/conclave/monitor.sock"),
+                defaultValue: "unix:///run/conclave/monitor.sock"),
         ])
 
     static let declaration = Command<Work>(
@@ -35,7 +36,7 @@ struct Main {
             \(settings.discussion)
             """,
         examples: [Example("conclave-web --token-file token", "Serve on 127.0.0.1:9377")],
-        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .serve
+        flags: settings.flags + [settings.fileFlag, .boolean("version", nil, "Show the version")], action: .serve
     ).with(commands: [
         .completion(.showSupportFile),
         Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),

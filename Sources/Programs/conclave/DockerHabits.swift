@@ -17,7 +17,7 @@ enum DockerHabits {
             while its replacement waits to start.
             """,
         flags: [
-            .truth("all", "a", "Also list tasks that have stopped"), TaskListing.filter, Flags.listFormat, Flags.full,
+            .boolean("all", "a", "Also list tasks that have stopped"), TaskListing.filter, Flags.listFormat, Flags.full,
             Flags.quiet,
         ]
     ) { session throws(Failure) in

@@ -11,14 +11,14 @@ enum Tree {
                 Daemon to connect to: the path of its control socket, or ssh://HOST; several managers, separated \
                 by commas, are tried in turn
                 """,
-                standard: "unix:///run/conclave/control.sock", variable: "CONCLAVE_HOST"
+                defaultValue: "unix:///run/conclave/control.sock", variable: "CONCLAVE_HOST"
             ).offering([.absolutePaths]),
             .text(
                 "context", nil, "name", "Name of the context to use, as saved by \"conclave login\"",
                 variable: "CONCLAVE_CONTEXT"
             ).offering([.contexts]),
-            .text("timeout", nil, "duration", "How long to wait for an answer", standard: "30s"),
-            .truth("stale", nil, "Read this manager's own copy of the state, which may be out of date"),
+            .text("timeout", nil, "duration", "How long to wait for an answer", defaultValue: "30s"),
+            .boolean("stale", nil, "Read this manager's own copy of the state, which may be out of date"),
         ],
         refused: ["version": "use conclave version", "v": "use conclave version"],
         commands: [
@@ -39,12 +39,12 @@ enum Tree {
 
 /// Options that several commands share.
 enum Flags {
-    static let quiet = Flag.truth("quiet", "q", "Show IDs only")
-    static let full = Flag.truth("no-trunc", nil, "Do not truncate the output")
-    static let detach = Flag.truth("detach", "d", "Do not wait until the tasks run")
+    static let quiet = Flag.boolean("quiet", "q", "Show IDs only")
+    static let full = Flag.boolean("no-trunc", nil, "Do not truncate the output")
+    static let detach = Flag.boolean("detach", "d", "Do not wait until the tasks run")
     static let revision = Flag.number(
         "revision", nil, "Make the change only if the object is still at this revision, which inspect shows")
-    static let dryRun = Flag.truth(
+    static let dryRun = Flag.boolean(
         "dry-run", nil, "Only show what would change; exit with code 10 if anything would change")
     static let label = Flag.list("label", "l", "list", "Label, as key or key=value")
 
@@ -59,7 +59,7 @@ enum Flags {
     static let inspectFormat = Flag.text(
         "format", "f", "string", "Output format: \"json\", or a Go template for each object, such as '{{.ID}}'"
     ).offering([.words(["json"])])
-    static let pretty = Flag.truth("pretty", nil, "Show readable text instead of JSON")
+    static let pretty = Flag.boolean("pretty", nil, "Show readable text instead of JSON")
 
     /// `--filter`, whose help lists its keys.
     ///

@@ -110,7 +110,8 @@ extension DaemonOptions {
     static let settings = Settings(
         program: "conclaved", path: "/etc/conclave/conclaved.conf",
         flags: [
-            .text("listen", nil, "string", "Listen address and port for cluster traffic", standard: standard.listen),
+            .text(
+                "listen", nil, "string", "Listen address and port for cluster traffic", defaultValue: standard.listen),
             .text("advertise", nil, "string", "Address (and optional port) at which other nodes reach this node"),
             .list(
                 "peer", nil, "name=address",
@@ -125,7 +126,8 @@ extension DaemonOptions {
                 "unlock-command", nil, "command",
                 "Command whose output unlocks this manager; see conclave swarm unlock-command"),
             .text(
-                "socket", nil, "path", "Path of the control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
+                "socket", nil, "path", "Path of the control socket; also $CONCLAVE_SOCKET",
+                defaultValue: standard.socket),
             .text(
                 "socket-group", nil, "group",
                 "Group whose members may use the control socket, which makes them cluster administrators"),
@@ -139,19 +141,19 @@ extension DaemonOptions {
                 "monitor-socket", nil, "path",
                 "Path of a second, read-only socket that shows the cluster's state, for conclave-web"),
             .text("monitor-group", nil, "group", "Group that may use the monitor socket"),
-            .text("state-dir", nil, "path", "Directory for the node's state", standard: standard.stateDirectory),
-            .text("run-dir", nil, "path", "Directory for sockets and task files", standard: standard.runDirectory),
+            .text("state-dir", nil, "path", "Directory for the node's state", defaultValue: standard.stateDirectory),
+            .text("run-dir", nil, "path", "Directory for sockets and task files", defaultValue: standard.runDirectory),
             .text("name", nil, "string", "Name of the node (default the host name)"),
             .text(
                 "task-uids", nil, "range", "Range of user IDs, as FIRST-LAST, for services that specify no user",
-                standard: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
-            .truth("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
+                defaultValue: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
+            .boolean("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
             .list("allow-task-group", nil, "group", "Host group that services may run with"),
             .text(
                 "hook-dir", nil, "path", "Directory that contains a manager's hooks and drivers",
-                standard: standard.hooks.folder),
+                defaultValue: standard.hooks.folder),
             .text("hook-user", nil, "user", "User that runs hooks (default the first ID after the --task-uids range)"),
-            .text("hook-timeout", nil, "duration", "Time after which a hook is killed", standard: "30s"),
+            .text("hook-timeout", nil, "duration", "Time after which a hook is killed", defaultValue: "30s"),
             .text(
                 "engine", nil, "address",
                 """
@@ -161,33 +163,33 @@ extension DaemonOptions {
             .choice(
                 "networking", nil, ["on", "off"],
                 "Provide networks between hosts and published ports; with off, the daemon does not touch the firewall",
-                standard: "on"),
+                defaultValue: "on"),
             .choice(
                 "docker-gateway", nil, ["on", "off"],
                 "Have systemd run conclave-gateway for Docker's clients; works only in the settings file",
-                standard: "off"),
+                defaultValue: "off"),
             .choice(
                 "volume-plugin", nil, ["on", "off"],
                 "Provide grants as Docker and Podman volumes, through conclave-volumes",
-                standard: "off"),
+                defaultValue: "off"),
             .text(
                 "plugin-group", nil, "group", "Group that may use the volume plugin's socket (default conclave-volumes)"
             ),
             .text(
                 "grant-grace", nil, "duration", "How long a grant's folder is kept after its last consumer stops",
-                standard: "5m"),
+                defaultValue: "5m"),
             .choice(
                 "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
-                standard: standard.logLevel.rawValue),
+                defaultValue: standard.logLevel.rawValue),
             .choice(
                 "log-format", nil, LogFormat.allCases.map(\.rawValue),
                 "Format of log lines; by default journal under systemd, otherwise text"),
             .text("backup-dir", nil, "path", "Directory for a manager's scheduled backups"),
-            .text("backup-every", nil, "duration", "Time between scheduled backups", standard: "24h"),
+            .text("backup-every", nil, "duration", "Time between scheduled backups", defaultValue: "24h"),
             .text(
                 "backup-key", nil, "key",
                 "Public key with which scheduled backups are encrypted; see conclave backup keygen"),
-            .number("backup-keep", nil, "Number of scheduled backups to keep", standard: "7"),
+            .number("backup-keep", nil, "Number of scheduled backups to keep", defaultValue: "7"),
             .number("hold-level", nil, "Keep the cluster at this feature level, so that an upgrade can be undone"),
         ])
 
@@ -215,7 +217,7 @@ extension DaemonOptions {
                 "conclaved --listen [::1]:7378 --state-dir /b/s --run-dir /b --socket /b/c",
                 "Run a second node on the same host"),
         ],
-        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .daemon
+        flags: settings.flags + [settings.fileFlag, .boolean("version", nil, "Show the version")], action: .daemon
     ).with(commands: Tools.all)
 
     init(_ parsed: Parsed<Work>) throws(UsageError) {

@@ -37,7 +37,7 @@ enum LogCommands {
                 flags: [format], arguments: [Argument("DIR")], action: .tool(dump)),
         ])
 
-    private static let format = Flag.choice("format", "f", ["text", "json"], "Output format", standard: "text")
+    private static let format = Flag.choice("format", "f", ["text", "json"], "Output format", defaultValue: "text")
 
     // MARK: - verify, stat
 

@@ -31,11 +31,13 @@ enum Recover {
                 "Recover from a script, without confirmation"),
         ],
         flags: [
-            .truth("force-new-cluster", nil, "Continue without the other managers, permanently"),
-            .truth("accept-data-loss", nil, "Discard data that can no longer be read"),
-            .text("state-dir", nil, "path", "Directory for the node's state", standard: DaemonOptions().stateDirectory),
+            .boolean("force-new-cluster", nil, "Continue without the other managers, permanently"),
+            .boolean("accept-data-loss", nil, "Discard data that can no longer be read"),
+            .text(
+                "state-dir", nil, "path", "Directory for the node's state", defaultValue: DaemonOptions().stateDirectory
+            ),
             .text("unlock-file", nil, "path", "File with the unlock key or passphrase of a locked manager"),
-            .truth("yes", "y", "Do not ask for confirmation"), DaemonOptions.settings.fileFlag,
+            .boolean("yes", "y", "Do not ask for confirmation"), DaemonOptions.settings.fileFlag,
         ],
         action: .tool { parsed throws(Failure) in
             let environment = LinuxEnvironment()

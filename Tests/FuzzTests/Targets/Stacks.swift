@@ -132,7 +132,7 @@ private struct StackInput {
     private static func isSame(_ left: YAMLNode, _ right: YAMLNode) -> Bool {
         switch (left.content, right.content) {
         case (.scalar(let left), .scalar(let right)):
-            left.text == right.text && left.isNull == right.isNull && left.truth == right.truth
+            left.text == right.text && left.isNull == right.isNull && left.boolean == right.boolean
         case (.sequence(let left), .sequence(let right)):
             left.count == right.count && zip(left, right).allSatisfy(isSame)
         case (.mapping(let left), .mapping(let right)):

@@ -77,7 +77,7 @@ enum CommandsPage {
         page.addTable(
             ["Option", "Meaning", "Default", "Variable"],
             command.flags.sorted { $0.name < $1.name }.map {
-                [$0.markdownName, $0.markdownMeaning, $0.standard.code, $0.variable.code]
+                [$0.markdownName, $0.markdownMeaning, $0.defaultValue.code, $0.variable.code]
             })
         page.addTable(
             ["Command", "Purpose"],

@@ -40,7 +40,7 @@ enum DriversPage {
             meaning.append("One of \(words.codeList).")
         }
         return [
-            setting.name.code, setting.needsSeed ? "seed" : "option", setting.standard?.code ?? "required",
+            setting.name.code, setting.needsSeed ? "seed" : "option", setting.defaultValue?.code ?? "required",
             meaning.paragraph,
         ]
     }

@@ -52,7 +52,7 @@ enum SettingsPage {
         page.addParagraph("This program has only options, and reads neither a configuration file nor variables.")
         page.addTable(
             ["Option", "Meaning", "Default"],
-            conclave_volumes.Main.declaration.flags.map { [$0.markdownName, $0.markdownMeaning, $0.standard.code] })
+            conclave_volumes.Main.declaration.flags.map { [$0.markdownName, $0.markdownMeaning, $0.defaultValue.code] })
 
         page.addHeading("conclave")
         page.addTable(["Variable", "Meaning"], clientVariables.map { [$0.names.codeList, $0.meaning] })
@@ -71,15 +71,15 @@ enum SettingsPage {
         page.addHeading(name)
         page.addParagraph(
             """
-            The configuration file is \(settings.fileFlag.standard.code). To read another file, give `--config` or set
+            The configuration file is \(settings.fileFlag.defaultValue.code). To read another file, give `--config` or set
             \(settings.variable("config").code).
             """)
         page.addTable(
             ["Setting", "Meaning", "Default", "Variable"],
             settings.flags.map { flag in
                 let meaning = [flag.markdownMeaning, isReloadable(flag.name) ? "A reload applies it." : ""]
-                let standard = flag.takesValue ? flag.standard : "false"
-                return [flag.markdownName, meaning.paragraph, standard.code, settings.variable(flag.name).code]
+                let defaultValue = flag.takesValue ? flag.defaultValue : "false"
+                return [flag.markdownName, meaning.paragraph, defaultValue.code, settings.variable(flag.name).code]
             })
     }
 }

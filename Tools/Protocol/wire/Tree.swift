@@ -66,5 +66,5 @@ enum Tree {
             installed into .build from PyPI). With --accept vectors for new messages and fields are added, and those that \
             no longer hold are dropped.
             """,
-        flags: [.truth("accept", nil, "Add what is missing, drop what no longer holds")], action: .vectors)
+        flags: [.boolean("accept", nil, "Add what is missing, drop what no longer holds")], action: .vectors)
 }

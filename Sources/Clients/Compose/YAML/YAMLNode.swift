@@ -55,7 +55,7 @@ package struct YAMLNode: Hashable, Sendable {
     /// Whether the node is `null`, an empty list or mapping, or `false`.
     package var asksNothing: Bool {
         switch content {
-        case .scalar(let scalar): scalar.isNull || Scalar(scalar.text, isPlain: true).truth == false
+        case .scalar(let scalar): scalar.isNull || Scalar(scalar.text, isPlain: true).boolean == false
         case .sequence(let items): items.isEmpty
         case .mapping(let mapping): mapping.pairs.isEmpty
         }
@@ -79,7 +79,7 @@ package struct Scalar: Hashable, Sendable {
     package var isNull: Bool { isPlain && ["", "~", "null", "Null", "NULL"].contains(text) }
 
     /// The Boolean value in YAML 1.2, or in the additional spellings of YAML 1.1.
-    package var truth: Bool? {
+    package var boolean: Bool? {
         guard isPlain else { return nil }
         switch text {
         case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON": return true

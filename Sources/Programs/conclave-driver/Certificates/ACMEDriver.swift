@@ -26,9 +26,9 @@ struct ACMEDriver: Driver {
             Setting("account", "the account's key: a secret created with --generate hex:32, or a key in PEM", .file),
             Setting(
                 "server", "the URL of the authority's ACME directory",
-                standard: "https://acme-v02.api.letsencrypt.org/directory"),
-            Setting("resolvers", "the DNS servers to query, as HOST:PORT,…", standard: ""),
-            .truth("await-propagation", "whether to wait until all of the zone's name servers have the record"),
+                defaultValue: "https://acme-v02.api.letsencrypt.org/directory"),
+            Setting("resolvers", "the DNS servers to query, as HOST:PORT,…", defaultValue: ""),
+            .boolean("await-propagation", "whether to wait until all of the zone's name servers have the record"),
             OpenSSL.keyType,
         ] + Setting.authority
     static let takesVariables = true

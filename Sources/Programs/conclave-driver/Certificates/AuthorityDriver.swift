@@ -13,7 +13,7 @@ struct AuthorityDriver: Driver {
         OpenSSL.keyType,
         Setting(
             "intermediate", "the key and chain of an intermediate to use instead of a new root, in PEM", .file,
-            standard: ""),
+            defaultValue: ""),
     ]
     private static let rootSeconds: Int64 = 3653 * 86_400
 

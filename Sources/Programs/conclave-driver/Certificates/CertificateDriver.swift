@@ -14,8 +14,8 @@ struct CertificateDriver: Driver {
     ]
     static let settings = [
         Setting("service", "the service, whose name is the subject"),
-        Setting("names", "further host names or IP addresses, separated by commas", standard: ""),
-        Setting("lifetime", "how long a certificate is valid", standard: "360h"), OpenSSL.keyType,
+        Setting("names", "further host names or IP addresses, separated by commas", defaultValue: ""),
+        Setting("lifetime", "how long a certificate is valid", defaultValue: "360h"), OpenSSL.keyType,
     ]
 
     private let run: DriverRun

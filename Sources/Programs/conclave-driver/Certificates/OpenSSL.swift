@@ -10,7 +10,7 @@ struct OpenSSL {
     private let program: ClientProgram
 
     static let keyType = Setting(
-        "key-type", "the type of the key: ec for P-256, or rsa", .choice(["ec", "rsa"]), standard: "ec")
+        "key-type", "the type of the key: ec for P-256, or rsa", .choice(["ec", "rsa"]), defaultValue: "ec")
     static var now: Int64 { Int64(time(nil)) }
 
     init() throws(Failure) { program = try ClientProgram(.openssl) }

@@ -22,20 +22,22 @@ struct DatabaseAccess {
 
     /// For the rotators that create a user for each version.
     static let userSettings: [Setting] = [
-        .truth("try-login", "whether to test each login before any task gets it, and every few minutes afterwards")
+        .boolean("try-login", "whether to test each login before any task gets it, and every few minutes afterwards")
             .explained(
                 """
                 Set it to false if the server admits the application only from other hosts, or only with a \
                 client certificate.
                 """),
-        Setting("try-hosts", "replicas and poolers at which each login must work too, as HOST[:PORT],…", standard: "")
-            .explained(
-                """
-                No task gets a login before it works at all of them. The driver waits for up to five \
-                minutes.
-                """),
-        .truth("end-connections", "whether to close the connections of a login when it is retired"),
-        .truth("remake", "whether to re-create a login that has stopped working", standard: false),
+        Setting(
+            "try-hosts", "replicas and poolers at which each login must work too, as HOST[:PORT],…", defaultValue: ""
+        )
+        .explained(
+            """
+            No task gets a login before it works at all of them. The driver waits for up to five \
+            minutes.
+            """),
+        .boolean("end-connections", "whether to close the connections of a login when it is retired"),
+        .boolean("remake", "whether to re-create a login that has stopped working", defaultValue: false),
     ]
 
     /// - Parameter hostNote: what is special about `host` for this database.
@@ -43,11 +45,12 @@ struct DatabaseAccess {
         let hostDetails = "Every manager's host must be able to reach a server outside the cluster. \(hostNote)"
         return [
             Setting("host", "the server's service, name or address, or the path of its socket").explained(hostDetails),
-            Setting("port", "the server's port", .port, standard: port),
-            Setting("admin", "the administrator's name", standard: admin),
-            Setting("password", "the administrator's password", .secret, standard: ""),
+            Setting("port", "the server's port", .port, defaultValue: port),
+            Setting("admin", "the administrator's name", defaultValue: admin),
+            Setting("password", "the administrator's password", .secret, defaultValue: ""),
             Setting(
-                "tls", "whether to require TLS with a verified certificate", .choice(["true", "false"]), standard: ""
+                "tls", "whether to require TLS with a verified certificate", .choice(["true", "false"]),
+                defaultValue: ""
             ).explained(
                 """
                 With true, the certificate must come from the system's authorities; false turns TLS off. \

@@ -16,8 +16,9 @@ struct MariaDBRotator: UserRotator {
         [
             Setting("database", "the application's database").explained(
                 "Each user gets privileges on this database only."),
-            Setting("privileges", "each user's privileges on that database, such as SELECT,INSERT", standard: "ALL"),
-            Setting("user-host", "the hosts from which each user may log in, such as 10.0.%", standard: "%"),
+            Setting(
+                "privileges", "each user's privileges on that database, such as SELECT,INSERT", defaultValue: "ALL"),
+            Setting("user-host", "the hosts from which each user may log in, such as 10.0.%", defaultValue: "%"),
         ]
         + DatabaseAccess.settings(
             port: "3306", admin: "root", hostNote: "It must be the primary: a read-only server is refused.")

@@ -15,14 +15,14 @@ struct RedisRotator: Driver {
     ]
     static let settings =
         [
-            Setting("user", "the user who gets the passwords", standard: "default").explained(
+            Setting("user", "the user who gets the passwords", defaultValue: "default").explained(
                 """
                 The user must exist, be switched on, and not have the flag nopass. It may be the \
                 administrator.
                 """),
             Setting(
                 "save", "whether the server must save its users to disk",
-                .choice(["true", "false", "rewrite"]), standard: ""
+                .choice(["true", "false", "rewrite"]), defaultValue: ""
             ).explained(
                 """
                 The default is true, unless the server is a service of the cluster. With false, a server \
@@ -31,7 +31,7 @@ struct RedisRotator: Driver {
                 """),
             Setting(
                 "remake", "whether the next check restores passwords that the server has lost",
-                .choice(["true", "false"]), standard: ""
+                .choice(["true", "false"]), defaultValue: ""
             ).explained(
                 "The default is true for a server that need not save its users."),
         ]

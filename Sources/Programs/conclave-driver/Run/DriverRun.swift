@@ -50,7 +50,7 @@ struct DriverRun {
             try take(value, for: setting)
             seeded.insert(setting.name)
         }
-        for setting in settings where values[setting.name] == nil { values[setting.name] = setting.standard }
+        for setting in settings where values[setting.name] == nil { values[setting.name] = setting.defaultValue }
         let missing = settings.filter { values[$0.name] == nil }
         guard missing.isEmpty else {
             throw Failure(

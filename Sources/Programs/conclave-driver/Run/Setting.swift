@@ -16,15 +16,15 @@ struct Setting {
     var meaning: String
     var form: Form
     /// `nil`: the setting is required.
-    var standard: String?
+    var defaultValue: String?
     /// Further sentences for the help and the manual's reference.
     var details = ""
 
-    init(_ name: String, _ meaning: String, _ form: Form = .text, standard: String? = nil) {
+    init(_ name: String, _ meaning: String, _ form: Form = .text, defaultValue: String? = nil) {
         self.name = name
         self.meaning = meaning
         self.form = form
-        self.standard = standard
+        self.defaultValue = defaultValue
     }
 
     func explained(_ details: String) -> Setting {
@@ -33,20 +33,21 @@ struct Setting {
         return setting
     }
 
-    static func truth(_ name: String, _ meaning: String, standard: Bool = true) -> Setting {
-        Setting(name, meaning, .choice(["true", "false"]), standard: "\(standard)")
+    static func boolean(_ name: String, _ meaning: String, defaultValue: Bool = true) -> Setting {
+        Setting(name, meaning, .choice(["true", "false"]), defaultValue: "\(defaultValue)")
     }
 
     /// The driver's own certificate, for a server that requires one; see `DriverRun.clientCertificate`.
     static let clientCertificate = [
-        Setting("cert", "a client certificate for the driver's own connections, in PEM", .file, standard: ""),
-        Setting("key", "the private key of that certificate, in PEM and without a passphrase", .file, standard: ""),
+        Setting("cert", "a client certificate for the driver's own connections, in PEM", .file, defaultValue: ""),
+        Setting("key", "the private key of that certificate, in PEM and without a passphrase", .file, defaultValue: ""),
     ]
 
     /// The two ways to name the authority of a server's certificate; see `DriverRun.authorityPath`.
     static let authority = [
-        Setting("ca", "the certificate authority to trust in place of the system's, in PEM", .file, standard: ""),
-        Setting("ca-file", "the path of that authority's certificate on every manager, instead of ca", standard: ""),
+        Setting("ca", "the certificate authority to trust in place of the system's, in PEM", .file, defaultValue: ""),
+        Setting(
+            "ca-file", "the path of that authority's certificate on every manager, instead of ca", defaultValue: ""),
     ]
 
     var needsSeed: Bool {
@@ -59,7 +60,7 @@ struct Setting {
     var usage: String { needsSeed ? "--seed \(name)=SECRET" : "--driver-opt \(name)=…" }
 
     var help: String {
-        "\(usage): \(meaning)" + (standard.map { $0.isEmpty ? "" : " (default: \($0))" } ?? " (required)")
+        "\(usage): \(meaning)" + (defaultValue.map { $0.isEmpty ? "" : " (default: \($0))" } ?? " (required)")
             + (details.isEmpty ? "" : ". \(details)")
     }
 

@@ -29,24 +29,24 @@ struct VaultDriver: Driver {
                 "With http://, the login and the values travel unencrypted. Redirects are not followed."),
             Setting("path", "a path of the API, such as secret/data/shop").explained(
                 "This is the part of the URL after /v1/."),
-            Setting("namespace", "the namespace of the login and the path", standard: ""),
-            Setting("proxy", "the URL of a proxy through which to reach the server", standard: ""),
-            .truth("try-login", "whether to check the login and the lease between rotations"),
-            .truth("remake", "whether to replace a lease as soon as the check finds it revoked", standard: false),
+            Setting("namespace", "the namespace of the login and the path", defaultValue: ""),
+            Setting("proxy", "the URL of a proxy through which to reach the server", defaultValue: ""),
+            .boolean("try-login", "whether to check the login and the lease between rotations"),
+            .boolean("remake", "whether to replace a lease as soon as the check finds it revoked", defaultValue: false),
         ] + VaultSession.settings + Setting.authority + Setting.clientCertificate + keyValueSettings
         + certificateSettings
 
     private static let keyValueSettings = [
-        Setting("field", "for KV, the field that is the secret's value", standard: "").explained(
+        Setting("field", "for KV, the field that is the secret's value", defaultValue: "").explained(
             "KV requires this setting."),
-        Setting("version", "for KV, a version other than the newest", standard: ""),
+        Setting("version", "for KV, a version other than the newest", defaultValue: ""),
     ]
     private static let certificateSettings = [
-        Setting("common-name", "for PKI, the certificate's name", standard: ""),
-        Setting("alt-names", "for PKI, further names, separated by commas", standard: ""),
-        Setting("ip-sans", "for PKI, IP addresses, separated by commas", standard: ""),
-        Setting("uri-sans", "for PKI, URIs, separated by commas", standard: ""),
-        Setting("ttl", "for PKI, the certificate's lifetime", standard: "").explained(
+        Setting("common-name", "for PKI, the certificate's name", defaultValue: ""),
+        Setting("alt-names", "for PKI, further names, separated by commas", defaultValue: ""),
+        Setting("ip-sans", "for PKI, IP addresses, separated by commas", defaultValue: ""),
+        Setting("uri-sans", "for PKI, URIs, separated by commas", defaultValue: ""),
+        Setting("ttl", "for PKI, the certificate's lifetime", defaultValue: "").explained(
             "If the server shortens it, the secret gets a warning."),
     ]
     /// How often a value that may change at any time is read, unless the secret has a schedule.

@@ -4,15 +4,15 @@ import Text
 /// A login to Vault, by a token or by AppRole, for one run.
 struct VaultSession {
     static let settings = [
-        Setting("token", "a token to log in with", .secret, standard: "").explained(
+        Setting("token", "a token to log in with", .secret, defaultValue: "").explained(
             """
             Give either a token or an AppRole. Use a periodic token, which the leader renews every five \
             minutes. Any other token will expire, so the secret has a warning from the start.
             """),
-        Setting("role-id", "the ID of an AppRole to log in with", standard: ""),
-        Setting("secret-id", "a secret ID of that role", .secret, standard: "").explained(
+        Setting("role-id", "the ID of an AppRole to log in with", defaultValue: ""),
+        Setting("secret-id", "a secret ID of that role", .secret, defaultValue: "").explained(
             "Every run of the driver logs in, so don't limit its number of uses."),
-        Setting("auth-mount", "the path at which AppRole is enabled", standard: "approle"),
+        Setting("auth-mount", "the path at which AppRole is enabled", defaultValue: "approle"),
     ]
 
     private(set) var client: VaultClient

@@ -51,7 +51,7 @@ enum BackupCommands {
                 "to", nil, "key",
                 "Encrypt the backup with this public key from \"conclave backup keygen\" instead of a passphrase"),
             passphraseFile,
-            .truth("force", "f", "Overwrite FILE if it exists"),
+            .boolean("force", "f", "Overwrite FILE if it exists"),
         ],
         arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in

@@ -60,7 +60,7 @@ enum AuthorityCommands {
             authority continue".
             """,
         flags: AuthoritySource.flags + [
-            .truth("pause", nil, "Pause once all services trust both roots, until \"conclave authority continue\""),
+            .boolean("pause", nil, "Pause once all services trust both roots, until \"conclave authority continue\""),
             detach,
         ]
     ) { session throws(Failure) in
@@ -127,7 +127,7 @@ enum AuthorityCommands {
         return 0
     }
 
-    private static let detach = Flag.truth("detach", "d", "Do not wait for the rollouts")
+    private static let detach = Flag.boolean("detach", "d", "Do not wait for the rollouts")
 
     private static func read(_ session: Session) throws(Failure) -> ShownAuthority {
         guard let shown = try session.leaderStatus().authority else { throw .noAuthority }

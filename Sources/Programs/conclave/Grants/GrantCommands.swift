@@ -73,7 +73,7 @@ enum GrantCommands {
 
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove grants and wipe their folders",
-        flags: [.truth("force", "f", "Remove the grant even if running consumers still use its files")],
+        flags: [.boolean("force", "f", "Remove the grant even if running consumers still use its files")],
         arguments: several
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in

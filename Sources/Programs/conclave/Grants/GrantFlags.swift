@@ -9,7 +9,7 @@ enum GrantFlags {
     private static let fields = "NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
 
     private static let shared: [Flag] = [
-        .truth("all-nodes", nil, "Provide the files on every node, including nodes that join later"),
+        .boolean("all-nodes", nil, "Provide the files on every node, including nodes that join later"),
         .text("owner", nil, "uid[:gid]", "Numeric user and group ID that own the files (default root)"),
         .text("mode", nil, "mode", "Permissions of the files, in octal (default 0444)"),
         .list(
@@ -29,7 +29,7 @@ enum GrantFlags {
             Whether a node holds the files always, or only while a consumer uses them; auto means on-demand on \
             nodes with the volume plugin
             """),
-        SpecFlags.secretMemory, .truth("detach", "d", "Do not wait until the folders have the files"),
+        SpecFlags.secretMemory, .boolean("detach", "d", "Do not wait until the folders have the files"),
     ]
 
     static let create: [Flag] =

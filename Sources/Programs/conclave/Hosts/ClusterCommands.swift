@@ -30,10 +30,10 @@ enum ClusterCommands {
             Example("conclave cluster up --remove w2 hosts.yaml", "Move a host's tasks away, and remove its node"),
         ],
         flags: [
-            .truth("check", nil, "Only check the hosts, and change nothing"),
-            .truth("upgrade", nil, "Install the file's package on the hosts that run another version"),
+            .boolean("check", nil, "Only check the hosts, and change nothing"),
+            .boolean("upgrade", nil, "Install the file's package on the hosts that run another version"),
             .text("remove", nil, "host", "Remove the host with this name from the cluster"),
-            .truth(
+            .boolean(
                 "force", "f",
                 "Upgrade even if restarting a manager interrupts the quorum, or remove a host without contacting it"),
             .text("unlock-file", nil, "path", "File with the unlock key, for managers that are locked"),

@@ -32,7 +32,7 @@ enum ImportCommands {
                 "Docker engine of the Swarm node that runs the export task (default the same manager)"),
             .list("filter", "f", "filter", "Copy only objects that match KEY=VALUE; keys: id, label, name")
                 .offering([.fields(["id": [], "label": [], "name": []])]),
-            .truth(
+            .boolean(
                 "update", nil,
                 "If an object of the same name has different content, roll out Swarm's content as a new version"),
             Flags.dryRun,

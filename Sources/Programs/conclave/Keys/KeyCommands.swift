@@ -5,8 +5,8 @@ import Wire
 
 /// `conclave swarm ca` and `conclave swarm rotate-keys`.
 enum KeyCommands {
-    private static let detach = Flag.truth("detach", "d", "Do not wait until the rotation is complete")
-    private static let quiet = Flag.truth("quiet", "q", "Show no progress")
+    private static let detach = Flag.boolean("detach", "d", "Do not wait until the rotation is complete")
+    private static let quiet = Flag.boolean("quiet", "q", "Show no progress")
 
     static let root: Verb = Verb(
         "ca", "Show or rotate the cluster's root key",
@@ -19,7 +19,7 @@ enum KeyCommands {
             """,
         examples: [Example("conclave swarm ca --rotate", "Replace the root and every node's certificate")],
         flags: [
-            .truth("rotate", nil, "Replace the root key with a new one"), ClusterSettings.certificateExpiry, detach,
+            .boolean("rotate", nil, "Replace the root key with a new one"), ClusterSettings.certificateExpiry, detach,
             quiet,
         ],
         refused: DockerHabits.rootFlags
@@ -66,11 +66,11 @@ enum KeyCommands {
             Example("conclave swarm rotate-keys --payload --log", "Replace the keys that protect stored secrets"),
         ],
         flags: [
-            .truth("payload", nil, "Replace the key that encrypts the keys of individual secrets"),
-            .truth("link", nil, "Replace the key from which nodes derive the tickets that let them connect"),
-            .truth("log", nil, "Replace the key that encrypts each manager's log on disk"),
-            .truth("unlock", nil, "Replace the unlock key, and print the new one"), detach,
-            .truth("quiet", "q", "Show no progress, and print a new unlock key without instructions"),
+            .boolean("payload", nil, "Replace the key that encrypts the keys of individual secrets"),
+            .boolean("link", nil, "Replace the key from which nodes derive the tickets that let them connect"),
+            .boolean("log", nil, "Replace the key that encrypts each manager's log on disk"),
+            .boolean("unlock", nil, "Replace the unlock key, and print the new one"), detach,
+            .boolean("quiet", "q", "Show no progress, and print a new unlock key without instructions"),
         ]
     ) { session throws(Failure) in
         let before = try session.leaderStatus().keys ?? KeyStatus()

@@ -54,7 +54,7 @@ enum LockCommands {
             rotates the key automatically when a manager leaves.
             """,
         examples: [Example("conclave swarm unlock-key --rotate -q > unlock.key", "Store a new key in a file")],
-        flags: [.truth("quiet", "q", "Show the key only"), .truth("rotate", nil, "Create a new unlock key first")]
+        flags: [.boolean("quiet", "q", "Show the key only"), .boolean("rotate", nil, "Create a new unlock key first")]
     ) { session throws(Failure) in
         let isNew = session.parsed.has("rotate")
         if isNew { _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.rotate = [.unlock] })) }

@@ -19,8 +19,9 @@ final class DevCommand {
             """,
         examples: [Example("sudo conclave dev", "Start the node; it prints how to use it from another terminal")],
         flags: [
-            .text("dir", nil, "path", "Directory for the node's state and socket", standard: "/var/lib/conclave-dev"),
-            .truth("rm", nil, "Erase the cluster's state when the node stops"),
+            .text(
+                "dir", nil, "path", "Directory for the node's state and socket", defaultValue: "/var/lib/conclave-dev"),
+            .boolean("rm", nil, "Erase the cluster's state when the node stops"),
         ]
     ) { session throws(Failure) in try DevCommand(session).runNode() }
 

@@ -28,7 +28,7 @@ enum AuditCommands {
             Example("conclave audit --follow >audit.jsonl", "Keep a copy outside the cluster"),
         ],
         flags: period + [
-            .truth("follow", "f", "Keep exporting new records"),
+            .boolean("follow", "f", "Keep exporting new records"),
             .number("after", nil, "Start after this sequence number, to continue an earlier export"),
         ],
         run: export
@@ -45,7 +45,7 @@ enum AuditCommands {
             """,
         examples: [Example("conclave audit verify --until 2026-12-01T00:00:00Z audit.jsonl", "Check an older export")],
         flags: period + [
-            .truth(
+            .boolean(
                 "offline", nil,
                 "Check only the file's own hash chain; this can't detect records that are missing at the end")
         ],

@@ -26,7 +26,7 @@ enum ProblemCommands {
             problems.
             """,
         flags: [
-            .truth("accepted", nil, "List the accepted problems, including those that are not occurring now"),
+            .boolean("accepted", nil, "List the accepted problems, including those that are not occurring now"),
             Flags.listFormat,
         ]
     ) { session throws(Failure) in

@@ -21,8 +21,8 @@ enum StatusCommands {
             """,
         examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Show whether keys are being rotated")],
         flags: [
-            Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
-            .truth("check", nil, "Exit with code 12 if there is a problem that has not been accepted"),
+            Flags.inspectFormat, .boolean("local", nil, "Show what this daemon knows, without asking the leader"),
+            .boolean("check", nil, "Exit with code 12 if there is a problem that has not been accepted"),
         ]
     ) { session throws(Failure) in
         session.awaitsRestart = false

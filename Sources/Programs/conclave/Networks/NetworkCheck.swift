@@ -22,8 +22,8 @@ enum NetworkCheck {
             """,
         examples: [Example("conclave network check w1 w2", "Test the paths between two nodes")],
         flags: [
-            .truth("local", nil, "Test only the paths that this node uses now; this also works on a worker"),
-            .truth("quiet", "q", "Print only the causes of failures, without the matrix"), Flags.inspectFormat,
+            .boolean("local", nil, "Test only the paths that this node uses now; this also works on a worker"),
+            .boolean("quiet", "q", "Print only the causes of failures, without the matrix"), Flags.inspectFormat,
         ],
         arguments: [Argument("NODE", .any, offering: [.nodes])]
     ) { session throws(Failure) in

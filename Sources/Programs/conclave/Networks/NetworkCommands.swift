@@ -57,7 +57,7 @@ enum NetworkCommands {
 
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove networks that no service uses",
-        flags: [.truth("force", "f", "Do not fail if a network does not exist")],
+        flags: [.boolean("force", "f", "Do not fail if a network does not exist")],
         arguments: [Argument("NETWORK", .several, offering: [.networks])]
     ) { session throws(Failure) in
         let limit = try session.removalLimit()
@@ -83,7 +83,7 @@ enum NetworkCommands {
         examples: [
             Example("conclave network move shop_default", "Let the stack's services find each other on any node")
         ],
-        flags: [Flags.detach, .truth("quiet", "q", "Show no progress")],
+        flags: [Flags.detach, .boolean("quiet", "q", "Show no progress")],
         arguments: [Argument("NETWORK", offering: [.networks])]
     ) { session throws(Failure) in
         let reference = session.parsed.arguments[0]

@@ -30,8 +30,8 @@ enum NetworkCreate {
                 "Accepted for compatibility with Docker; has no effect, since every network belongs to the cluster"
             )
             .offering([.words(["swarm", "local"])]),
-            .truth("internal", nil, "Restrict external access to the network"),
-            .truth("attachable", nil, "Let containers that Conclave did not start join the network"),
+            .boolean("internal", nil, "Restrict external access to the network"),
+            .boolean("attachable", nil, "Let containers that Conclave did not start join the network"),
             .list(
                 "subnet", nil, "string",
                 "Subnet in CIDR format, such as 10.9.0.0/24; by default the cluster chooses one"),

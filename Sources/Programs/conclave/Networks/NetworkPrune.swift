@@ -17,7 +17,7 @@ enum NetworkPrune {
                 "Remove only networks that match label=KEY[=VALUE], label!=KEY[=VALUE] or until=TIME"
             )
             .offering([.fields(["label": [], "label!": [], "until": []])]),
-            .truth("force", "f", "Do not ask for confirmation"),
+            .boolean("force", "f", "Do not ask for confirmation"),
         ]
     ) { session throws(Failure) in
         let selection = try NetworkSelection(pruning: try session.filters()) { (text) throws(Failure) in

@@ -12,11 +12,11 @@ enum ClusterSettings {
     )
 
     static let flags: [Flag] = [
-        .truth("autolock", nil, "Require an unlock key to start a stopped manager; --autolock=false turns that off"),
-        .truth(
+        .boolean("autolock", nil, "Require an unlock key to start a stopped manager; --autolock=false turns that off"),
+        .boolean(
             "peer-unlock", nil,
             "Let running managers unlock a manager that restarts; on unless you pass --peer-unlock=false"),
-        .truth("passphrase", nil, "Prompt for a passphrase that unlocks managers, in addition to the unlock key"),
+        .boolean("passphrase", nil, "Prompt for a passphrase that unlocks managers, in addition to the unlock key"),
         .text("passphrase-file", nil, "path", "Read the passphrase that unlocks managers from this file"),
         certificateExpiry,
         .number("task-history-limit", nil, "Number of tasks to keep in the history of each replica, up to 100"),

@@ -102,7 +102,7 @@ enum NodeCommands {
 
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove nodes that are down",
-        flags: [.truth("force", "f", "Remove a node even if it is not down")],
+        flags: [.boolean("force", "f", "Remove a node even if it is not down")],
         arguments: [Argument("NODE", .several, offering: [.nodes])]
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
@@ -129,7 +129,7 @@ enum NodeCommands {
             .text("role", nil, "string", "The node's role, \"worker\" or \"manager\"").offering([.roles]),
             .list("label-add", nil, "list", "Add or change a label, as key=value"),
             .list("label-rm", nil, "list", "Remove a label by its key"),
-            .truth("accept-claims", nil, "Accept the platform and engine labels that the node now reports"),
+            .boolean("accept-claims", nil, "Accept the platform and engine labels that the node now reports"),
             Flags.revision, RoleCommands.detach,
         ],
         arguments: [Argument("NODE", offering: [.nodes])]

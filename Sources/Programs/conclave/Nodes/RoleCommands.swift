@@ -5,7 +5,7 @@ import Wire
 
 /// `conclave node promote`, `demote` and `approve`.
 enum RoleCommands {
-    static let detach = Flag.truth("detach", "d", "Do not wait until the new manager has caught up and can vote")
+    static let detach = Flag.boolean("detach", "d", "Do not wait until the new manager has caught up and can vote")
     private static let nodes = Argument("NODE", .several, offering: [.nodes])
 
     static let promote: Verb = Verb(

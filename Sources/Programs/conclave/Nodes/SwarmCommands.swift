@@ -20,7 +20,7 @@ enum SwarmCommands {
         aliases: ["advertise"])
     private static let availability = Flag.text(
         "availability", nil, "string", "Whether the node accepts tasks: \"active\", \"pause\" or \"drain\"",
-        standard: "active"
+        defaultValue: "active"
     ).offering([.availabilities])
     private static let name = Flag.text("name", nil, "string", "Name of the node (default the host name)")
 
@@ -84,7 +84,7 @@ enum SwarmCommands {
             Example("conclave swarm update --cert-expiry 24h", "Issue certificates for one day"),
         ],
         flags: ClusterSettings.flags + [
-            .truth("remove-passphrase", nil, "Remove the passphrase, so that it no longer unlocks managers")
+            .boolean("remove-passphrase", nil, "Remove the passphrase, so that it no longer unlocks managers")
         ],
         refused: DockerHabits.settingFlags
     ) { session throws(Failure) in
@@ -166,11 +166,11 @@ enum SwarmCommands {
             Example("conclave swarm join-token --expires 1h --uses 1 worker", "Let one host join within an hour")
         ],
         flags: [
-            .truth("quiet", "q", "Show the token only"),
-            .truth("rotate", nil, "Create a new token first; the role's other tokens stop working"),
+            .boolean("quiet", "q", "Show the token only"),
+            .boolean("rotate", nil, "Create a new token first; the role's other tokens stop working"),
             .text("expires", nil, "duration", "Create a token that expires after this duration, such as 1h"),
             .number("uses", nil, "Create a token that admits this many nodes"),
-            .truth("approve", nil, "Create a token whose nodes wait for \"conclave node approve\""),
+            .boolean("approve", nil, "Create a token whose nodes wait for \"conclave node approve\""),
         ],
         arguments: [Argument("worker|manager", offering: [.roles])]
     ) { session throws(Failure) in
@@ -193,7 +193,7 @@ enum SwarmCommands {
     private static let leave: Verb = Verb(
         "leave", "Leave the cluster and erase this node's copy of its state",
         flags: [
-            .truth(
+            .boolean(
                 "force", "f",
                 "Leave even if the cluster would lose its quorum, or if this manager is the last one or is locked")
         ]

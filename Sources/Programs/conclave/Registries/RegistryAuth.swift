@@ -8,7 +8,7 @@ import Wire
 /// `--with-registry-auth`: the user's login to an image's registry becomes a secret, which is sent only to nodes that
 /// fetch the image.
 enum RegistryAuth {
-    static let flag = Flag.truth(
+    static let flag = Flag.boolean(
         "with-registry-auth", nil, "Send your registry login to the nodes; the login is stored as a secret")
 
     /// Stores the login for a task's image as a secret, and refers to it in the task's spec.

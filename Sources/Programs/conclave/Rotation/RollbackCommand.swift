@@ -23,7 +23,7 @@ extension VersionCommands {
                 Example(
                     "conclave \(kind) rollback --set --wait site.crt", "Roll back a certificate together with its key"),
             ],
-            flags: [.truth("set", nil, "Also roll back the secrets and configs that were changed together with it")]
+            flags: [.boolean("set", nil, "Also roll back the secrets and configs that were changed together with it")]
                 + RolloutFlags.all
                 + [Flags.revision],
             arguments: [Argument(kind.uppercased(), .several, offering: offers)]

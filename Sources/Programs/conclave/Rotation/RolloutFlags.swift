@@ -15,12 +15,12 @@ enum RolloutFlags {
     static let keep = Flag.number("keep", nil, "Number of versions to keep (default 10)")
     static let hook = Flag.text(
         "hook", nil, "name", "Name of the hooks on the managers that create and retire the credential for each value")
-    static let wait = Flag.truth(
+    static let wait = Flag.boolean(
         "wait", nil, "Wait until the rollout has finished; exit with code 11 if it is rolled back")
 
-    static let stage = Flag.truth(
+    static let stage = Flag.boolean(
         "stage", nil, "Only store the version; \"conclave secret rollout resume\" starts its rollout")
-    static let force = Flag.truth(
+    static let force = Flag.boolean(
         "force", nil, "Allow an expired certificate, or a value that a compromised node held")
 
     static let version: [Flag] = [

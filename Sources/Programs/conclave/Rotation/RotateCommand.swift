@@ -17,7 +17,7 @@ enum RotateCommand {
         flags: RolloutFlags.pace + [
             RolloutFlags.wait, RolloutFlags.stage, detach,
             .text("note", nil, "string", "Note to store with the version, shown in its history"),
-            .truth(
+            .boolean(
                 "force", nil,
                 """
                 Accept content that was rolled back, skip a pause that the driver asked for, and let a failing \
@@ -38,7 +38,7 @@ enum RotateCommand {
         return failed != 0 ? failed : code
     }
 
-    static let detach = Flag.truth("detach", nil, "Do not wait for the managers to fetch or generate the value")
+    static let detach = Flag.boolean("detach", nil, "Do not wait for the managers to fetch or generate the value")
 
     static func checkDetach(_ session: Session) throws(Failure) {
         guard session.parsed.has("detach"), session.parsed.has("wait") else { return }

@@ -92,7 +92,7 @@ struct VersionCommands: Sendable {
                 opened last; "unknown" means that its node can't detect that.
                 """,
             flags: [Flags.listFormat, Flags.full]
-                + (kind == "secret" ? [.truth("nodes", nil, "List the nodes that ever held a version instead")] : []),
+                + (kind == "secret" ? [.boolean("nodes", nil, "List the nodes that ever held a version instead")] : []),
             arguments: [argument]
         ) { session throws(Failure) in
             let found = try find(session.parsed.arguments[0], session)

@@ -18,7 +18,7 @@ struct CommandValues {
     static let flag = Flag.text(
         "from-command", nil, "command",
         "Use the output of this shell command as the content, provided that the command succeeds")
-    static let allowFlag = Flag.truth("allow-commands", nil, "Allow the commands in the file to run, as your user")
+    static let allowFlag = Flag.boolean("allow-commands", nil, "Allow the commands in the file to run, as your user")
 
     private var outputs: [[String]: SecretBox] = [:]
 

@@ -51,7 +51,7 @@ enum SecretCommands {
         ],
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
-            .truth("or-update", nil, "If the secret already exists, update its value as \"secret update\" does"),
+            .boolean("or-update", nil, "If the secret already exists, update its value as \"secret update\" does"),
             RolloutFlags.force, RolloutFlags.wait, CommandValues.flag, TemplateFlag.flag,
         ] + RolloutFlags.version + RotationFlags.create + RolloutFlags.pace + [RotateCommand.detach],
         arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]

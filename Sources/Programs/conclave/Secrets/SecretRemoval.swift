@@ -26,8 +26,8 @@ enum SecretRemoval {
             Example("conclave secret rm --retire db-password", "Let its hook remove the login first"),
         ],
         flags: [
-            .truth("detach", "d", "Do not wait until the managers have erased the values from their disks"),
-            .truth("retire", nil, "Run the retire hook for every credential first; if it fails, the secret stays"),
+            .boolean("detach", "d", "Do not wait until the managers have erased the values from their disks"),
+            .boolean("retire", nil, "Run the retire hook for every credential first; if it fails, the secret stays"),
         ],
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in

@@ -11,7 +11,7 @@ enum HealthFlags {
         .text(
             "health-start-period", nil, "duration", "Time after a task's start during which failed checks do not count"),
         .text("health-timeout", nil, "duration", "How long one health check may take"),
-        .truth("no-healthcheck", nil, "Turn off health checks, including the image's"),
+        .boolean("no-healthcheck", nil, "Turn off health checks, including the image's"),
     ]
 
     /// Applies the given options to a program's spec; the rest is unchanged.

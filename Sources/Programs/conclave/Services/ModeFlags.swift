@@ -16,7 +16,7 @@ enum ModeFlags {
         .number("max-concurrent", nil, "Number of a replicated job's tasks to run at the same time (default all)"),
         .text("schedule", nil, "cron", "Run the job on this cron schedule, such as \"30 3 * * *\" or @hourly"),
         .text("time-zone", nil, "string", "Time zone of the schedule, such as Europe/Berlin (default UTC)"),
-        .truth("skip-running", nil, "Skip a scheduled run if the previous run has not finished"),
+        .boolean("skip-running", nil, "Skip a scheduled run if the previous run has not finished"),
     ]
 
     /// Gives a new service its mode; a schedule alone makes it a replicated job.

@@ -31,7 +31,7 @@ struct OneOffRun {
             .text("entrypoint", nil, "command", "Override the image's entry point"),
             .text("user", "u", "string", "User to run the command as: USER or USER:GROUP, by name or number"),
             .text("workdir", "w", "string", "Working directory of the command"),
-            .truth("rm", nil, "Has no effect: the task is always removed"),
+            .boolean("rm", nil, "Has no effect: the task is always removed"),
         ],
         arguments: [Argument("SERVICE", offering: [.services]), Argument("COMMAND", .rest)]
     ) { session throws(Failure) in

@@ -71,7 +71,7 @@ enum ServiceCommands {
         "ps", "List the tasks of services",
         discussion: "List the tasks of services. Earlier tasks are listed below the task that replaced them.",
         flags: [
-            TaskListing.filter, Flags.listFormat, .truth("no-resolve", nil, "Show IDs instead of names"), Flags.full,
+            TaskListing.filter, Flags.listFormat, .boolean("no-resolve", nil, "Show IDs instead of names"), Flags.full,
             Flags.quiet,
         ], arguments: [Argument("SERVICE", .several, offering: [.services])]
     ) { session throws(Failure) in

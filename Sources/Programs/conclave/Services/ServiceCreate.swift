@@ -39,7 +39,7 @@ enum ServiceCreate {
             .text("name", nil, "string", "Name of the service"),
             ModeFlags.mode,
             .number("replicas", nil, "Number of tasks (default 1)"),
-            .truth("process", nil, "Run a program that is installed on the host, in a sandbox, instead of an image"),
+            .boolean("process", nil, "Run a program that is installed on the host, in a sandbox, instead of an image"),
             .list(
                 "secret", nil, "secret",
                 "Secret to use: NAME, or source=,target=,env=,uid=,gid=,mode=,on-change=,verify=,timeout="
@@ -72,7 +72,7 @@ enum ServiceCreate {
             .list("ulimit", nil, "ulimit", "Ulimit, as NAME=SOFT[:HARD], such as nofile=1024:4096"),
             .list("group", nil, "list", "Additional Unix group for the tasks' user, by name or number"),
             .list("add-host", nil, "list", "Additional entry in /etc/hosts, as HOST:ADDRESS"), Flags.detach,
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag,
+            .boolean("quiet", "q", "Show no progress"), RegistryAuth.flag,
         ] + PortFlags.create + RuntimeFlags.create + SpecFlags.all, refused: RefusedFlags.create,
         arguments: [
             Argument("IMAGE|PROGRAM", offering: [.absolutePaths]), Argument("ARG", .rest, offering: [.absolutePaths]),

@@ -63,12 +63,12 @@ enum ServiceUpdate {
             .list("group-rm", nil, "list", "Remove an additional Unix group from the tasks' user"),
             .list("host-add", nil, "list", "Add an entry to /etc/hosts, as HOST:ADDRESS"),
             .list("host-rm", nil, "list", "Remove an entry from /etc/hosts, as HOST:ADDRESS"),
-            .truth("force", nil, "Replace the tasks even if nothing changes; run a job again"),
-            .truth(
+            .boolean("force", nil, "Replace the tasks even if nothing changes; run a job again"),
+            .boolean(
                 "no-deps", nil,
                 "Ignore depends_on from the service's stack file, so that a deploy that is held back can continue"),
-            .truth("rollback", nil, "Roll back to the previous spec"), Flags.revision, Flags.detach,
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
+            .boolean("rollback", nil, "Roll back to the previous spec"), Flags.revision, Flags.detach,
+            .boolean("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
         ] + PortFlags.update + RuntimeFlags.update + SpecFlags.all, refused: RefusedFlags.update,
         arguments: [
             Argument("SERVICE", offering: [.services]), Argument("-- PROGRAM", .any, offering: [.absolutePaths]),
@@ -118,7 +118,7 @@ enum ServiceUpdate {
             A rollback is refused if the previous spec uses a secret or config that has been removed, or if the last \
             update was already rolled back automatically.
             """,
-        flags: [Flags.revision, Flags.detach, .truth("quiet", "q", "Show no progress")],
+        flags: [Flags.revision, Flags.detach, .boolean("quiet", "q", "Show no progress")],
         arguments: [Argument("SERVICE", offering: [.services])]
     ) { session throws(Failure) in try rollBack(session) }
 
@@ -157,7 +157,7 @@ enum ServiceUpdate {
     static let scale: Verb = Verb(
         "scale", "Change the number of tasks of services",
         examples: [Example("conclave service scale web=3 api=2", "Scale two services at once")],
-        flags: [Flags.detach, .truth("quiet", "q", "Show no progress")],
+        flags: [Flags.detach, .boolean("quiet", "q", "Show no progress")],
         arguments: [
             Argument("SERVICE=REPLICAS", .several, offering: [.names(ObjectKind.service.rawValue, suffix: "=")])
         ]

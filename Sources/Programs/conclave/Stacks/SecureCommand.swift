@@ -29,7 +29,7 @@ struct SecureCommand {
         ],
         flags: [
             StackCommands.files, StackCommands.ignore,
-            .truth("yes", "y", "Move every credential that is found, without asking"),
+            .boolean("yes", "y", "Move every credential that is found, without asking"),
             .list("skip", nil, "list", "Name of a variable to leave as it is"),
             .list("also", nil, "list", "Name of a variable to move even though it does not look like a credential"),
             Flags.dryRun,

@@ -21,7 +21,7 @@ enum StackCommands {
 
     static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(
         [.files])
-    static let ignore = Flag.truth(
+    static let ignore = Flag.boolean(
         "ignore-unsupported", nil, "Skip compose keys that Conclave does not support, instead of failing")
 
     // MARK: - Deploy
@@ -50,11 +50,11 @@ enum StackCommands {
         ],
         flags: [
             files, ignore, CommandValues.allowFlag,
-            .truth("prune", nil, "Remove services that are no longer in the compose files"),
-            .truth("wait", nil, "Wait until the tasks run"),
-            .truth("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, ImageResolution.flag, Flags.dryRun,
-            .truth(
+            .boolean("prune", nil, "Remove services that are no longer in the compose files"),
+            .boolean("wait", nil, "Wait until the tasks run"),
+            .boolean("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),
+            .boolean("quiet", "q", "Show no progress"), RegistryAuth.flag, ImageResolution.flag, Flags.dryRun,
+            .boolean(
                 "force", nil,
                 "Allow an older value of a secret, an expired certificate, or a value that a compromised node held"),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
@@ -99,7 +99,7 @@ enum StackCommands {
             everything that it leaves unchanged.
             """,
         examples: [Example("conclave stack rollback shop", "Roll back, and wait until the tasks run")],
-        flags: [Flags.detach, .truth("quiet", "q", "Show no progress")] + RolloutFlags.pace,
+        flags: [Flags.detach, .boolean("quiet", "q", "Show no progress")] + RolloutFlags.pace,
         arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]
@@ -130,7 +130,7 @@ enum StackCommands {
 
             The output can be piped into "stack deploy -c -" in any folder. Errors and unsupported keys are reported.
             """,
-        flags: [files, .truth("skip-interpolation", nil, "Do not substitute variables")]
+        flags: [files, .boolean("skip-interpolation", nil, "Do not substitute variables")]
     ) { session throws(Failure) in
         var files = try StackFiles("", ignoresUnsupported: true, session)
         session.printText(try files.mergedDocument(session).yaml)

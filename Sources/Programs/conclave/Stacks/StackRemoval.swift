@@ -16,7 +16,7 @@ struct StackRemoval {
             networks that another service uses, secrets created by x-generate, and secrets that the last deploy \
             declared as external.
             """,
-        flags: [.truth("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed")],
+        flags: [.boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed")],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0

@@ -20,9 +20,9 @@ enum ExecCommand {
             Example("conclave exec -it web.1 sh", "Open a shell inside a task"),
         ],
         flags: [
-            .truth("interactive", "i", "Pass standard input to the program"),
-            .truth("tty", "t", "Give the program a terminal"),
-            .truth("detach", "d", "Return as soon as the program runs, and discard its output"),
+            .boolean("interactive", "i", "Pass standard input to the program"),
+            .boolean("tty", "t", "Give the program a terminal"),
+            .boolean("detach", "d", "Return as soon as the program runs, and discard its output"),
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
             .text("user", "u", "string", "User to run the program as: USER or USER:GROUP, by name or number"),

@@ -49,15 +49,15 @@ enum LogsCommand {
 
     private static let refused = ["details": "log lines have no details other than their time and task"]
     private static let flags: [Flag] = [
-        .truth("follow", "f", "Keep showing new output"),
+        .boolean("follow", "f", "Keep showing new output"),
         .text(
             "tail", "n", "string", "Number of lines to show from the end of each task's output, or \"all\"",
-            standard: "all"),
+            defaultValue: "all"),
         .text("since", nil, "string", "Show lines since this time (2026-11-23T18:53:07Z) or this long ago (42m)"),
-        .truth("timestamps", "t", "Show when each line was written"),
-        .truth("raw", nil, "Do not put the task's name before each line"),
-        .truth("no-task-ids", nil, "Do not show task IDs"),
-        .truth("no-resolve", nil, "Show IDs instead of names"), Flags.full,
+        .boolean("timestamps", "t", "Show when each line was written"),
+        .boolean("raw", nil, "Do not put the task's name before each line"),
+        .boolean("no-task-ids", nil, "Do not show task IDs"),
+        .boolean("no-resolve", nil, "Show IDs instead of names"), Flags.full,
     ]
 
     private static func showLogs(isOfStack: Bool, _ session: Session) throws(Failure) -> Int32 {

@@ -22,7 +22,7 @@ enum StatsCommand {
         ],
         flags: [
             Flags.listFormat, Flags.full,
-            .truth("no-stream", nil, "Accepted for compatibility with Docker; the command always measures only once"),
+            .boolean("no-stream", nil, "Accepted for compatibility with Docker; the command always measures only once"),
         ],
         arguments: [Argument("TASK|SERVICE", .any, offering: [.services, .tasks])]
     ) { session throws(Failure) in

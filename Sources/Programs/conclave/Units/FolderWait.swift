@@ -13,7 +13,7 @@ struct FolderWait {
 
     static let runDirectoryFlag = Flag.text(
         "run-dir", nil, "path", "The daemon's run directory, in which to look for the folder while the daemon is down",
-        standard: "/run/conclave")
+        defaultValue: "/run/conclave")
 
     private static let attempt = Duration.seconds(3)
 

@@ -21,10 +21,10 @@ enum UnitCommands {
             Example("conclave grant attach --now db shop", "Restart shop.service with the files in /run/secrets")
         ],
         flags: [
-            .text("target", nil, "path", "Path at which the service sees the files", standard: "/run/secrets"),
-            .truth(
+            .text("target", nil, "path", "Path at which the service sees the files", defaultValue: "/run/secrets"),
+            .boolean(
                 "credentials", nil, "Pass the files as systemd credentials (LoadCredential=) instead of mounting them"),
-            .truth("now", nil, "Also start or restart the service"), FolderWait.runDirectoryFlag,
+            .boolean("now", nil, "Also start or restart the service"), FolderWait.runDirectoryFlag,
         ], arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
         let (parsed, dropIn) = (session.parsed, try namedDropIn(session))
@@ -55,7 +55,7 @@ enum UnitCommands {
 
     static let detach: Verb = Verb(
         "detach", "Remove the drop-in file that \"grant attach\" wrote",
-        flags: [.truth("now", nil, "Also restart the service, if it runs")],
+        flags: [.boolean("now", nil, "Also restart the service, if it runs")],
         arguments: [Argument("GRANT", offering: [.grants]), Argument("UNIT")]
     ) { session throws(Failure) in
         let dropIn = try namedDropIn(session)

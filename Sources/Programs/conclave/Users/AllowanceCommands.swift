@@ -26,13 +26,13 @@ enum AllowanceCommands {
         .list(
             "subnet", nil, "range",
             "Range from which the stack's networks may choose their subnets, such as 10.20.0.0/16"),
-        .truth(
+        .boolean(
             "certificates", nil,
             "Certificates from the cluster's authority for the full names of the stack's own services"),
         .list("certificate-name", nil, "name", "Additional name that the stack's certificates may contain"),
-        .truth("host-programs", nil, "Running host programs, in a sandbox"),
-        .truth("discover", nil, "A read-only Docker socket, which shows the names and labels of all stacks"),
-        .truth("root", nil, "Everything, which makes the stack's deployers root on every node"),
+        .boolean("host-programs", nil, "Running host programs, in a sandbox"),
+        .boolean("discover", nil, "A read-only Docker socket, which shows the names and labels of all stacks"),
+        .boolean("root", nil, "Everything, which makes the stack's deployers root on every node"),
     ]
     private static let stack = Argument("STACK", offering: [.stacks])
 
@@ -52,7 +52,7 @@ enum AllowanceCommands {
             Example("conclave stack allow shop --current", "Allow everything that the stack uses now"),
         ],
         flags: flags + [
-            .truth("current", nil, "Everything that the stack's services use now, except the seeds of drivers")
+            .boolean("current", nil, "Everything that the stack's services use now, except the seeds of drivers")
         ],
         arguments: [stack]
     ) { session throws(Failure) in

@@ -70,7 +70,7 @@ enum ContextCommands {
             """,
         flags: [
             LoginFlags.address,
-            .truth(
+            .boolean(
                 "follow", nil,
                 "Drop the fixed addresses, and track the managers' own addresses from the next connection on"),
         ],
@@ -99,7 +99,7 @@ enum ContextCommands {
             root.
             """,
         flags: [
-            .truth("cluster", nil, "Print only the public value that identifies the cluster, without a key"),
+            .boolean("cluster", nil, "Print only the public value that identifies the cluster, without a key"),
             LoginFlags.address,
         ],
         arguments: [Argument("CONTEXT", .optional, offering: [.contexts])]

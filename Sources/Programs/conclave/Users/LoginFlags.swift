@@ -13,7 +13,7 @@ enum LoginFlags {
     static let address = Flag.list(
         "address", nil, "host",
         "Address at which the user reaches a manager, as HOST or HOST:PORT (default the managers' own addresses)")
-    static let handover: [Flag] = [.truth("key", nil, "Print a credential for CI instead of an invitation"), address]
+    static let handover: [Flag] = [.boolean("key", nil, "Print a credential for CI instead of an invitation"), address]
     static let identities: [Flag] = [
         .text("github", nil, "id", "Accept the OIDC tokens of the GitHub repository with this numeric ID"),
         .text("gitlab", nil, "id", "Accept the OIDC tokens of the GitLab project with this numeric ID"),

@@ -19,10 +19,10 @@ enum PermitCommands {
 
     static let scope: [Flag] = [
         .list("stack", nil, "stack", "Name of the stack that the role applies to").offering([.stacks]),
-        .truth("all-stacks", nil, "Apply the role to all stacks, including future ones"),
+        .boolean("all-stacks", nil, "Apply the role to all stacks, including future ones"),
     ]
     static let terms: [Flag] = [
-        .truth("logs", nil, "Let the view or operate role also read logs and error texts"),
+        .boolean("logs", nil, "Let the view or operate role also read logs and error texts"),
         .text("expires", nil, "time", "When the permit expires: a date, a time, or a duration such as 8h"),
     ]
 

@@ -25,7 +25,7 @@ enum ReaderCommands {
             """,
         flags: [
             Flags.listFormat, Flags.full,
-            .truth("quiet", "q", "Show only the names of the users and nodes that can read the secret now"),
+            .boolean("quiet", "q", "Show only the names of the users and nodes that can read the secret now"),
         ],
         arguments: [Argument("SECRET", offering: [.secrets])]
     ) { session throws(Failure) in
@@ -39,7 +39,7 @@ enum ReaderCommands {
         "can", "List the secrets that a user can read, or once could",
         flags: [
             Flags.listFormat, Flags.full,
-            .truth("quiet", "q", "Show only the names of the secrets that the user can read now"),
+            .boolean("quiet", "q", "Show only the names of the secrets that the user can read now"),
         ],
         arguments: [Argument("NAME", offering: [.users])]
     ) { session throws(Failure) in

@@ -164,7 +164,7 @@ enum UserCommands {
             The restored state may contain users and keys that were removed later, so all users are suspended. Check \
             "conclave user ls", and remove any such users and keys before you resume the others.
             """,
-        flags: [.truth("all", "a", "Resume all users")], arguments: [Argument("NAME", .any, offering: [.users])]
+        flags: [.boolean("all", "a", "Resume all users")], arguments: [Argument("NAME", .any, offering: [.users])]
     ) { session throws(Failure) in
         guard session.parsed.has("all") == session.parsed.arguments.isEmpty else {
             throw Failure(.invalid, "name the users, or give --all")

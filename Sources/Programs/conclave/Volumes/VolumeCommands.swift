@@ -64,7 +64,7 @@ enum VolumeCommands {
             Example("conclave volume move shop_db w2", "Use the copy that you have made on w2"),
             Example("conclave volume move --empty shop_cache", "Start without the data of a node that is lost"),
         ],
-        flags: [.truth("empty", nil, "Accept that the task may start on an empty volume")],
+        flags: [.boolean("empty", nil, "Accept that the task may start on an empty volume")],
         arguments: [Argument("VOLUME", offering: [.volumes]), Argument("NODE", .optional, offering: [.nodes])]
     ) { session throws(Failure) in
         var change = ChangeVolume {
