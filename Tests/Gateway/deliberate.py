@@ -1,4 +1,4 @@
-"""Every deliberate difference from the recordings. The manual lists the same ones, in DockerClients.md.
+"""Every deliberate difference from the recordings. DockerClients.md and Containers.md list the same ones.
 
 A row is a reason, and the patterns of the findings that it explains. A pattern that ends with "in NUMBER" holds only for
 that recording. One that explains nothing fails the replay.

@@ -31,7 +31,7 @@ import Testing
         let navigation = try #require(try matches(#"href="\K[^"]*(?=" class="md-nav__link)"#)["index.html"])
         let anchors = try matches(#"<h\d id="\K[^"]*"#)
         for page in pages.sorted() {
-            let path = page.replacing("README.md", with: "index.md").replacing(".md", with: ".html")
+            let path = page.replacing("README.md", with: "index.html").replacing(".md", with: ".html")
             #expect(Set([path]).subtracting(navigation) == [])
             #expect(Set(try Markdown(page).anchors).subtracting(anchors[path] ?? []) == [], "\(page)")
         }

@@ -25,6 +25,7 @@ enum UnrunCommands {
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
         "Tools/site": "Pages only name it. ManualSiteTests runs it.",
         "Tools/build": "Tools/test runs it as a step of its own.",
+        "apt-get install ./conclave_*_amd64.deb": "PackageTests installs the package as Installation.md shows.",
         "conformance_test_runner": "No package has protobuf's runner. ConformanceVectors plays its part.",
     ]
 
