@@ -13,11 +13,20 @@ enum DriversPage {
             """, source: "the drivers' declarations of their settings, in Sources/Programs/conclave-driver")
         page.addParagraph(
             """
-            Give a setting as an option, with `--driver-opt NAME=VALUE`, or as a *seed*, which reads it from another secret,
-            with `--seed NAME=SECRET`. Any setting can be a seed. Passwords and keys must be seeds, because `secret inspect`
-            shows the options. Besides its value, a driver may supply *fields*: `--with FIELD=SECRET` stores a field in a
-            further secret, which changes together with the first. In a [stack file](StackFile.md), the keys for these are
-            `driver_opts`, `x-seeds` and `x-from`. A setting that switches something on or off is `true` or `false`.
+            Give a setting as an *option*, with `--driver-opt NAME=VALUE`, or as a *seed*, which reads it from another secret,
+            with `--seed NAME=SECRET`. A setting that the tables call an option can be given either way. Passwords and keys
+            must be seeds, because `secret inspect` shows the options. A setting that switches something on or off is `true` or
+            `false`. A setting with an empty default is optional.
+
+            Besides the secret's value, a driver may supply *fields*, such as a user name. `--with FIELD=SECRET` stores a field
+            in a further secret, which changes together with the first. In a [stack file](StackFile.md#secrets-with-a-driver),
+            write options under `driver_opts`, seeds under `x-seeds`, and fields with `x-from`.
+
+            The guides have examples, and list the rights that a driver needs on its server:
+            [PostgreSQL](../Users/Secrets/PostgreSQL.md), [MariaDB and MySQL](../Users/Secrets/MariaDB.md),
+            [Redis](../Users/Secrets/Redis.md), [Vault and OpenBao](../Users/Secrets/Vault.md),
+            [Let's Encrypt](../Users/Secrets/PublicCertificates.md), and
+            [the cluster's own certificates](../Users/Secrets/ServiceCertificates.md).
             """)
         for driver in ShippedDriver.all {
             page.addHeading(driver.name)

@@ -36,7 +36,7 @@ enum ExitCodesPage {
             FailureCode.timedOut.exitCode,
             "The command timed out. The change may or may not have been made, so check before you repeat it."
         ),
-        (FailureCode.integrity.exitCode, "Stored data, such as a backup, is damaged."),
+        (FailureCode.integrity.exitCode, "Stored data, such as a backup or an exported audit trail, is damaged."),
         (
             Session.changesPending,
             "Something is left to do: `--dry-run` found a change, a rollout is paused, or a secret must be replaced by hand."
@@ -64,7 +64,9 @@ enum ExitCodesPage {
         page.addParagraph(
             """
             - A command that is given several names tries all of them, and exits with the code of the first failure.
-            - `conclave exec`, `conclave run` and `conclave service run` exit with the code of the program that they ran.
+            - `conclave exec`, `conclave run` and `conclave service run` exit with the code of the program that they ran, \
+            which can be any of the codes above.
+            - A command that waits for an update or a rollout has no time limit unless you give `--timeout`.
             - `conclave status` prints what it knows, and then exits with \(FailureCode.unavailable.exitCode) on a manager \
             that has no leader (except with `--local`), and with \(FailureCode.locked.exitCode) on a locked manager. It \
             exits with 0 on a worker and outside a cluster. Problems change its exit code only with `--check`.
@@ -73,8 +75,8 @@ enum ExitCodesPage {
         page.addHeading("Drivers and hooks")
         page.addParagraph(
             """
-            The leader uses a driver's output only if the driver exits with 0. Any other code is a failure, and these codes
-            have a special meaning. [The guide](../Users/Secrets/WriteSource.md) describes the steps of a driver.
+            A driver or hook succeeds only if it exits with 0. Any other code is a failure, and these codes have a special
+            meaning. [Write a driver](../Users/Secrets/WriteSource.md) describes the programs `obtain`, `prepare`, `retire` and `check`.
             """)
         page.addTable(
             ["Code", "Meaning"], (0...255).compactMap(DriverExit.init).map { ["\($0.rawValue)", meaning(of: $0)] })
@@ -87,10 +89,7 @@ enum ExitCodesPage {
         page.addTable(
             ["Code", "Meaning"],
             [
-                [
-                    "0",
-                    "A signal stopped the daemon. SIGTERM and SIGINT leave its tasks running, and SIGUSR1 stops them.",
-                ],
+                ["0", "A signal stopped the daemon."],
                 ["\(FailureCode.invalid.exitCode)", "A [setting](Settings.md) is invalid."],
                 [
                     "\(damaged)",
@@ -99,9 +98,23 @@ enum ExitCodesPage {
             ])
         page.addParagraph(
             """
-            Code \(damaged) [needs an operator](../Users/Failures/ManagerLost.md). After any other code it is safe to start the
-            daemon again.
+            Code \(damaged) [needs an operator](../Users/Failures/ManagerLost.md), so systemd does not restart the daemon. After any
+            other code it is safe to start the daemon again. The daemon handles these signals:
             """)
+        page.addTable(
+            ["Signal", "Effect"],
+            [
+                ["SIGHUP", "Reloads the [configuration file](Settings.md)."],
+                ["SIGTERM, SIGINT", "Stops the daemon, and leaves its tasks running."],
+                ["SIGUSR1", "Stops the daemon and its tasks."],
+                [
+                    "SIGUSR2",
+                    """
+                    Announces that the [host is shutting down](../Users/Cluster/Nodes.md#reboot-a-host). The daemon \
+                    stops its tasks, so that they are replaced at once, and then exits.
+                    """,
+                ],
+            ])
     }
 
     private static func meaning(of exit: DriverExit) -> String {

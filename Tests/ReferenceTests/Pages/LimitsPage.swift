@@ -27,6 +27,7 @@ enum LimitsPage {
             if !note.isEmpty { page.addParagraph(note) }
         }
         add("Secrets and configs", secrets, "Names that differ only in case count as the same name.")
+        add("Templates", templates)
         add(
             "Services and stacks", try services(),
             """
@@ -75,10 +76,20 @@ enum LimitsPage {
             "Seeds of a secret": number(StoreLimits.seeds),
             "Further secrets that one driver supplies with `--with`":
                 "\(StoreLimits.members), and \(size(StoreLimits.setBytes)) for all values together",
-            "Secrets and configs that one template refers to": number(TemplateRules.maxNames),
-            "The actions of a template": "\(size(PayloadTemplate.Limits.actionBytes)) together",
-            "A template's result": "\(number(PayloadTemplate.Limits.resultBytes)) bytes",
             "All secrets and configs together, in all their versions": size(StoreLimits.stateBytes),
+        ]
+    }
+
+    private static var templates: Rows {
+        [
+            "Secrets and configs that one template refers to": number(TemplateRules.maxNames),
+            "All text inside `{{ }}` in one template": size(PayloadTemplate.Limits.actionBytes),
+            "A file that is a template, once it is filled in": "\(number(PayloadTemplate.Limits.resultBytes)) bytes",
+            "A variable that is a template, before it is filled in": size(StoreLimits.templateBytes),
+            "The same variable, once it is filled in": "less than \(size(LaunchLimits.wordBytes + 1))",
+            "Templates of a service": number(TemplateRules.maxPerService),
+            "The work of filling in a task's templates":
+                "\(size(PayloadTemplate.Limits.workBytes)), counting the bytes read and written, and about 64 for each step",
         ]
     }
 
@@ -93,10 +104,6 @@ enum LimitsPage {
             "Tasks of a service that wait for a node":
                 "\(number(PlanLimits.waitingTasks)); the rest are created as these are placed",
             "Secrets and configs of a service": "\(StoreLimits.references) together",
-            "Templates of a service": number(TemplateRules.maxPerService),
-            "A variable that is a template, before it is filled in": size(StoreLimits.templateBytes),
-            "The work of filling in a task's templates":
-                "\(size(PayloadTemplate.Limits.workBytes)), counting the bytes read and written, and about 64 for each step",
             "Mounts of a service": number(StoreLimits.attachments),
             "Networks of a service": number(StoreLimits.attachments),
             "Published ports of a service": number(StoreLimits.ports),
@@ -113,16 +120,16 @@ enum LimitsPage {
 
     private static var tasks: Rows {
         [
-            "One variable, or one word of a command, health check or reaction":
+            "One variable, or one word of a command, health check, `--verify` or `--on-change`":
                 "less than \(size(LaunchLimits.wordBytes + 1))",
             "Variables and arguments together":
-                "a quarter of `--ulimit stack`, which is usually \(size(LaunchLimits.usualStackBytes))",
+                "a quarter of `--ulimit stack`, so usually \(size(LaunchLimits.usualStackBytes / 4))",
             "Variables from secrets and configs together": size(LaunchLimits.hiddenVariablesBytes),
             "A path": "\(size(LaunchLimits.pathBytes)), and \(size(StoreLimits.componentBytes)) for each name in it",
             "A user or group ID": number(UInt32.max - 1),
             "`--limit-pids`": number(LaunchLimits.processes),
             "`--ulimit nofile`": number(LaunchLimits.openFiles),
-            "The whole task, counting the service's `--verify` and `--on-change` once for each secret and config":
+            "A task's whole spec, counting the service's `--verify` and `--on-change` once for each secret and config":
                 size(StoreLimits.specBytes + StoreLimits.filledTogetherBytes),
         ]
     }
@@ -148,8 +155,9 @@ enum LimitsPage {
                 "\(number(PlanLimits.nodeFiles)), in at most an eighth of the node's memory; each task has its own copies",
             "Granted folders on a node":
                 "\(GrantLimits.positionsPerNode), with \(number(GrantLimits.filesPerNode)) files",
+            "Nodes that a grant lists by name": "\(GrantLimits.namedNodes); select more with a constraint",
             "Networks": number(StoreLimits.networks),
-            "A network's subnet": "/\(prefixes.lowerBound) to /\(prefixes.upperBound); the default has 7,934 addresses",
+            "A network's subnet": "/\(prefixes.lowerBound) to /\(prefixes.upperBound); by default, 7,934 addresses",
             "Containers of one network on one node": "1,022, because of the size of a Linux bridge",
         ]
     }
@@ -160,6 +168,7 @@ enum LimitsPage {
             "Permits of a user": number(StoreLimits.permits),
             "Keys of a user": number(StoreLimits.userKeys),
             "Open invitations of a user": number(StoreLimits.invitations),
+            "Connections of a user to one manager": "32, with 32 requests and streams together",
             "Allowances of a stack": number(StoreLimits.allowances),
             "Stacks with allowances": number(StoreLimits.allowedStacks),
         ]
@@ -168,6 +177,7 @@ enum LimitsPage {
     private static var managers: Rows {
         [
             "The audit trail": "\(size(StoreLimits.auditBytes)), which is about 400,000 records",
+            "Changes that a manager remembers for `conclave events`": number(StoreLimits.watchedChanges),
             "Accepted problems": number(StoreLimits.acceptances),
             "Problems with the same code in `conclave status`": "\(StoreLimits.problemsPerCode); the rest are counted",
             "Requests waiting at one manager": number(RequestTracker.maxInFlight),
@@ -182,8 +192,9 @@ enum LimitsPage {
         return [
             "A request's body": "\(size(APIRequest.bodyBytes)); a larger body gets the status 413",
             "A request's line and headers": "32 KiB; more gets the status 414 or 431",
-            "An idle connection": "\(try source.constant("idleSeconds")) seconds",
-            "Connections, also of `conclave-web`": "800; beyond that, the connection that was idle longest is closed",
+            "An idle connection": "\(try source.constant("idleSeconds")) seconds; then it is closed",
+            "Connections to a gateway, or to `conclave-web`":
+                "800; beyond that, the connection that was idle longest is closed",
             "Streams of events, logs and exec": "\(HTTPServer.maxStreams); further requests get the status 503",
             "Events that a client leaves unread":
                 "\(size(try source.constant("backlogBytes"))); then its stream is closed",

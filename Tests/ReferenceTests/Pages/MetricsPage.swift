@@ -31,7 +31,13 @@ enum MetricsPage {
 
     private static func addMetrics(to page: inout ReferencePage) {
         let groups = [
-            ("Metrics of every node", "These describe the node that reports them.", MetricSamples.worker),
+            (
+                "Metrics of every node",
+                """
+                These describe the node that reports them. If `conclave_memory_locked` is 0, raise the daemon's limit on
+                locked memory.
+                """, MetricSamples.worker
+            ),
             ("Metrics of managers", "Every manager reports these as well.", MetricSamples.managerWithoutLeader),
             (
                 "Metrics of the cluster", "These describe the whole cluster. Every manager with a leader reports them.",
@@ -71,8 +77,11 @@ enum MetricsPage {
     private static func addAlerts(to page: inout ReferencePage) throws {
         page.addHeading("Alerts")
         page.addParagraph(
-            "The package installs these rules as `/usr/share/conclave/alerts.yml`. Accepted [problems](Problems.md) raise no alert."
-        )
+            """
+            The package installs these rules as `/usr/share/conclave/alerts.yml`. Accepted [problems](Problems.md) raise no alert.
+            Words in capitals, such as NODE, stand for the alert's labels or its value. An alert that fires after a given time
+            does so once its condition has held for that long.
+            """)
         let file = try SourceFiles(rulesPath)
         let comments = try file.matches(#"((?: +#.*\n)+) +- alert: (\w+)"#)
         let groups = try YAMLNode.read(Array(file.text.utf8), file: rulesPath)?["groups"]

@@ -43,6 +43,10 @@ enum SettingsPage {
             the file. To give a repeatable setting several values, repeat the option or the line, or separate the values in the
             variable with commas. In the file, `#` starts a comment. The package's files already set `monitor-socket`,
             `monitor-group` and `token-file`, which `conclave-web` needs.
+
+            To *reload* the file of a running `conclaved`, run `systemctl reload conclaved` or send it SIGHUP. A reload applies
+            only the settings that are marked so below; the others need a restart, which leaves tasks running. A misspelt
+            line or variable keeps the daemon from starting, so run `conclaved config check` first.
             """)
         addProgram("conclaved", DaemonOptions.settings, isReloadable: DaemonOptions.isReloadable, to: &page)
         addProgram("conclave-gateway", conclave_gateway.Main.settings, to: &page)
@@ -58,8 +62,9 @@ enum SettingsPage {
         page.addTable(["Variable", "Meaning"], clientVariables.map { [$0.names.codeList, $0.meaning] })
         page.addParagraph(
             """
-            The first of these that is set decides where a command connects: `--host`, `--context`, `CONCLAVE_HOST`,
-            `CONCLAVE_CONTEXT`, `CONCLAVE_CREDENTIAL`, and the context in use. A [stack file](StackFile.md) can read any variable.
+            A command connects according to the first of these that is set: `--host`, `--context`, `CONCLAVE_HOST`,
+            `CONCLAVE_CONTEXT`, `CONCLAVE_CREDENTIAL`, and the saved login that `conclave context use` has selected. Otherwise it uses
+            this host's control socket. A [stack file](StackFile.md) can read any variable.
             """)
         return page
     }

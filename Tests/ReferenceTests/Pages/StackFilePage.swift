@@ -26,7 +26,7 @@ enum StackFilePage {
             ["Status", "Meaning"],
             [
                 ["works", "The key works as in Swarm."],
-                ["differs", "The key works, but differently from Swarm."],
+                ["differs", "The key works, but Swarm treats it differently or does not support it."],
                 ["extension", "Only Conclave reads the key."],
                 [
                     "ignored",
@@ -34,7 +34,7 @@ enum StackFilePage {
                 ],
                 [
                     "refused",
-                    "The deploy fails. With `--ignore-unsupported`, it skips a refused key of Compose instead.",
+                    "The deploy fails. With `--ignore-unsupported`, a refused Compose key is skipped instead.",
                 ],
             ])
         page.addParagraph(
@@ -47,7 +47,11 @@ enum StackFilePage {
             file. Unlike Swarm, Conclave also expands variables within a default.
 
             A later stack file is merged into the earlier files. The tag `!override` replaces an earlier value, and `!reset`
-            removes it.
+            removes it. Values such as `1.10`, `007` and `2024-01-01` stay as written, while Swarm converts them to numbers and
+            times.
+
+            Each object belongs to the stack that created it. The labels `conclave.stack.namespace` and
+            `com.docker.stack.namespace` record that stack, and can't be changed.
             """)
     }
 

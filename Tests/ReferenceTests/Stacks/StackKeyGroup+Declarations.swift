@@ -31,7 +31,7 @@ extension StackKeyGroup {
                 "x-from-command", .extension,
                 """
                 The value is [the output of a command](../Users/Secrets/FromCommand.md) on your machine: a shell \
-                command, or a list of words that runs without a shell.
+                command, or a list of words that runs without a shell. The deploy needs `--allow-commands`.
                 """),
             Key(
                 "x-working-dir", .extension,
@@ -57,7 +57,10 @@ extension StackKeyGroup {
 
     static let rotation = StackKeyGroup(
         title: "Secrets with a driver", sections: ["secrets.NAME"],
-        introduction: "A top-level secret can also have these keys.",
+        introduction: """
+            A top-level secret with a `driver` can also have `x-seeds` and `x-rotate`. Another secret can get one \
+            of that driver's fields with `x-from`.
+            """,
         keys: [
             Key(
                 "x-seeds", .extension,
@@ -66,8 +69,8 @@ extension StackKeyGroup {
                 "x-rotate x-rotate.every", .extension,
                 """
                 The [rotation schedule](../Users/Secrets/Schedules.md): an interval such as `30d`, a cron \
-                expression, `expiry` or `never`. As a mapping, `x-rotate` has the schedule in `every`, and may have \
-                the keys of a [rollout](#rollouts).
+                expression, `expiry`, which is the default, or `never`. As a mapping, `x-rotate` has the schedule in \
+                `every`, and may have the keys of a [rollout](#rollouts).
                 """),
             Key(
                 "x-from x-from.secret x-from.field", .extension,
@@ -87,8 +90,8 @@ extension StackKeyGroup {
             Key(
                 "parallelism", .extension,
                 """
-                The number of tasks in a batch; 0 means all. The default is 1 if a task has a reaction, and \
-                otherwise 0.
+                The number of tasks in a batch; 0 means all. The default is 1 if a task has a verification or an \
+                on-change action, and otherwise 0.
                 """),
             Key(
                 "canary", .extension,
@@ -108,7 +111,7 @@ extension StackKeyGroup {
                 "overlap", .extension,
                 """
                 How long after the rollout tasks still see the old value as `NAME.previous`, and its credential \
-                stays valid.
+                stays valid. The overlap lasts longer while any task is behind.
                 """),
         ])
 

@@ -153,16 +153,16 @@ extension StackKeyGroup {
             Key(
                 "x-conclave-volume-policy", .extension,
                 """
-                With `wait`, a task waits for the node that has its [volume](../Users/Services/Volumes.md). With \
-                `move`, it may start on another node, without the data.
+                With `wait`, which is the default, a task waits for the node that has its \
+                [volume](../Users/Services/Volumes.md). With `move`, it may start on another node, without the data.
                 """),
             Key(
                 "x-conclave-docker-api", .extension,
                 """
-                What a task finds at [Docker's socket](../Users/Services/TaskSocket.md). With `default`, the cluster \
-                answers requests that read the swarm, and the engine answers those about containers. With \
-                `discover`, the task can only read the swarm and its own container. With `engine`, it gets the \
-                engine's own socket.
+                What a task finds at [Docker's socket](../Users/Services/TaskSocket.md). With `default`, a task that \
+                mounts the socket can read the cluster, and has full access to its node's engine. With `discover`, \
+                the task needs no mount, and can only read the cluster and its own container. With `engine`, the \
+                mount is the engine's own socket.
                 """),
             Key(
                 "x-conclave x-conclave.docker-api", .refused,
@@ -170,8 +170,8 @@ extension StackKeyGroup {
             Key(
                 "x-on-change x-verify x-timeout", .extension,
                 """
-                The service's default [reaction](#a-services-secrets-and-configs) to new versions of its secrets and \
-                configs.
+                The defaults for [the same keys](#a-services-secrets-and-configs) of the service's secrets and \
+                configs, which verify a new version and notify the program.
                 """),
             Key("x-certificate", .extension, "See [A service's certificate](#a-services-certificate)."),
         ])
@@ -215,8 +215,9 @@ extension StackKeyGroup {
             Key(
                 "restart_policy.delay restart_policy.max_attempts restart_policy.window", .works,
                 """
-                The delay before a restart, the maximum number of attempts, and the period in which attempts are \
-                counted.
+                The delay before the first restart, which is `5s` by default and doubles after each failure up to 5 \
+                minutes; the maximum number of attempts; and how long a task must run for that count to be reset. \
+                With `max_attempts` but no `window`, the count is never reset.
                 """),
             Key(
                 "update_config rollback_config", .works,
@@ -231,21 +232,22 @@ extension StackKeyGroup {
         sections: ["services.NAME.deploy.update_config", "services.NAME.deploy.rollback_config"],
         introduction: "These keys are below `deploy.update_config` and `deploy.rollback_config`.",
         keys: [
-            Key("parallelism delay", .works, "The number of tasks in a batch, and the pause between batches."),
-            Key("order", .works, "`stop-first` or `start-first`."),
+            Key("parallelism", .works, "The number of tasks in a batch; 0 means all. The default is 1."),
+            Key("delay", .works, "The pause between batches. The default is `0s`."),
+            Key("order", .works, "`stop-first`, which is the default, or `start-first`."),
             Key(
                 "monitor", .differs,
                 """
-                How long a new task is watched for failure. Unlike in Swarm, the \
-                [update](../Users/Services/UpdateService.md) continues only after its first task has passed this \
-                trial.
+                How long a new task is watched for failure; the default is `5s`. Unlike in Swarm, the \
+                [update](../Users/Services/UpdateService.md) continues only after its first new task has run for 5 \
+                seconds, or for this time if it is shorter.
                 """),
-            Key("max_failure_ratio", .works, "The fraction of tasks that may fail."),
+            Key("max_failure_ratio", .works, "The fraction of tasks that may fail. The default is 0."),
             Key(
                 "failure_action", .works,
                 """
-                What happens when more tasks fail: `pause`, `continue` or `rollback`. In `rollback_config`, \
-                `rollback` means `pause`.
+                What happens when more tasks fail: `pause`, which is the default, `continue` or `rollback`. In \
+                `rollback_config`, `rollback` means `pause`.
                 """),
         ])
 
@@ -322,16 +324,17 @@ extension StackKeyGroup {
             Key(
                 "target", .differs,
                 """
-                The file's name or path. If a later stack file gives another target, the task gets both files, while \
-                Swarm moves the file; to replace the list, write `secrets: !override`.
+                The file's name or [path](../Users/Services/ContainerFiles.md). If a later stack file gives another \
+                target, the task gets both files, while Swarm moves the file; to replace the list, write \
+                `secrets: !override`.
                 """),
-            Key("uid gid", .works, "The file's owner and group."),
+            Key("uid gid", .works, "The file's owner and group. In a container, the default is root."),
             Key(
                 "mode", .differs,
                 """
                 The file's permissions, in octal: `400` means `0400`. Only the decimal numbers that `docker stack \
                 config` writes, and that make no sense in octal, are read as decimal: any number with an 8 or a 9, \
-                and 256, 320, 360, 365, 416, 420, 432, 436 and 1023.
+                and 256, 320, 360, 365, 416, 420, 432, 436 and 1023. In a container, the default is `0444`.
                 """),
             Key(
                 "x-env", .extension,
@@ -353,7 +356,7 @@ extension StackKeyGroup {
                 """),
             Key(
                 "x-timeout", .extension,
-                "The time limit for each of those commands: 30 seconds by default, and 10 minutes at most."),
+                "The time limit for each of `x-verify` and `x-on-change`: `30s` by default, and `10m` at most."),
         ])
 
     static let certificate = StackKeyGroup(
@@ -369,8 +372,8 @@ extension StackKeyGroup {
             Key(
                 "lifetime", .extension,
                 """
-                From `10s` to `2160h`. The certificate is renewed after two thirds of this time, so the cluster can \
-                be without a leader for the remaining third.
+                From `10s` to `2160h`; the default is `360h`, or 15 days. The certificate is renewed after two \
+                thirds of this time, so the cluster can be without a leader for the remaining third.
                 """),
             Key(
                 "uid gid mode", .extension,
