@@ -53,7 +53,8 @@ struct DatabaseAccess {
                 defaultValue: ""
             ).explained(
                 """
-                With true, the certificate must come from the system's authorities; false turns TLS off. \
+                With true, the certificate must come from the authority in ca or ca-file, or else from one that the \
+                system trusts; false turns TLS off. \
                 Giving ca, ca-file or cert implies true. With none of these settings, the client's default \
                 applies, and the server is not verified.
                 """),
