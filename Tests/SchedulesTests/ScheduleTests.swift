@@ -89,7 +89,7 @@ private func times(_ text: String, after start: String, in zone: String = "UTC",
         ("* * * * monday", "or a name such as mon"), ("* * L * *", "is \"L\""), ("1,,2 * * * *", "the minute is \"\""),
         ("+1 * * * *", "the minute is \"+1\""), ("* 5-2 * * *", "the range 5-2 of the hour runs backwards"),
         ("*/0 * * * *", "the step of the minute is \"0\""), ("\u{1b} * * * *", "is \"\\x1b\""),
-        ("@reboot", "@reboot is none of"), ("@daily 3", "nothing may follow"), ("@every 500ms", "whole seconds"),
+        ("@reboot", "@reboot is not one of"), ("@daily 3", "nothing may follow"), ("@every 500ms", "whole seconds"),
         ("@every", "whole seconds"), ("TZ= @daily", "names no time zone"),
         (String(repeating: "1,", count: 200), "longer than 256 bytes"),
     ])
