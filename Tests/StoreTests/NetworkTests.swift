@@ -210,6 +210,15 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         #expect(hand.store.node(manager.id)?.networkNumber == 1)
     }
 
+    @Test mutating func `the warning about an engine's network names the command that moves it`() throws {
+        hand.describeNode { $0.engineNetworks = ["own"] }
+        _ = hand.service(hand.container("a", in: ["own"]))
+        var store = hand.store
+        store.nodes[NodeID(high: 9, low: 0)] = Node { $0.id = NodeID(high: 9, low: 0) }
+        let lines = Caveats(store).networkCaveats(try #require(store.network(named: "own")), isNew: true)
+        #expect(lines.last?.hasSuffix("remove it there, then run: conclave network move own") == true)
+    }
+
     @Test mutating func `a network stays local if an engine has it, or if a node can't do more`() {
         _ = hand.service(hand.container("early", in: ["late"]))
         hand.describeNode { $0.engineNetworks = ["own", "late"] }

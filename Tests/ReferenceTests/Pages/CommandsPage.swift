@@ -17,7 +17,9 @@ enum CommandsPage {
             prints the same text with `--help`. See also the [exit codes](ExitCodes.md) and the [settings](Settings.md).
             """, source: "the programs' declarations of their commands, in Sources/Programs")
         let client = Tree.program
-        client.visit(path: client.name) { path, command in
+        var commands: [(path: String, command: Verb)] = []
+        client.visit(path: client.name) { commands.append(($0, $1)) }
+        for (path, command) in commands.sorted(by: { $0.path < $1.path }) {
             addDescription(of: command, path: path, to: &page)
             if path == client.name { page.addParagraph("Every command of `conclave` accepts these options.") }
             addDetails(of: command, path: path, to: &page)

@@ -27,6 +27,7 @@ package final class LinuxNetworks: TaskNetworks {
 
     let paths: PathProber
     let engineRules: EngineRulesWatch
+    private let engineEvents = EngineNetworkEvents()
     private let support: NetworkSupport
     private(set) var passFaults: [Fault] = []
     /// Since when the steps for the tasks' links have failed in every pass.
@@ -199,12 +200,15 @@ package final class LinuxNetworks: TaskNetworks {
         noteChange()
     }
 
-    package func shutDown() { isShut = true }
+    package func shutDown() {
+        isShut = true
+        engineEvents.stopFollowing()
+    }
 
     // MARK: - Passes
 
     private func tick() {
-        guard !isShut else { return }
+        guard !isShut else { return engineEvents.stopFollowing() }
         describe { Self.observe(host, into: &$0) }
         forgetCheckIfOver()
         listEngineNetworks()
@@ -219,6 +223,9 @@ package final class LinuxNetworks: TaskNetworks {
             let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
             // A node's description is bounded.
             describe { $0.engineNetworks = Array(Set(usable).sorted().prefix(96)) }
+            if let engine = containers.engine {
+                engineEvents.followEvents(of: engine) { [weak self] in self?.listEngineNetworks() }
+            }
             engineRules.hasBridgedTask = containers.usesDefaultBridge
             engineRules.lookIfDue(networks, isPodman: containers.engine?.isPodman == true)
         }

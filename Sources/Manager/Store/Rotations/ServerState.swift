@@ -37,8 +37,11 @@ package struct ServerState: Equatable, Sendable {
             } else if let address = Self.hostAddress(of: task, leader: leader, store) {
                 tasks.append((task.id, address, false))
             } else {
+                let local = task.spec?.networkNames.first { store.network(named: $0)?.isLocal == true }
+                let advice = local.map { "its network is local to each node: conclave network move \($0)" }
                 absence =
-                    "service \(bound.service) has no address in a network of the cluster; give it one with --network"
+                    "service \(bound.service) has no address in a network of the cluster; "
+                    + (advice ?? "give it one with --network")
             }
             let since = observed.tasks[task.id]?.since ?? .zero
             if time < since.adding(milliseconds: Self.warmUpMilliseconds) { isWarmingUp = true }

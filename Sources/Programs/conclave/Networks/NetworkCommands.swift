@@ -95,7 +95,8 @@ enum NetworkCommands {
         let moved = try ServiceCommands.listServices(ListObjects(), session).compactMap(\.service).filter {
             $0.spec?.task?.networkNames.contains(name) == true
         }
-        return try Convergence.awaitConvergence(for: moved.map(\.id.description), session)
+        // As with scaling, a deploy that is held back is no failure of this command.
+        return try Convergence.awaitConvergence(for: moved.map(\.id.description), ignoresHold: true, session)
     }
 
     // MARK: - Helpers

@@ -23,7 +23,7 @@ struct Convergence {
     private let isRollback: Bool
     /// Whether the user forced an update, which runs a scheduled job outside its schedule.
     private let isForced: Bool
-    private let isScaled: Bool
+    private let ignoresHold: Bool
     /// The number of that run; the schedule may begin the next one at any time.
     private var forcedRun: UInt64?
     private var name: String
@@ -37,8 +37,8 @@ struct Convergence {
     /// The reasons why the service's tasks run an image that was not resolved, each with the first such node.
     private var imageWarnings: [String: String] = [:]
 
-    private init(_ reference: String, isRollback: Bool, isForced: Bool, isScaled: Bool) {
-        self.isScaled = isScaled
+    private init(_ reference: String, isRollback: Bool, isForced: Bool, ignoresHold: Bool) {
+        self.ignoresHold = ignoresHold
         self.isForced = isForced
         self.reference = reference
         self.isRollback = isRollback
@@ -51,14 +51,14 @@ struct Convergence {
     /// - Parameters:
     ///   - isRollback: whether the user asked for a rollback, which is then not a failure.
     ///   - isForced: whether the user forced an update; only then is a scheduled job waited for.
-    ///   - isScaled: whether only the replicas have changed, which does not wait for a deploy that is held back.
+    ///   - ignoresHold: whether to follow what runs now, instead of waiting for a deploy that is held back.
     /// - Returns: the exit code: 0 when all services converged; else the first failure's, such as 11 when an update
     ///   was rolled back. Failures have already been reported.
     static func awaitConvergence(
-        for references: [String], isRollback: Bool = false, isForced: Bool = false, isScaled: Bool = false,
+        for references: [String], isRollback: Bool = false, isForced: Bool = false, ignoresHold: Bool = false,
         _ session: Session
     ) throws(Failure) -> Int32 {
-        let held = isScaled ? 0 : try HoldWatch.awaitOrder(of: references, session)
+        let held = ignoresHold ? 0 : try HoldWatch.awaitOrder(of: references, session)
         guard held == 0 else { return held }
         Output.leaveOnInterrupt(
             saying:
@@ -68,7 +68,7 @@ struct Convergence {
         let start = now()
         var display = ProgressDisplay.standard(session)
         var followed = references.map {
-            Convergence($0, isRollback: isRollback, isForced: isForced, isScaled: isScaled)
+            Convergence($0, isRollback: isRollback, isForced: isForced, ignoresHold: ignoresHold)
         }
         while true {
             for index in followed.indices { try followed[index].pollService(session) }
@@ -103,7 +103,7 @@ struct Convergence {
     private mutating func pollService(_ session: Session) throws(Failure) {
         guard verdict == nil else { return }
         var shown = try ServiceCommands.findShownService(reference, session)
-        if isScaled, shown.service?.hold != nil {
+        if ignoresHold, shown.service?.hold != nil {
             guard var running = shown.service?.whileHeld else { return verdict = .converged }
             running.hold = nil
             shown.service = running

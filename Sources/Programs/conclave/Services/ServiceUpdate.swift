@@ -100,12 +100,13 @@ enum ServiceUpdate {
         session.warnOfStackLabel()
         if shown.isCut {
             return try replaceService(
-                operation(replace, parsed), parsed.arguments[0], isScaled: !parsed.has("force"), session)
+                operation(replace, parsed), parsed.arguments[0], ignoresHold: !parsed.has("force"), session)
         }
         replace.spec = try SpecChange.applyUpdateOptions(to: service, session)
         FileReference.warnOfModes(in: ["secret-add", "config-add"], session)
-        let isScaled = replace.spec?.task == service.spec?.task && replace.spec?.replicated != service.spec?.replicated
-        return try replaceService(replace, parsed.arguments[0], isScaled: isScaled, session)
+        let ignoresHold =
+            replace.spec?.task == service.spec?.task && replace.spec?.replicated != service.spec?.replicated
+        return try replaceService(replace, parsed.arguments[0], ignoresHold: ignoresHold, session)
     }
 
     static let rollback: Verb = Verb(
@@ -143,7 +144,7 @@ enum ServiceUpdate {
     }
 
     private static func replaceService(
-        _ replace: ReplaceService, _ name: String, isScaled: Bool = false, _ session: Session
+        _ replace: ReplaceService, _ name: String, ignoresHold: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
         if session.parsed.has("dry-run") { return try session.showPreview(PreviewChange { $0.service = replace }) }
         _ = try session.askDaemon(.replaceService(replace))
@@ -151,7 +152,7 @@ enum ServiceUpdate {
         guard !session.parsed.has("detach") else { return 0 }
         return try Convergence.awaitConvergence(
             for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"),
-            isScaled: isScaled, session)
+            ignoresHold: ignoresHold, session)
     }
 
     static let scale: Verb = Verb(
@@ -178,7 +179,7 @@ enum ServiceUpdate {
             scaled.append(name)
         }
         guard !session.parsed.has("detach") else { return code }
-        let outcome = try Convergence.awaitConvergence(for: scaled, isScaled: true, session)
+        let outcome = try Convergence.awaitConvergence(for: scaled, ignoresHold: true, session)
         return code == 0 ? outcome : code
     }
 

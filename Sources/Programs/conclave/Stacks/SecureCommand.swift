@@ -239,7 +239,7 @@ struct SecureCommand {
             Every task gets the same variables from: conclave stack deploy \
             \(paths.map { "-c \($0.printable)" }.joined(separator: " "))\(ignore) \(stack.printable)
 
-            The old values are still in \(places.joined(separator: "; ")); and in any copy of these.
+            The old values are still in \(places.joined(separator: "; ")), and in any copies.
             After the deploy, remove them from the files, and replace each value: change it at its server, then run
             "conclave secret update NAME". A database's login can rotate by itself, with a driver in the new file.
             """)
