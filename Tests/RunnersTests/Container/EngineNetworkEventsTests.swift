@@ -1,3 +1,5 @@
+import DockerJSON
+import Linux
 import Model
 import Platform
 import TestSupport
