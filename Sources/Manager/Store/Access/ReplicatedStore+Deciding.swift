@@ -44,7 +44,7 @@ extension ReplicatedStore {
         if case .recordExec = command { return [] }
         guard let rights = try Rights.of(at.actor, in: self, at: at.time) else { return [] }
         try rights.check(command, hasValue: !at.sealed.isEmpty)
-        return rights.trespasses.isEmpty ? [] : rights.trespasses.filter { $0.value == nil }.map(\.key)
+        return rights.trespasses.filter { $0.value == nil }.map(\.key)
     }
 
     /// A deployment that is refused loses its pieces, whatever the cause.

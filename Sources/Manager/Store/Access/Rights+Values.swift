@@ -54,8 +54,9 @@ extension Rights {
     func checkContentChange(of secret: Secret) throws(Failure) {
         try checkUsers(of: secret)
         // A set changes as a whole, whichever member is named.
-        let isPlain = secret.head.isEmpty && !secret.mayRotate && !secret.hasPrograms
-        guard !isPlain || !store.indexes.secrets.bySeed.isEmpty else { return }
+        let isObtainedOrRotated =
+            secret.head.isEmpty ? secret.isObtainedOrRotated : store.head(of: secret).isObtainedOrRotated
+        guard isObtainedOrRotated || !store.indexes.secrets.bySeed.isEmpty else { return }
         let head = store.head(of: secret)
         try checkNotGuarded(secret, to: "change")
         for member in [head] + store.members(of: head) { try checkUsers(of: member) }
@@ -138,6 +139,7 @@ extension ReplicatedStore {
 }
 
 extension Secret {
+    fileprivate var isObtainedOrRotated: Bool { mayRotate || hasPrograms }
     var rotatesByItself: Bool { hasPrograms || rotationSpec.isScheduled }
 }
 

@@ -99,18 +99,12 @@ package struct StackBounds {
     private func missing(for source: Source, named name: String) -> [Allowance] {
         switch source {
         case .secret(let id):
-            let secrets = store.secrets
-            let found =
-                id != .none
-                ? secrets.shared(id)
-                : SecretID(name).flatMap(secrets.shared)
-                    ?? store.indexes.secrets.byName[name.folded].flatMap(secrets.shared)
-            guard let secret = found else { return owns(name: name) ? [] : [Allowance(.secret, name)] }
-            guard secret.value.stack == stack else {
-                return allows(secret.value.source) ? [] : [Allowance(.secret, name)]
-            }
+            let secret =
+                id != .none ? store.secrets[id] : SecretID(name).flatMap(store.secret) ?? store.secret(named: name)
+            if let lacking = missing(.secret, secret, named: name) { return [lacking] }
             // A user who enters the task gets each renewed key, also after a name was withdrawn or given to another stack.
-            return secret.value.isCertificate ? missingNames(in: secret.value.spec?.driver?.options ?? StringMap()) : []
+            guard let secret, secret.isCertificate, secret.stack == stack else { return [] }
+            return missingNames(in: secret.spec?.driver?.options ?? StringMap())
         case .config(let id):
             let config =
                 id != .none ? store.configs[id] : ConfigID(name).flatMap(store.config) ?? store.config(named: name)
