@@ -10,7 +10,7 @@ import Wire
 struct Bench {
     /// Changed by hand, object by object: the effects of commands are covered by the store's tests.
     var store = ReplicatedStore()
-    private let context = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
+    let context = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
     var dispatcher: Dispatcher
     var now = Moment(milliseconds: 0)
     var time = Timestamp(seconds: 1)
@@ -43,11 +43,11 @@ struct Bench {
     }
 
     mutating func addTask(
-        _ number: UInt64, on node: NodeID, uses: Bool = true, configs: [ConfigID] = []
+        _ number: UInt64, on node: NodeID, of service: ServiceID = .none, uses: Bool = true, configs: [ConfigID] = []
     ) -> TaskID {
         var task = StoredTask()
         task.id = TaskID(high: 3, low: number)
-        task.nodeID = node
+        (task.nodeID, task.serviceID) = (node, service)
         task.desired = .running
         var program = ProgramSpec()
         if uses {

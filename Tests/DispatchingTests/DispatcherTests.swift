@@ -196,6 +196,23 @@ import Wire
         #expect(bench.dispatcher.runningCount == 0 && bench.dispatcher.holdings.isEmpty)
     }
 
+    @Test func `a service is a suspect until its task runs, and again once that has ended`() {
+        var bench = Bench()
+        var service = Service { ($0.id, $0.spec) = (ServiceID(high: 4, low: 1), ServiceSpec { $0.name = "web" }) }
+        service.spec?.replicated = ReplicatedMode { $0.replicas = 1 }
+        bench.store.put(service, bench.context)
+        let task = bench.addTask(1, on: bench.one, of: service.id)
+        let (session, _) = bench.register(bench.one, 1)
+        func suspects() -> [ServiceID] { bench.dispatcher.suspectServices(in: bench.store, at: bench.time) }
+        #expect(suspects() == [service.id] && suspects() == [service.id])
+        _ = bench.step(.reported(bench.one, 1, Bench.report(task, .running, session: session)))
+        #expect(suspects().isEmpty)
+        _ = bench.step(.reported(bench.one, 1, Bench.report(task, .failed, session: session)))
+        #expect(suspects() == [service.id])
+        bench.store.removeObject(service, bench.context)
+        #expect(suspects().isEmpty)
+    }
+
     @Test func `a worker can't fill the leader's tables with oversized reports`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one)

@@ -1,8 +1,9 @@
 import Bytes
 import TestSupport
 import Testing
-import Wire
 import WireTools
+
+@testable import Wire
 
 /// Properties of every message, tested on random ones; a failure names the seed that reproduces it.
 @Suite struct RoundTripTests {
@@ -29,6 +30,20 @@ import WireTools
         } catch {
             guard case .invalid = error.reason else { throw error }
             return false
+        }
+    }
+
+    /// The encoder only borrows a message. A `Boxed` field that is shown without its underscore would get a new box.
+    @Test func `a walk that reads a message leaves its memory as it was`() throws {
+        func isUntouched<M: Message>(_ type: M.Type, _ seed: UInt64) throws -> Bool {
+            var (generator, sizer) = (Generator(seed: seed), Sizer())
+            var message = generator.message(type)
+            let (kept, before) = (message, unsafe withUnsafeBytes(of: &message) { unsafe Array($0) })
+            try message.fields(&sizer)
+            return unsafe withUnsafeBytes(of: &message) { unsafe Array($0) } == before && kept == message
+        }
+        for type in AllMessages.types {
+            for seed in UInt64(0)..<12 { #expect(try isUntouched(type, seed), "\(type) of seed \(seed)") }
         }
     }
 

@@ -23,6 +23,7 @@ extension World {
     /// sleep no longer.
     mutating func checkRest() {
         guard overdue == nil else { return }
+        checkSuspects()
         var fresh = Planner(generator: SplitMix(seed: 5))
         fresh.begun = planner.begun
         let plan = fresh.plan(store, observed: reported, ledger: ledger, at: now)
@@ -37,6 +38,15 @@ extension World {
         for (position, tasks) in ended where tasks.count > kept {
             fault("P2: \(position) keeps \(tasks.count) ended tasks")
         }
+    }
+
+    /// A status that examines only the suspects must find every problem.
+    private mutating func checkSuspects() {
+        guard changedTasks.isEmpty, now > latest else { return }
+        var seen = ProblemFinder.Observations(tasks: reported)
+        let all = ProblemFinder(store, seen, at: now).problems
+        seen.suspects = suspects.update(store, observed: seen.tasks, at: now)
+        if ProblemFinder(store, seen, at: now).problems != all { fault("a status overlooks one of \(all)") }
     }
 
     /// Checks that a task was assigned to a node that is available, suits it and has room.

@@ -35,6 +35,7 @@ struct World {
     var opened: [UInt64] = []
     var demands: [NodeID: GrantDemands] = [:]
     var changedTasks: Set<TaskID> = []
+    var suspects = SuspectServices()
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
     /// Every program fails as soon as it runs.
@@ -89,7 +90,7 @@ struct World {
     ///
     /// - Parameter silence: the milliseconds within which the nodes report their tasks to it, one after the other.
     mutating func elect(_ seed: UInt64, silence: UInt64 = 0) {
-        planner = Planner(generator: SplitMix(seed: seed))
+        (planner, suspects) = (Planner(generator: SplitMix(seed: seed)), SuspectServices())
         wakeAt = now
         guard silence > 0 else { return }
         var random = SplitMix(seed: seed)
@@ -274,6 +275,7 @@ extension World {
                 isSilent: (overdue ?? []).contains,
                 at: now)
             if let rule = planner.brokenInvariant(store, observed: reported, ledger: ledger, at: now) { fault(rule) }
+            for task in changedTasks.compactMap(store.task) { suspects.suspect(task.serviceID) }
             changedTasks = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }

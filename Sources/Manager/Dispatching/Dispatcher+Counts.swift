@@ -18,12 +18,18 @@ extension Dispatcher {
         holdings.keys.contains { $0.hasFailed || $0.shown != 0 && $0.shown != store.completedVersion(of: $0.source) }
     }
 
+    /// The services that may have a problem, in order.
+    package mutating func suspectServices(in store: ReplicatedStore, at time: Timestamp) -> [ServiceID] {
+        suspects.update(store, observed: observed, at: time)
+    }
+
     /// - Returns: whether the task had a status.
     @discardableResult
-    mutating func setObserved(_ status: TaskStatus?, of task: TaskID) -> Bool {
-        let old = observed[task]?.state
+    mutating func setObserved(_ status: TaskStatus?, of task: StoredTask) -> Bool {
+        let old = observed[task.id]?.state
         runningCount += (status?.state == .running ? 1 : 0) - (old == .running ? 1 : 0)
-        observed[task] = status
+        if old == .running { suspects.suspect(task.serviceID) }
+        observed[task.id] = status
         return old != nil
     }
 

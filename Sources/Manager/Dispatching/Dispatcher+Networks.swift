@@ -38,12 +38,7 @@ extension Dispatcher {
     private static func endpointState(
         of task: StoredTask, _ observed: TaskStatus?, isAwaited: Bool, _ store: ReplicatedStore
     ) -> EndpointState? {
-        // A node counts as down also if only its daemon is away, and its tasks then run on.
-        if store.condition(of: task.nodeID)?.isDown == true, task.spec?.onPartition != .stop,
-            !task.hasEnded || task.state == .orphaned
-        {
-            return .lost
-        }
+        if store.mayRunUnheard(task) { return .lost }
         guard !task.hasEnded else { return nil }
         guard task.desired <= .running else { return .unready }
         guard let observed else { return isAwaited ? .unspecified : task.isTakenBack ? .lost : .unready }

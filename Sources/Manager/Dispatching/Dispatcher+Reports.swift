@@ -38,7 +38,7 @@ extension Dispatcher {
             stampStatus(&status, task, known, isNew: number != 0, time)
             directory.noticeTask(task)
             if status.state.hasEnded || task.hasEnded {
-                setObserved(nil, of: task.id)
+                setObserved(nil, of: task)
                 setHeld(nil, of: task.id)
                 guard !task.hasEnded else { continue }
                 let change = TaskChange {
@@ -48,7 +48,7 @@ extension Dispatcher {
                 changes.append(change)
                 ended.insert(task.id)
             } else {
-                setObserved(status, of: task.id)
+                setObserved(status, of: task)
                 if known?.state != status.state || known?.folder != status.folder
                     || known?.nextRevision != status.nextRevision
                 {

@@ -200,7 +200,7 @@ extension Dispatcher {
     mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but reported: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             directory.noticeTask(task)
-            if !reported.contains(task.id), setObserved(nil, of: task.id) { changedTasks.insert(task.id) }
+            if !reported.contains(task.id), setObserved(nil, of: task) { changedTasks.insert(task.id) }
             if setHeld(nil, of: task.id) { changedTasks.insert(task.id) }
         }
     }

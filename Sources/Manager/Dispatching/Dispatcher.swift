@@ -122,6 +122,7 @@ package struct Dispatcher {
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
     /// The running tasks in `observed`.
     package internal(set) var runningCount = 0
+    var suspects = SuspectServices()
     /// The ledger's lines, counted.
     var holdings: [Holding: Int] = [:]
     /// The folders that the nodes with a session ask for; a node that has not reported its demands is missing.

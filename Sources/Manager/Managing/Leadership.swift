@@ -122,6 +122,9 @@ package final class Leadership {
         for effect in effects { carryOut(effect) }
     }
 
+    /// The services that may have a problem, in order.
+    func suspectServices() -> [ServiceID] { dispatcher.suspectServices(in: manager.store, at: manager.wallClock) }
+
     /// Proposes a command of the cluster itself.
     ///
     /// - Parameter done: gets the refusal of the log or of the store, or `nil`; not called after this term.

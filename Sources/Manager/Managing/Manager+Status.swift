@@ -64,6 +64,7 @@ extension Manager {
         var observed = ProblemFinder.Observations()
         observed.ofLinks = status.managerProblems
         if let leadership {
+            observed.suspects = leadership.suspectServices()
             observed.tasks = leadership.dispatcher.observed
             observed.ledger = leadership.dispatcher.held
             observed.mayHaveTasksBehind = leadership.dispatcher.mayHaveTasksBehind(store)

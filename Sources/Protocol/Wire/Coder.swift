@@ -22,6 +22,9 @@ public protocol Coder {
         _ value: inout SortedMap<K.Value, V.Value>
     ) throws(WireError) where K.Value: MapKey
 
+    /// An optional submessage behind a pointer. By default it is shown to `optional`.
+    mutating func boxed<M: Message>(_ number: UInt32, _ name: StaticString, _ value: inout Boxed<M>) throws(WireError)
+
     /// A `bytes` field that holds a secret: decoded from the receive buffer into locked memory and nowhere else, at
     /// most `Limits.secretBytes`. Empty and absent are both `nil`.
     ///

@@ -34,13 +34,13 @@ struct Users {
                 .replaceService(ReplaceService { ($0.reference, $0.spec) = ("s1_0", Self.service(10, word: number)) })
             }
             for (name, request) in [
-                ("who-can, a secret of all stacks", ListReaders { $0.secret = "shared" }),
-                ("user can", ListReaders { $0.user = "ann" }),
+                ("who-can, a secret of all stacks", Operation.listReaders(ListReaders { $0.secret = "shared" })),
+                ("user can", .listReaders(ListReaders { $0.user = "ann" })), ("status", .getStatus(GetStatus())),
             ] {
                 var times = Sample()
                 for _ in 0..<9 {
                     let begin = Clock.nanoseconds
-                    try cluster.ask(leader, .listReaders(request))
+                    try cluster.ask(leader, request)
                     times.add(Clock.nanoseconds - begin)
                 }
                 Show.row([name, "", Show.milliseconds(times.quantile(0.5))], Self.widths)

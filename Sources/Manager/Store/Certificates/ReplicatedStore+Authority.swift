@@ -44,12 +44,9 @@ extension ReplicatedStore {
         }
     }
 
-    /// A task that may still run with a certificate's old files. A node counts as down also if only its daemon is away.
+    /// A task that may still run with a certificate's old files.
     func absentTask(using secret: Secret) -> StoredTask? {
-        serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first { task in
-            (!task.hasEnded || task.state == .orphaned) && task.spec?.onPartition != .stop
-                && condition(of: task.nodeID)?.isDown == true
-        }
+        serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first(where: mayRunUnheard)
     }
 
     /// Begins the next stage if it is due. Called after every command, since many kinds of them can release a version.

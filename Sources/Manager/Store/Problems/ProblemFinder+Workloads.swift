@@ -3,7 +3,8 @@ import Wire
 
 extension ProblemFinder {
     var workloadProblems: [Problem] {
-        store.services.flatMap { _, service -> [Problem] in
+        (observed.suspects ?? store.services.map(\.key)).lazy.compactMap(store.service).flatMap {
+            service -> [Problem] in
             switch service.kind {
             case _ where service.isWithdrawn: []
             case .service:
@@ -13,6 +14,16 @@ extension ProblemFinder {
             case .grant: problems(ofGrant: service)
             }
         } + store.heldServices.compactMap(store.service).compactMap(heldDeploy)
+    }
+
+    /// Whether a service has no problem, and can get none until it, one of its tasks or a task's status changes.
+    ///
+    /// The problems of jobs, grants, global services and volumes also depend on the nodes.
+    func isSettled(_ service: Service) -> Bool {
+        guard service.kind == .service, service.spec?.global == nil, service.hold == nil, !service.hasMounts else {
+            return false
+        }
+        return service.updateStatus?.isPaused != true && hasAllReplicas(service)
     }
 
     /// A migration that hangs never fails, so a deploy that waits for this long is a problem too.
@@ -31,17 +42,19 @@ extension ProblemFinder {
 
     // MARK: - Services
 
+    /// Most replicated services are whole, which shows without a copy of any task.
+    private func hasAllReplicas(_ service: Service) -> Bool {
+        let serving = store.sharedTasks(of: service.id).count { PositionHistory.serves($0.value, observed, at: time) }
+        return serving >= service.spec?.replicated?.replicas ?? 0
+    }
+
     private func missingReplicas(of service: Service) -> Problem? {
         let service = service.whileHeld ?? service
         guard let spec = service.spec?.task else { return nil }
-        let rows = store.sharedTasks(of: service.id)
         let replicas = service.spec?.global == nil ? Int(clamping: service.spec?.replicated?.replicas ?? 0) : nil
-        // Most services are whole, which shows without a copy of any task.
-        if let replicas, rows.count(where: { PositionHistory.serves($0.value, observed, at: time) }) >= replicas {
-            return nil
-        }
+        if replicas != nil, hasAllReplicas(service) { return nil }
         let constraints = spec.constraints
-        let positions = histories(of: rows.map(\.value)).filter { position in
+        let positions = histories(of: store.tasks(of: service.id)).filter { position in
             guard replicas == nil, !position.serves else { return true }
             return store.node(position.last.boundNode).map {
                 GlobalNodes.includes($0, spec, constraints, task: position.active)

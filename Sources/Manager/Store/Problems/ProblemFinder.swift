@@ -11,6 +11,8 @@ package struct ProblemFinder {
         package var ledger: [TaskID: [HeldVersion]] = [:]
         /// `false` spares the search of the ledger.
         package var mayHaveTasksBehind = true
+        /// The only services that can have a problem, in order; `nil`: any can.
+        package var suspects: [ServiceID]?
         /// When this leader began: nodes may not have reported to it yet.
         package var begun = Timestamp.zero
         /// The managers' health, and the nodes' certificates and clocks.

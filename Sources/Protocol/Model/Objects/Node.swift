@@ -148,7 +148,7 @@ public struct Node: Message {
     public var engineVersion = ""
     /// The node's description when it joined, or as an operator accepted it since; the source of its platform and
     /// attributes. Absent: `description` is used.
-    public var accepted: NodeDescription?
+    @Boxed public var accepted: NodeDescription?
     /// Accepted too, until the node has confirmed that it stored its new certificate.
     public var previous: Credential?
     /// When the certificate was issued; zero: by an earlier version.
@@ -174,7 +174,7 @@ public struct Node: Message {
     /// Reported as compromised, and drained ever since: it is outside every grant. Level 9.
     public var isCompromised = false
     /// The last volumes that it reported, while its description has none. Level 11.
-    public var earlierVolumes: NodeVolumes?
+    @Boxed public var earlierVolumes: NodeVolumes?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -200,7 +200,7 @@ public struct Node: Message {
         try coder.enumeration(18, "member_state", &memberState)
         try coder.bytes(19, "keyring_commitment", &keyringCommitment)
         try coder.string(20, "engine_version", &engineVersion)
-        try coder.message(21, "accepted", &accepted)
+        try coder.message(21, "accepted", &_accepted)
         try coder.message(22, "previous", &previous)
         try coder.uint64(23, "certificate_start", &certificateStart)
         try coder.uint64(24, "certified_at", &certifiedAt)
@@ -213,7 +213,7 @@ public struct Node: Message {
         try coder.uint64(31, "unlocked_at", &unlockedAt)
         try coder.uint32(32, "network_number", &networkNumber)
         try coder.bool(33, "is_compromised", &isCompromised)
-        try coder.message(34, "earlier_volumes", &earlierVolumes)
+        try coder.message(34, "earlier_volumes", &_earlierVolumes)
         try coder.unknown(&unknown)
     }
 }

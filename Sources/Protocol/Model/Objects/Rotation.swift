@@ -44,7 +44,7 @@ public struct RotationStatus: Message {
     /// The entry of a request that no run has answered yet; 0: there is none.
     public var asked = Index.zero
     /// The options of the request that is owed.
-    public var request: VersionChange?
+    @Boxed public var request: VersionChange?
     /// The rotation's rollout, while it is under way.
     public var rolloutID = RolloutID.none
     /// Failed runs in a row.
@@ -58,9 +58,9 @@ public struct RotationStatus: Message {
     /// How values are generated without a driver.
     public var recipe = ""
     /// `error` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     /// `warning` in its parts; absent below level 11.
-    public var recordedWarning: Fault?
+    @Boxed public var recordedWarning: Fault?
     /// The source has asked not to be run before this time.
     public var restsUntil = Timestamp.zero
     public var unknown = UnknownFields()
@@ -68,22 +68,22 @@ public struct RotationStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "turn", &turn)
         try coder.uint64(2, "next", &next)
         try coder.uint64(3, "last", &last)
         try coder.uint64(4, "owed", &owed)
         try coder.uint64(5, "asked", &asked)
-        try coder.message(6, "request", &request)
+        try coder.message(6, "request", &_request)
         try coder.bytes(7, "rollout_id", &rolloutID)
         try coder.uint32(8, "failures", &failures)
         try coder.uint64(9, "retry", &retry)
         try coder.string(10, "error", &error)
         try coder.string(11, "warning", &warning)
         try coder.string(12, "recipe", &recipe)
-        try coder.message(13, "fault", &recordedFault)
-        try coder.message(14, "warning_fault", &recordedWarning)
+        try coder.message(13, "fault", &_recordedFault)
+        try coder.message(14, "warning_fault", &_recordedWarning)
         try coder.uint64(15, "rests_until", &restsUntil)
         try coder.unknown(&unknown)
     }

@@ -71,7 +71,7 @@ public struct StoredVersion: Message {
     /// The public half of a generated key pair; 32 bytes.
     public var publicKey = Bytes()
     /// Absent without hooks.
-    public var hook: HookStatus?
+    @Boxed public var hook: HookStatus?
     /// Its last rollout was rolled back. Level 6.
     public var rolledBack = false
     /// A compromised node may have held it. Level 6.
@@ -81,9 +81,9 @@ public struct StoredVersion: Message {
     /// The version that it replaced in that entry.
     public var replaced: UInt64 = 0
     /// Present if the content is a template. Level 9.
-    public var template: TemplateNames?
+    @Boxed public var template: TemplateNames?
     /// Absent unless a driver gave the value.
-    public var obtained: Obtained?
+    @Boxed public var obtained: Obtained?
     /// When warnings about the expiry of the version's certificates start, based on their own lifetimes; 0: not known.
     /// Level 11.
     public var certificateWarning = Timestamp.zero
@@ -92,7 +92,7 @@ public struct StoredVersion: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "number", &number)
         try coder.uint64(2, "created", &created)
@@ -103,13 +103,13 @@ public struct StoredVersion: Message {
         try coder.uint64(7, "expires", &expires)
         try coder.string(8, "recipe", &recipe)
         try coder.bytes(9, "public_key", &publicKey)
-        try coder.message(10, "hook", &hook)
+        try coder.message(10, "hook", &_hook)
         try coder.bool(11, "rolled_back", &rolledBack)
         try coder.bool(12, "exposed", &exposed)
         try coder.uint64(13, "set", &set)
         try coder.uint64(14, "replaced", &replaced)
-        try coder.message(15, "obtained", &obtained)
-        try coder.message(20, "template", &template)
+        try coder.message(15, "obtained", &_obtained)
+        try coder.message(20, "template", &_template)
         try coder.uint64(21, "certificate_warning", &certificateWarning)
         try coder.unknown(&unknown)
     }
@@ -124,7 +124,7 @@ public struct Secret: Message {
     /// Ascending; empty until a driver has given the first value.
     public var versions: [StoredVersion] = []
     public var standing: Standing?
-    public var rotation: RotationStatus?
+    @Boxed public var rotation: RotationStatus?
     /// The name of the secret whose driver gives this one its values; empty: none does. Level 9.
     public var head = ""
     /// For a seed: the last version with which a driver or a hook has succeeded, which is never pruned. Level 11.
@@ -132,9 +132,9 @@ public struct Secret: Message {
     /// The names in its options, present and past, that are services. Level 11.
     public var boundServices: [BoundService] = []
     /// Absent: no check has found anything wrong, and none was asked for. Level 11.
-    public var lastCheck: CredentialCheck?
+    @Boxed public var lastCheck: CredentialCheck?
     /// Set for the certificate authority's keys, which no task and no other program gets.
-    public var authority: AuthorityState?
+    @Boxed public var authority: AuthorityState?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -147,12 +147,12 @@ public struct Secret: Message {
         try coder.message(3, "spec", &spec)
         try coder.messages(4, "versions", &versions)
         try coder.message(5, "standing", &standing)
-        try coder.message(6, "rotation", &rotation)
+        try coder.message(6, "rotation", &_rotation)
         try coder.string(7, "head", &head)
         try coder.uint64(8, "working_seed_version", &workingSeedVersion)
         try coder.messages(9, "bound_services", &boundServices)
-        try coder.message(10, "last_check", &lastCheck)
-        try coder.message(11, "authority", &authority)
+        try coder.message(10, "last_check", &_lastCheck)
+        try coder.message(11, "authority", &_authority)
         try coder.unknown(&unknown)
     }
 }

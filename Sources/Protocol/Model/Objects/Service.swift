@@ -155,7 +155,7 @@ public struct Service: Message {
     /// The spec's ports, with the numbers that the cluster chose for ingress.
     public var ports: [PortConfig] = []
     public var virtualAddresses: [NetworkAddress] = []
-    public var jobStatus: JobStatus?
+    @Boxed public var jobStatus: JobStatus?
     /// The level at which it was created, which selects its defaults; 0: below 11.
     public var firstLevel: UInt32 = 0
     /// No start or update has converged on `spec` yet. Level 11.
@@ -163,7 +163,7 @@ public struct Service: Message {
     /// `previous_spec` never worked. Level 11.
     public var previousIsUnproven = false
     /// Absent: no deploy is held back. Level 11.
-    public var hold: Hold?
+    @Boxed public var hold: Hold?
     /// Its deploy was rolled back before its program had completed, so it gets no new task until its spec changes.
     /// Level 11.
     public var isWithdrawn = false
@@ -186,11 +186,11 @@ public struct Service: Message {
         try coder.uint32(10, "user_base", &userBase)
         try coder.messages(11, "ports", &ports)
         try coder.messages(12, "virtual_addresses", &virtualAddresses)
-        try coder.message(13, "job_status", &jobStatus)
+        try coder.message(13, "job_status", &_jobStatus)
         try coder.uint32(14, "first_level", &firstLevel)
         try coder.bool(15, "is_unproven", &isUnproven)
         try coder.bool(16, "previous_is_unproven", &previousIsUnproven)
-        try coder.message(17, "hold", &hold)
+        try coder.message(17, "hold", &_hold)
         try coder.bool(18, "is_withdrawn", &isWithdrawn)
         try coder.unknown(&unknown)
     }

@@ -24,13 +24,13 @@ public struct TaskStatus: Message {
     /// Why the tag was not resolved, so that the task runs the image that its node had; empty: no lookup failed.
     public var imageWarning = ""
     /// For a grant's task; absent: its node does not know the consumers yet.
-    public var folder: FolderStatus?
+    @Boxed public var folder: FolderStatus?
     /// `error` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     /// The code of `message`.
     public var recordedReason = StatusReason.unspecified
     /// The check in force, with the image's settings; of its test only the first word. Absent: it has none.
-    public var health: HealthCheck?
+    @Boxed public var health: HealthCheck?
     /// The `NextImage.revision` whose image the node has fetched, or has failed to.
     public var nextRevision = Index.zero
     /// The digest at which it found that image's tag; empty: it did not look the tag up.
@@ -53,10 +53,10 @@ public struct TaskStatus: Message {
         try coder.uint64(9, "started", &started)
         try coder.bool(10, "image_fetched", &imageFetched)
         try coder.string(11, "image_warning", &imageWarning)
-        try coder.message(12, "folder", &folder)
-        try coder.message(13, "fault", &recordedFault)
+        try coder.message(12, "folder", &_folder)
+        try coder.message(13, "fault", &_recordedFault)
         try coder.enumeration(14, "reason", &recordedReason)
-        try coder.message(15, "health", &health)
+        try coder.message(15, "health", &_health)
         try coder.uint64(16, "next_revision", &nextRevision)
         try coder.string(17, "next_digest", &nextDigest)
         try coder.unknown(&unknown)

@@ -239,7 +239,7 @@ public struct HeldVersion: Message {
     /// The file shows `version` filled in.
     public var isTemplate = false
     /// `error` in its parts. Beside a stage other than failed: why the node can't go on for now.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     /// The version that the task's own processes are known to have opened last; 0: none.
     public var opened: UInt64 = 0
     /// When they first opened it, by the node's clock.
@@ -250,7 +250,7 @@ public struct HeldVersion: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.bytes(2, "secret_id", &secretID)
@@ -269,7 +269,7 @@ public struct HeldVersion: Message {
         try coder.uint64(15, "swapped", &swapped)
         try coder.uint64(16, "notified", &notified)
         try coder.bool(20, "is_template", &isTemplate)
-        try coder.message(21, "fault", &recordedFault)
+        try coder.message(21, "fault", &_recordedFault)
         try coder.uint64(22, "opened", &opened)
         try coder.uint64(23, "opened_at", &openedAt)
         try coder.bool(24, "is_watched", &isWatched)
