@@ -28,6 +28,8 @@ struct Orchestrator {
     private(set) var replacements: Set<TaskID> = []
     /// Whether the service that was planned last is waiting for its tasks to make progress.
     var awaitsTasks = false
+    /// The one task that it waits for instead. Otherwise each report of a large service's first start would cost a plan.
+    var awaitedTask: TaskID?
     /// Includes the folders that the plan creates.
     var folderRooms: [NodeID: FolderRoom] = [:]
     /// Whether any service can discover the cluster; `nil`: this plan has not needed to know.
@@ -45,7 +47,7 @@ struct Orchestrator {
 
     /// Plans one service; false: the batch is full, and the service must be planned again.
     mutating func planService(_ id: ServiceID) -> Bool {
-        awaitsTasks = false
+        (awaitsTasks, awaitedTask) = (false, nil)
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         if service.hold != nil { return planHeldService(service) }
         if service.isWithdrawn { return planWithoutNewTasks(service) }
@@ -326,9 +328,9 @@ extension Orchestrator {
             stopExtraTasks(occupied, supervisor, isOnTrial: decision.isOnTrial)
         }
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
-        if decision.awaitsTasks || service.isUnproven { awaitsTasks = true }
+        if decision.awaitsTasks { awaitsTasks = true }
         var batches = decision.batches
-        let proof = decision.progress == nil ? supervisor.proveSpec(positions, &batches) : nil
+        let proof = decision.progress == nil ? supervisor.proveSpec(positions, &batches, awaited: &awaitedTask) : nil
         if let wake = batches.wakeAt { plan.wake(at: wake) }
         if let progress = decision.progress ?? proof { plan.updates.append(progress) }
         if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil {

@@ -22,6 +22,8 @@ package struct Planner: Sendable {
     private var wakes: [ServiceID: Timestamp] = [:]
     /// Services that depend on their tasks' progress, apart from time limits.
     private var watched: Set<ServiceID> = []
+    /// Services that wait for the status of a single task.
+    private var awaitedTasks: [ServiceID: TaskID] = [:]
     /// The nodes' demands at the last plan.
     private var demands: [NodeID: GrantDemands] = [:]
     private var loads = NodeLoads()
@@ -103,6 +105,7 @@ package struct Planner: Sendable {
         let isWhole = quarantine.performUnlessOmitted(workItem) { orchestrator.planService(service) } ?? true
         wakes[service] = orchestrator.plan.wakeAt
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
+        awaitedTasks[service] = orchestrator.awaitedTask
         orchestrator.plan.wakeAt = others
         if !isWhole { orchestrator.plan.isPartial = true }
         if isWhole,
@@ -169,7 +172,7 @@ extension Planner {
         leaving = LeavingTasks()
         wakes = [:]
         rolloutWaits = [:]
-        watched = []
+        (watched, awaitedTasks) = ([], [:])
         due = Set(store.allServices.map(\.id))
         var busyNodes: Set<NodeID> = []
         for (id, task) in store.tasks {
@@ -202,7 +205,8 @@ extension Planner {
             guard let task = store.sharedTask(id) else { continue }
             let service = task.value.serviceID
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false
-            if isNewImage || watched.contains(service) || store.isOutdated(task.value) { due.insert(service) }
+            let isAwaited = watched.contains(service) || awaitedTasks[service] == id
+            if isNewImage || isAwaited || store.isOutdated(task.value) { due.insert(service) }
         }
     }
 }

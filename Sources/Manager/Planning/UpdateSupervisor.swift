@@ -217,22 +217,30 @@ struct UpdateSupervisor {
     // MARK: - Specs that have worked
 
     /// The report that a spec has converged outside an update, as at its first start; `nil`: there is nothing to report.
-    func proveSpec(_ positions: [Occupied], _ batches: inout Batches) -> UpdateProgress? {
-        guard service.isUnproven, !isRunning, hasConverged(positions, &batches) else { return nil }
+    ///
+    /// - Parameter awaited: is set to a task whose status must change, or whose monitor time must pass, before that.
+    func proveSpec(_ positions: [Occupied], _ batches: inout Batches, awaited: inout TaskID?) -> UpdateProgress? {
+        guard service.isUnproven, !isRunning else { return nil }
+        guard hasConverged(positions, &batches) else {
+            awaited = positions.first { !isExcused($0) && !hasConverged($0, &batches) }?.active.last?.id
+            return nil
+        }
         return UpdateProgress { ($0.serviceID, $0.specRevision, $0.isProven) = (service.id, revision, true) }
     }
 
     /// Whether the spec has run for the monitor time, or to a good end, at every position that has room for it.
     private func hasConverged(_ positions: [Occupied], _ batches: inout Batches) -> Bool {
-        let tried = positions.filter { !$0.isRefused || $0.active[0].failures > 0 }
-        return !tried.isEmpty
-            && tried.allSatisfy { occupied in
-                guard let task = occupied.active.last else {
-                    return occupied.tasks.last.map { $0.state == .complete && isOfSpec($0) } == true
-                }
-                return occupied.active.allSatisfy(isOfSpec) && view.runs(task)
-                    && !batches.isBefore(view.status(task).since.adding(milliseconds: monitor))
-            }
+        !positions.allSatisfy(isExcused) && positions.allSatisfy { isExcused($0) || hasConverged($0, &batches) }
+    }
+
+    private func isExcused(_ occupied: Occupied) -> Bool { occupied.isRefused && occupied.active[0].failures == 0 }
+
+    private func hasConverged(_ occupied: Occupied, _ batches: inout Batches) -> Bool {
+        guard let task = occupied.active.last else {
+            return occupied.tasks.last.map { $0.state == .complete && isOfSpec($0) } == true
+        }
+        return occupied.active.allSatisfy(isOfSpec) && view.runs(task)
+            && !batches.isBefore(view.status(task).since.adding(milliseconds: monitor))
     }
 
     // MARK: - Stages
