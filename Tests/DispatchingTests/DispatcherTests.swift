@@ -196,6 +196,21 @@ import Wire
         #expect(bench.dispatcher.runningCount == 0 && bench.dispatcher.holdings.isEmpty)
     }
 
+    @Test func `a program's read reaches the ledger and the planner, but is no change for a rollout`() {
+        var bench = Bench()
+        let task = bench.addTask(1, on: bench.one)
+        let (session, _) = bench.register(bench.one, 1)
+        var applied = AssignmentApplied { $0.session = session }
+        applied.held = [
+            HeldVersion { ($0.taskID, $0.secretID, $0.version, $0.confirmed) = (task, bench.secret, 1, true) }
+        ]
+        _ = bench.step(.applied(bench.one, 1, applied))
+        #expect(bench.dispatcher.takeChangedTasks() == [task])
+        applied.held[0].opened = 1
+        #expect(bench.step(.applied(bench.one, 1, applied)).contains { if case .replan = $0 { true } else { false } })
+        #expect(bench.dispatcher.takeChangedTasks().isEmpty && bench.dispatcher.held[task]?.first?.opened == 1)
+    }
+
     @Test func `a service is a suspect until its task runs, and again once that has ended`() {
         var bench = Bench()
         var service = Service { ($0.id, $0.spec) = (ServiceID(high: 4, low: 1), ServiceSpec { $0.name = "web" }) }

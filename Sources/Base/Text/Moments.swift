@@ -120,15 +120,15 @@ package enum Moments {
     private static func fractionText(_ fraction: Int64, _ digits: Int) -> String {
         guard fraction > 0 else { return "" }
         var text = padded(fraction, digits)
-        while text.last == "0" { text.removeLast() }
+        while text.utf8.last == UInt8(ascii: "0") { text.removeLast() }
         return "." + text
     }
 
     private static func twoDigits(_ value: Int64) -> String { padded(value, 2) }
 
     private static func padded(_ value: Int64, _ digits: Int) -> String {
-        let text = "\(value)"
-        return String(repeating: "0", count: max(0, digits - text.count)) + text
+        let text = String(value)
+        return text.utf8.count >= digits ? text : String(repeating: "0", count: digits - text.utf8.count) + text
     }
 
     /// The date of a day counted from 1970-01-01, in the proleptic Gregorian calendar.

@@ -24,9 +24,12 @@ struct Filters {
     }
 
     /// Whether an object passes; `values` gives the object's text for any other key.
-    func matchObject(id: String, name: String, labels: StringMap?, _ values: (String) -> String? = { _ in nil }) -> Bool
-    {
-        let labels = Labels(labels)
+    func matchObject(
+        id: @autoclosure () -> String, name: String, labels: @autoclosure () -> StringMap?,
+        _ values: (String) -> String? = { _ in nil }
+    ) -> Bool {
+        guard !filters.isEmpty else { return true }
+        let (id, labels) = (id(), Labels(labels()))
         for filter in filters {
             let isMatch = filter.values.contains { wanted in
                 switch filter.key {

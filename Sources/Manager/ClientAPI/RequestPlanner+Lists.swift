@@ -238,7 +238,7 @@ extension RequestPlanner {
                 if shown.encodedSize > Page.rowBytes { shown.service?.hold?.spec?.task = nil }
             }
             // One service with two huge specs must not keep all others from being listed.
-            if shown.encodedSize > Page.rowBytes { shown.service?.previousSpec = nil }
+            if service.previousSpec != nil, shown.encodedSize > Page.rowBytes { shown.service?.previousSpec = nil }
             return shown
         }
         return answer

@@ -42,9 +42,12 @@ extension Dispatcher {
         return old != nil
     }
 
-    mutating func replaceHeldLine(_ line: HeldVersion, of task: TaskID) {
-        if let old = exchange(&held[task, default: []][line.source], with: line) { countLine(old, -1) }
+    /// - Returns: the line that it replaces.
+    mutating func replaceHeldLine(_ line: HeldVersion, of task: TaskID) -> HeldVersion? {
+        let old = exchange(&held[task, default: []][line.source], with: line)
+        if let old { countLine(old, -1) }
         countLine(line, 1)
+        return old
     }
 
     private mutating func countLine(_ line: HeldVersion, _ change: Int) {

@@ -122,7 +122,8 @@ extension Dispatcher {
             version.commandOutput = ProgramOutput(
                 version.commandOutput.revealed.prefix(bytes: Limits.sentenceBytes / 2))
             version.recordedFault = version.recordedFault?.bounded
-            replaceHeldLine(version, of: task.id)
+            // Programs read their files after a rollout has reached them, and that changes none of its decisions.
+            guard replaceHeldLine(version, of: task.id)?.withoutOpens != version.withoutOpens else { continue }
             let allowsRestart = version.stage == .verified && task.frozen[version.source] != nil
             if version.isVerdict || allowsRestart { changedTasks.insert(task.id) }
         }
@@ -132,6 +133,12 @@ extension Dispatcher {
 extension HeldVersion {
     /// Whether the line can bring a rollout to its next step.
     var isVerdict: Bool { confirmed || stage == .failed || obstacle != nil }
+
+    fileprivate var withoutOpens: HeldVersion {
+        var line = self
+        (line.opened, line.openedAt, line.isWatched) = (0, .zero, false)
+        return line
+    }
 }
 
 extension TaskState {

@@ -51,12 +51,18 @@ extension ID: CustomStringConvertible {
         var high = high
         var low = low
         var digits = [UInt8](repeating: UInt8(ascii: "0"), count: 25)
-        for index in stride(from: 24, through: 0, by: -1) {
-            let (top, rest) = high.quotientAndRemainder(dividingBy: 36)
-            let (bottom, digit) = UInt64(36).dividingFullWidth((rest, low))
-            high = top
-            low = bottom
-            digits[index] = digit < 10 ? UInt8(ascii: "0") + UInt8(digit) : UInt8(ascii: "a") + UInt8(digit - 10)
+        // A division of 128 bits is slow, so each one yields twelve digits.
+        let (base, groupDigits): (UInt64, Int) = (4_738_381_338_321_616_896, 12)
+        var group: UInt64 = 0
+        for place in 0..<25 {
+            if place % groupDigits == 0 {
+                let (top, rest) = high.quotientAndRemainder(dividingBy: base)
+                (low, group) = base.dividingFullWidth((rest, low))
+                high = top
+            }
+            let digit = UInt8(group % 36)
+            group /= 36
+            digits[24 - place] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
         }
         return String(decoding: digits, as: UTF8.self)
     }

@@ -1,26 +1,46 @@
-extension String {
-    /// Natural order: runs of digits compare as numbers (`web.2` before `web.10`), letters without regard to case.
-    package func precedesNaturally(_ other: String) -> Bool {
-        var left = Array(lowercased().utf8)[...]
-        var right = Array(other.lowercased().utf8)[...]
-        func isDigit(_ unit: UInt8) -> Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(unit) }
-        while let first = left.first, let second = right.first {
-            if isDigit(first), isDigit(second) {
-                let leftRun = left.prefix(while: isDigit).drop { $0 == UInt8(ascii: "0") }
-                let rightRun = right.prefix(while: isDigit).drop { $0 == UInt8(ascii: "0") }
-                if leftRun.count != rightRun.count { return leftRun.count < rightRun.count }
-                if leftRun != rightRun { return leftRun.lexicographicallyPrecedes(rightRun) }
-                left = left.drop(while: isDigit)
-                right = right.drop(while: isDigit)
-            } else if first != second {
-                return first < second
+/// A name in natural order: runs of digits compare as numbers (`web.2` before `web.10`), letters without regard to case.
+package struct NaturalKey: Comparable {
+    private let text: String
+    private let units: [UInt8]
+
+    package init(_ text: String) { (self.text, units) = (text, Array(text.lowercased().utf8)) }
+
+    package static func < (left: NaturalKey, right: NaturalKey) -> Bool {
+        var (here, there) = (0, 0)
+        while here < left.units.count, there < right.units.count {
+            if left.isDigit(at: here), right.isDigit(at: there) {
+                let (first, second) = (left.number(at: here), right.number(at: there))
+                if first.count != second.count { return first.count < second.count }
+                for (one, other) in zip(first, second) where left.units[one] != right.units[other] {
+                    return left.units[one] < right.units[other]
+                }
+                (here, there) = (first.upperBound, second.upperBound)
+            } else if left.units[here] != right.units[there] {
+                return left.units[here] < right.units[there]
             } else {
-                left = left.dropFirst()
-                right = right.dropFirst()
+                (here, there) = (here + 1, there + 1)
             }
         }
-        if left.isEmpty != right.isEmpty { return left.isEmpty }
+        if (here == left.units.count) != (there == right.units.count) { return here == left.units.count }
         // Equal except for leading zeros or case: any order will do as long as it is consistent.
-        return utf8.lexicographicallyPrecedes(other.utf8)
+        return left.text.utf8.lexicographicallyPrecedes(right.text.utf8)
     }
+
+    private func isDigit(at place: Int) -> Bool {
+        place < units.count && (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(units[place])
+    }
+
+    /// The run of digits that begins at a place, without its leading zeros.
+    private func number(at place: Int) -> Range<Int> {
+        var start = place
+        while start < units.count, units[start] == UInt8(ascii: "0") { start += 1 }
+        var end = start
+        while isDigit(at: end) { end += 1 }
+        return start..<end
+    }
+}
+
+extension String {
+    /// To sort many names, make each one's `NaturalKey` once.
+    package func precedesNaturally(_ other: String) -> Bool { NaturalKey(self) < NaturalKey(other) }
 }

@@ -13,8 +13,8 @@ extension Reply {
         let more = pages.dropFirst().map(\.result)
         func sort<Row>(_ rows: inout [Row], by name: (Row) -> String?) {
             guard operation?.namesObjects != true else { return }
-            let names = rows.map { name($0) ?? "" }
-            rows = names.indices.sorted { names[$0].precedesNaturally(names[$1]) }.map { rows[$0] }
+            let names = rows.map { NaturalKey(name($0) ?? "") }
+            rows = names.indices.sorted { names[$0] < names[$1] }.map { rows[$0] }
         }
         switch pages.first?.result {
         case .nodes(var list)?:

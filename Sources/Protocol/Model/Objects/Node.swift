@@ -55,11 +55,11 @@ public struct NodeDescription: Message {
     /// What fails on the node now: its engine, its disk, its networks. From level 11 on.
     public var recordedFaults: [Fault] = []
     /// Absent: its engine has not listed them since the daemon started.
-    public var volumes: NodeVolumes?
+    @Boxed public var volumes: NodeVolumes?
     /// Absent: its version does not say.
-    public var hooks: HookSupport?
+    @Boxed public var hooks: HookSupport?
     /// Absent: it is not a manager, or its version does not report this.
-    public var lock: NodeLock?
+    @Boxed public var lock: NodeLock?
     /// Whether the node answers a `NextImage`.
     public var fetchesAhead = false
     public var unknown = UnknownFields()
@@ -85,9 +85,9 @@ public struct NodeDescription: Message {
         try coder.uint32(14, "user_ids", &userIDs)
         try coder.uint32(15, "level", &level)
         try coder.messages(16, "faults", &recordedFaults)
-        try coder.message(17, "volumes", &volumes)
-        try coder.message(18, "hooks", &hooks)
-        try coder.message(19, "lock", &lock)
+        try coder.message(17, "volumes", &_volumes)
+        try coder.message(18, "hooks", &_hooks)
+        try coder.message(19, "lock", &_lock)
         try coder.bool(20, "fetches_ahead", &fetchesAhead)
         try coder.unknown(&unknown)
     }
