@@ -62,6 +62,18 @@ struct ContainersTests {
             "m1", "service", "ps", "--filter", "desired-state=running", "--format", "{{.ContainerID}}", "app")
         #expect(try engine.containers().contains(container), "\(container)")
 
+        // A mistyped tag or password pauses the update before the task is stopped.
+        for (given, tag) in [(password, "typo"), ("wrong", "ill")] {
+            let words = [
+                "service", "update", "--with-registry-auth", "--image", "\(registry.host)/busybox:\(tag)", "app",
+            ]
+            let paused = try conclave(given, words)
+            #expect(paused.code == 1 && paused.errors.contains("task app.1 keeps running"), "\(paused.all)")
+        }
+        #expect(
+            try conclave(password, ["service", "update", "--with-registry-auth", "--image", image, "-d", "app"]).code
+                == 0)
+
         // The login is a secret that is in use, and appears neither on disk nor in the task.
         let name = "registry-\(registry.host.replacing(":", with: "-"))"
         #expect(try cluster.must("m1", "secret", "ls").contains(name))

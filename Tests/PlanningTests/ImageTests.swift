@@ -54,7 +54,10 @@ import Wire
         var next = spec(replicas: 2)
         next.task?.container?.image = "app:2"
         world.update(next)
-        world.pass(milliseconds: 30_000)
+        world.pass(milliseconds: 15_000)
+        // A new leader does not know yet that the tasks run.
+        world.elect(3, silence: 3000)
+        world.pass(milliseconds: 15_000)
         #expect(Set(world.running.map(\.id)) == Set(old.map(\.id)))
         for task in old where isFetched {
             world.observed[task.id]?.nextRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
@@ -63,6 +66,33 @@ import Wire
         }
         world.pass(milliseconds: isFetched ? 20_000 : 1_300_000)
         #expect(world.running.map(\.image) == Array(repeating: isFetched ? "app:2@\(Self.second)" : "app:2", count: 2))
+    }
+
+    @Test(arguments: [FailureAction.pause, .rollback, .continue])
+    func `a failed pull stops no task, unless the update ignores failures`(action: FailureAction) throws {
+        var world = world()
+        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
+        let old = Set(world.running.map(\.id))
+        var next = spec(replicas: 2)
+        next.task?.container?.image = "app:typo"
+        next.update = UpdateConfig { $0.failureAction = action }
+        world.update(next)
+        world.pass(milliseconds: 1000)
+        for id in old {
+            world.observed[id]?.nextRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
+            world.observed[id]?.nextError = "manifest unknown"
+            world.changedTasks.insert(id)
+        }
+        world.pass(milliseconds: 30_000)
+        #expect((Set(world.running.map(\.id)) == old) == (action != .continue))
+        #expect(
+            world.status?.state == (action == .pause ? .paused : action == .rollback ? .rollbackCompleted : .completed))
+        guard action == .pause else { return }
+        #expect(world.status?.message.hasSuffix("keeps running: manifest unknown") == true)
+        // The same spec again waits for a new pull.
+        world.update(next)
+        world.pass(milliseconds: 30_000)
+        #expect(world.status?.state == .updating && Set(world.running.map(\.id)) == old)
     }
 
     @Test func `an image that was on the node already says nothing about the tag`() {

@@ -73,6 +73,11 @@ import Wire
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
         _ = bench.step(.runner(task.id, .imageFetched(Index(9), digest: nil)))
         #expect(bench.agent.task(task.id)?.status.nextRevision == Index(9))
+        for (revision, reason, error) in [(10, FaultReason.unspecified, "no"), (11, .engineFailed, "")] {
+            let fault = Fault(reason, text: "no")
+            _ = bench.step(.runner(task.id, .imageFetched(Index(UInt64(revision)), digest: nil, fault: fault)))
+            #expect(bench.agent.task(task.id)?.status.nextError == error)
+        }
     }
 
     @Test func `without a leader a drain lasts longer, but ends`() {

@@ -15,10 +15,16 @@ extension AgentDriver {
         launch.spec = agent.task(next.taskID)?.task.spec ?? TaskSpec()
         launch.spec.container?.image = next.image
         launch.spec.container?.lookup = next.lookup
-        // A failure is left to the successor, which meets it again and reports it.
-        runner(for: launch.spec).fetchImage(of: launch, credentials: credentials) { [weak self] image in
-            let found = TaskStatus { ($0.imageDigest, $0.imageFetched) = (image.imageDigest, image.imageFetched) }
-            self?.stepAgent(.runner(next.taskID, .imageFetched(next.revision, digest: found.fetchedDigest)))
+        runner(for: launch.spec).fetchImage(of: launch, credentials: credentials) { [weak self] result in
+            guard let self else { return }
+            switch result {
+            case .success(let image):
+                let found = TaskStatus { ($0.imageDigest, $0.imageFetched) = (image.imageDigest, image.imageFetched) }
+                stepAgent(.runner(next.taskID, .imageFetched(next.revision, digest: found.fetchedDigest)))
+            case .failure(let error):
+                let fault = runner(of: next.taskID).fault ?? error.fault
+                stepAgent(.runner(next.taskID, .imageFetched(next.revision, digest: nil, fault: fault)))
+            }
         }
     }
 

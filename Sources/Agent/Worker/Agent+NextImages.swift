@@ -11,10 +11,11 @@ extension Agent {
         }
     }
 
-    mutating func recordNextImage(of id: TaskID, _ revision: Revision, digest: String?) {
+    mutating func recordNextImage(of id: TaskID, _ revision: Revision, digest: String?, fault: Fault?) {
         guard let held = tasks[id], held.mayHoldValues, revision > held.status.nextRevision else { return }
         tasks[id]?.status.nextRevision = revision
         tasks[id]?.status.nextDigest = digest ?? ""
+        tasks[id]?.status.nextError = fault.flatMap { $0.reason.isOfNode ? nil : $0.text } ?? ""
         if !dirty.contains(id) { dirty.append(id) }
     }
 }

@@ -172,7 +172,8 @@ extension Agent {
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .retry: advanceTask(id, at: now, &effects)
         case .idle: stopIdleTask(id, at: now, &effects)
-        case .imageFetched(let revision, let digest): recordNextImage(of: id, revision, digest: digest)
+        case .imageFetched(let revision, let digest, let fault):
+            recordNextImage(of: id, revision, digest: digest, fault: fault)
         case .opened(let versions):
             guard held.mayHoldValues else { return }
             var held = held

@@ -75,7 +75,7 @@ package struct Agent {
         /// The result of `awaitIdle`.
         case idle
         /// The result of `fetchImage`, with the digest at which its tag was found, if it was looked up.
-        case imageFetched(Revision, digest: String?)
+        case imageFetched(Revision, digest: String?, fault: Fault? = nil)
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }

@@ -137,8 +137,9 @@ package protocol Runner: AnyObject {
     /// - Parameter credentials: for the image's registry, in the engine's format; not kept.
     func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
-    /// Fetches the image that `launch` names, and nothing else. After a failure, `done` gets no digest.
-    func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void)
+    /// Fetches the image that `launch` names, and nothing else.
+    func fetchImage(
+        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
     /// Starts a prepared task. `events` receives all its later events.
     func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// Finds a task that an earlier agent started; reports `started`, or `ended` when it ended meanwhile, or `failed`
@@ -180,8 +181,10 @@ extension Runner {
 
     package var showsOpeners: Bool { true }
 
-    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
-        done(PreparedTask())
+    package func fetchImage(
+        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
+        done(.success(PreparedTask()))
     }
 
     package func findStrangers(in task: TaskID, done: @escaping (Bool) -> Void) { done(false) }

@@ -156,7 +156,7 @@ struct UpdateSupervisor {
     /// Whether a position's task serves on while its node fetches the successor's image.
     private func awaitsImage(_ occupied: Occupied, _ batches: inout Batches) -> Bool {
         occupied.active.contains { task in
-            guard service.nextImage(for: task) != nil, view.runs(task), view.status(task).nextRevision != revision,
+            guard service.nextImage(for: task) != nil, view.mayServe(task), view.status(task).nextRevision != revision,
                 view.store.sharedNode(task.nodeID)?.value.description?.fetchesAhead == true
             else { return false }
             let changed = service.meta?.updated ?? .zero
@@ -334,7 +334,21 @@ struct UpdateSupervisor {
             fault.subject = task.id.description
             return fault
         }
+        if let fault = occupied.active.lazy.compactMap(failedPull).first { return fault }
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
+    }
+
+    /// Why the node of an old task could not pull the new image. The successor would go to that node and fail there, so
+    /// stopping the task would gain nothing.
+    @inline(never)
+    private func failedPull(beside task: StoredTask) -> Fault? {
+        let status = view.status(task)
+        guard !status.nextError.isEmpty, status.nextRevision == revision, !isCurrent(task),
+            view.store.hasLoginOfSuccessor(task, in: service), let node = view.store.node(task.nodeID),
+            spec.constraints.allSatisfy({ $0.matches(node) })
+        else { return nil }
+        let name = view.store.shownName(node)
+        return Fault(text: "a failed pull on node \(name), where task \(task.name) keeps running: \(status.nextError)")
     }
 
     /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.

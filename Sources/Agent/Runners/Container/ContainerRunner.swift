@@ -43,7 +43,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     private let volumeWatch: VolumeWatch
     var tasks: [TaskID: ContainerTask] = [:]
     /// The images that are being fetched ahead.
-    private var fetches: [String: (fetcher: ContainerTask, waiting: [(PreparedTask) -> Void])] = [:]
+    private var fetches: [String: (fetcher: ContainerTask, waiting: [(Result<PreparedTask, SystemError>) -> Void])] =
+        [:]
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
@@ -135,16 +136,16 @@ package final class ContainerRunner: Runner, TaskKeeper {
         task.prepare(credentials: credentials, done: done)
     }
 
-    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
+    package func fetchImage(
+        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
         // The tasks of one service share a pull: registries count requests.
         let key = "\(launch.service) \(launch.spec.container?.lookup ?? 0) \(launch.spec.container?.image ?? "")"
         guard fetches[key] == nil else { return fetches[key]?.waiting.append(done) ?? () }
         let fetcher = ContainerTask(launch, runner: self)
         fetches[key] = (fetcher, [done])
         fetcher.fetchImage(credentials: credentials) { [weak self] result in
-            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] {
-                done((try? result.get()) ?? PreparedTask())
-            }
+            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] { done(result) }
         }
     }
 

@@ -96,7 +96,9 @@ extension GatewayRunner {
     package var showsOpeners: Bool { base.showsOpeners }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
-    package func fetchImage(of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (PreparedTask) -> Void) {
+    package func fetchImage(
+        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
         base.fetchImage(of: launch, credentials: credentials, done: done)
     }
 

@@ -35,6 +35,8 @@ public struct TaskStatus: Message {
     public var nextRevision = Index.zero
     /// The digest at which it found that image's tag; empty: it did not look the tag up.
     public var nextDigest = ""
+    /// Why that image could not be pulled; empty if it could, or if the node itself is at fault.
+    public var nextError = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -59,6 +61,7 @@ public struct TaskStatus: Message {
         try coder.message(15, "health", &_health)
         try coder.uint64(16, "next_revision", &nextRevision)
         try coder.string(17, "next_digest", &nextDigest)
+        try coder.string(18, "next_error", &nextError)
         try coder.unknown(&unknown)
     }
 }
