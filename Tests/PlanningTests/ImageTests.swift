@@ -87,12 +87,13 @@ import Wire
         #expect((Set(world.running.map(\.id)) == old) == (action != .continue))
         #expect(
             world.status?.state == (action == .pause ? .paused : action == .rollback ? .rollbackCompleted : .completed))
-        guard action == .pause else { return }
-        #expect(world.status?.message.hasSuffix("keeps running: manifest unknown") == true)
-        // The same spec again waits for a new pull.
-        world.update(next)
-        world.pass(milliseconds: 30_000)
-        #expect(world.status?.state == .updating && Set(world.running.map(\.id)) == old)
+        if action == .pause {
+            #expect(world.status?.message.hasSuffix("keeps running: manifest unknown") == true)
+            // The same spec again waits for a new pull.
+            world.update(next)
+            world.pass(milliseconds: 30_000)
+            #expect(world.status?.state == .updating && Set(world.running.map(\.id)) == old)
+        }
     }
 
     @Test func `an image that was on the node already says nothing about the tag`() {
