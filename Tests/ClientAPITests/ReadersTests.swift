@@ -72,6 +72,18 @@ import Wire
         #expect(later.versions == "v1" && !later.isInUse)
     }
 
+    @Test func `access that a leader with a slower clock has ended is remembered, and as past`() throws {
+        let now = team.bench.manager.wallClock
+        team.bench.manager.wallClock = now.adding(milliseconds: 60_000)
+        try team.must(.secret("shop_new", in: "shop"))
+        try team.allow("mail", Allowance(.secret, "shop_new"))
+        team.bench.manager.wallClock = now
+        try team.must(
+            .changeAllowances(ChangeAllowances { ($0.stack, $0.removed) = ("mail", [Allowance(.secret, "shop_new")]) }))
+        try team.must(.changeUser(ChangeUser { ($0.name, $0.permitsRemoved) = ("ann", [Permit(.deploy, on: "shop")]) }))
+        #expect(try team.readers(of: "shop_new").mapValues(\.isPast) == ["ann": true, "max": true])
+    }
+
     @Test func `a deployer of a stack that is not confined is listed as a later reader`() throws {
         try team.must(.service(Team.spec { $0.task?.program?.mounts = [Mount(.bind, "/srv/x")] }))
         #expect(try paths(to: "shop_key")["ann"] == "deploy on shop, once the stack is confined")

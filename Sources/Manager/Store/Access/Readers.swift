@@ -143,11 +143,12 @@ package struct Readers {
     /// The first way that is open, by the highest role, or else the one that was open last.
     private func reader(_ user: User, of secret: Secret, _ ways: Ways) -> ValueReader? {
         var best: Way?
-        for permit in user.permits.sorted(by: { $0.role > $1.role }) + user.endedPermits
-        where permit.showsValues && permit.since != ignored {
+        let permits = user.permits.sorted { $0.role > $1.role } + user.endedPermits
+        for (place, permit) in permits.enumerated() where permit.showsValues && permit.since != ignored {
+            // A recorded end may lie ahead of this clock; see `endOfAccess`.
+            let hasEnded = place >= user.permits.count || permit.expires.hasPassed(at: time)
             for way in self.ways(of: permit, ways) where best?.until != .zero {
-                let ends = [permit.expires, way.until].filter { $0.hasPassed(at: time) }
-                let until = ends.min() ?? .zero
+                let until = [hasEnded ? permit.expires : .zero, way.until].compactMap(\.unlessZero).min() ?? .zero
                 guard until == .zero || until > max(permit.since, way.since, best?.until ?? .zero) else { continue }
                 best = Way(words: way.words, stack: way.stack, until: until)
             }

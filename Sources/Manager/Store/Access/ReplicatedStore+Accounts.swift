@@ -15,10 +15,11 @@ extension ReplicatedStore {
         }
         var user = change.creates ? try makeUser(change, at) : try findUser(change.name)
         user.forgetExpired(at: at.time)
-        try user.changePermits(change, at: at.time)
+        let end = user.permits.contains(where: \.showsValues) ? endOfAccess(at) : at.time
+        try user.changePermits(change, at: at.time, endingAt: end)
         try changeLogins(of: &user, change, at)
         if change.resumes { user.isSuspended = false }
-        if change.removes { user.markRemoved(at: at.time) }
+        if change.removes { user.markRemoved(at: at.time, endingAt: end) }
         try user.checkLimits()
         if !user.endedPermits.isEmpty { forgetEndedPermits(of: &user) }
         if change.creates, users.count >= StoreLimits.users { try makeRoomForUser() }
@@ -124,9 +125,6 @@ extension ReplicatedStore {
     }
 
     // MARK: - The past
-
-    /// Who could read values only before this time can't know any that is still kept.
-    var oldestVersionTime: Timestamp? { secrets.lazy.compactMap { $0.value.versions.first?.created }.min() }
 
     private func forgetEndedPermits(of user: inout User) {
         let oldest = oldestVersionTime

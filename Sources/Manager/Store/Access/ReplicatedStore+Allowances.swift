@@ -10,7 +10,7 @@ extension ReplicatedStore {
         var row = allowances[change.stack] ?? StackAllowances { $0.stack = change.stack }
         for named in change.removed {
             let value = (try? resolved(named).value) ?? named.value
-            guard row.withdraw(at: at.time, where: { $0.kind == named.kind && $0.value == value }) else {
+            guard row.withdraw(at: endOfAccess(at), where: { $0.kind == named.kind && $0.value == value }) else {
                 throw Failure(
                     .notFound, "stack \(change.stack) is not allowed \(named.flag.printable)",
                     try: "conclave stack allowances \(change.stack)")
@@ -28,7 +28,7 @@ extension ReplicatedStore {
             guard !row.allowances.contains(where: { $0.isSame(as: allowance) && $0.id == allowance.id }) else {
                 continue
             }
-            _ = row.withdraw(at: at.time) { $0.isSame(as: allowance) }
+            _ = row.withdraw(at: endOfAccess(at)) { $0.isSame(as: allowance) }
             if allowance.kind == .bind { try checkNesting(of: allowance, beside: row) }
             allowance.since = at.time
             row.allowances.append(allowance)
@@ -137,10 +137,11 @@ extension Allowance {
 
 extension StackAllowances {
     /// - Returns: whether there was such an allowance.
-    fileprivate mutating func withdraw(at time: Timestamp, where matches: (Allowance) -> Bool) -> Bool {
+    fileprivate mutating func withdraw(at end: @autoclosure () -> Timestamp, where matches: (Allowance) -> Bool) -> Bool
+    {
         let found = allowances.filter(matches)
         for var allowance in found where [.secret, .root].contains(allowance.kind) {
-            allowance.ended = time
+            allowance.ended = end()
             ended.append(allowance)
         }
         allowances.removeAll(where: matches)

@@ -10,10 +10,10 @@ extension User {
         keys.removeAll { $0.expires.hasPassed(at: time) }
         invitations.removeAll { $0.expires.hasPassed(at: time) }
         spentTokens.removeAll { $0.expires.hasPassed(at: time) }
-        endPermits(at: time) { $0.expires.hasPassed(at: time) }
+        endPermits(at: nil) { $0.expires.hasPassed(at: time) }
     }
 
-    mutating func changePermits(_ change: ChangeUser, at time: Timestamp) throws(Failure) {
+    mutating func changePermits(_ change: ChangeUser, at time: Timestamp, endingAt end: Timestamp) throws(Failure) {
         for named in change.permitsRemoved {
             func matches(_ permit: Permit) -> Bool {
                 permit.stack == named.stack
@@ -22,7 +22,7 @@ extension User {
             guard permits.contains(where: matches) else {
                 throw Failure(.notFound, "user \(name) has no such permit", try: "conclave permit ls \(name)")
             }
-            endPermits(at: time, where: matches)
+            endPermits(at: end, where: matches)
         }
         for given in change.permitsAdded {
             var permit = try given.checked(at: time)
@@ -31,20 +31,21 @@ extension User {
                 permit.since = held.since
                 permits.removeAll { $0 == held }
             } else {
-                endPermits(at: time) { $0 == held }
+                endPermits(at: end) { $0 == held }
             }
             permits.append(permit)
         }
     }
 
-    mutating func markRemoved(at time: Timestamp) {
-        endPermits(at: time) { _ in true }
+    mutating func markRemoved(at time: Timestamp, endingAt end: Timestamp) {
+        endPermits(at: end) { _ in true }
         (keys, invitations, spentTokens, trust, serviceID, removed) = ([], [], [], nil, .none, time)
     }
 
-    private mutating func endPermits(at time: Timestamp, where ends: (Permit) -> Bool) {
+    /// - Parameter end: `nil`: the permits have expired.
+    private mutating func endPermits(at end: Timestamp?, where ends: (Permit) -> Bool) {
         for var permit in permits where ends(permit) && permit.showsValues {
-            permit.expires = min(permit.expires.unlessZero ?? time, time)
+            permit.expires = end ?? permit.expires
             endedPermits.append(permit)
         }
         permits.removeAll(where: ends)

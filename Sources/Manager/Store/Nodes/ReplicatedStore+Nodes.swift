@@ -99,7 +99,7 @@ extension ReplicatedStore {
             node.memberState = .unspecified
             node.keyringCommitment = Bytes()
             node.roleSince = at.index
-            if at.level >= FeatureLevel.users { recordFormerManager(node, until: at.time) }
+            if at.level >= FeatureLevel.users { recordFormerManager(node, until: endOfAccess(at)) }
             noteManagersChanged(hasOneLeft: true, at)
         default:
             break

@@ -98,11 +98,11 @@ extension ReplicatedStore {
     /// Earlier levels did not record when a manager stopped being one; it was before this entry.
     mutating func dateFormerManagers(_ at: ApplyContext) {
         for var exposure in exposures(of: .none) {
-            exposure.managerUntil = at.time
+            exposure.managerUntil = endOfAccess(at)
             exposures[CompositeKey(.none, exposure.nodeID)] = exposure
         }
         for node in nodes.values where node.wasManager && node.role != .manager {
-            recordFormerManager(node, until: at.time)
+            recordFormerManager(node, until: endOfAccess(at))
         }
     }
 
