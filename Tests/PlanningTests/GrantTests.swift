@@ -115,6 +115,22 @@ extension World {
         #expect(world.folders.map(\.failures) == [1])
     }
 
+    @Test func `a folder that a full disk has refused is made again, after delays that grow to a minute`() {
+        var world = World(grant: { _ in })
+        world.demand(["a"], on: 1)
+        for seconds: UInt64 in [1, 2, 4, 8, 16, 32, 60, 60] {
+            for folder in world.folders {
+                world.finish(folder) { ($0.state, $0.fault) = (.rejected, Fault(.diskFailed, text: "no space")) }
+            }
+            world.now = world.now.adding(milliseconds: seconds * 1000 - 1)
+            world.plan()
+            #expect(world.folders.isEmpty)
+            world.now = world.now.adding(milliseconds: 1)
+            world.plan()
+            #expect(world.folders.count == 1)
+        }
+    }
+
     @Test func `the canary is a folder with a consumer, whose crash rolls the version back`() {
         var world = World(grant: { _ in })
         world.demand(["a", "b", "c"], on: 1)

@@ -57,11 +57,9 @@ extension Orchestrator {
 
     private func nextFolder(after last: StoredTask?) -> (start: Timestamp, failures: UInt32) {
         guard let last, last.serviceRevision == view.store.service(last.serviceID)?.meta?.specRevision,
-            !view.isAhead(last.status?.since ?? .zero),
-            case .create(let start, let failures) = RestartSupervisor.successor(
-                after: last, RestartPolicy(), at: view.time)
+            let ended = last.status?.since, !view.isAhead(ended)
         else { return (.zero, 0) }
-        return (start, failures)
+        return RestartSupervisor.successor(afterFolder: last, at: min(ended, view.time))
     }
 
     /// A folder has only one possible node, and does not pass through the scheduler.

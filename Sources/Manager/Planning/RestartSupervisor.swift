@@ -34,6 +34,20 @@ enum RestartSupervisor {
         return .create(after: start, failures: failures)
     }
 
+    /// The successor of a grant's folder, which is made only when it is due. So its delay must count from the folder's
+    /// end, and can grow only with the failure count.
+    static func successor(afterFolder last: StoredTask, at ended: Timestamp) -> (start: Timestamp, failures: UInt32) {
+        guard !wasRefusedByNode(last) else {
+            let (failures, range) = (max(last.failures, last.failures &+ 1), PlanLimits.nodeDelayMilliseconds)
+            let milliseconds = min(delay(after: failures, base: range.lowerBound), range.upperBound)
+            return (ended.adding(milliseconds: milliseconds), failures)
+        }
+        guard case .create(let start, let failures) = successor(after: last, RestartPolicy(), at: ended) else {
+            return (.zero, 0)
+        }
+        return (start, failures)
+    }
+
     /// Whether a failure of its node kept a task from ever running. That uses up no attempt, whatever the policy says.
     private static func wasRefusedByNode(_ task: StoredTask) -> Bool {
         guard task.hasEnded, let status = task.status else { return false }
