@@ -131,6 +131,14 @@ private struct RunningTask {
         #expect(task.end() == ["publish a=2 b=1"] && task.held.files.lines[0].obstacle == nil)
     }
 
+    @Test func `a rollback that arrives during such a verification does not wait for the node`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        #expect(task.want(1, 1) { $0[0].attempt = Index(9) } == [])
+        #expect(task.end(deadEngine) == ["discard"])
+        #expect(task.ledger[0] == "1 swapped 1 confirmed" && task.held.files.lines[0].attempt == Index(9))
+    }
+
     @Test func `a notice that the node can't give stays owed, and the version unconfirmed`() {
         var task = RunningTask([Reaction { $0.command = ["reload"] }, nil])
         task.want(2, 1)

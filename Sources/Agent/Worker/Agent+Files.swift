@@ -141,7 +141,10 @@ extension Agent {
     mutating func actionEnded(in id: TaskID, _ result: CommandResult, at now: Moment, _ effects: inout [Effect]) {
         guard var held = tasks[id], var change = held.change else { return }
         if let fault = result.failure, fault.reason.isOfNode {
-            return postponeChange(of: held, because: fault, &effects)
+            postponeChange(of: held, because: fault, &effects)
+            // What has arrived meanwhile, such as a rollback, may not need the node's engine, which a retry waits for.
+            if held.isStale { advanceTask(id, at: now, &effects) }
+            return
         }
         held.files.obstacle = nil
         switch change.step {
