@@ -34,6 +34,14 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
+    /// A pull ahead of a replacement, which the tasks of one service share: registries count requests.
+    private struct SharedPull {
+        let key: String
+        let credentials: SecretBox?
+        let fetcher: ContainerTask
+        var waiting: [(Result<PreparedTask, SystemError>) -> Void]
+    }
+
     package let name = "container"
     let host: any Host
     let options: Options
@@ -42,9 +50,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
     var tasks: [TaskID: ContainerTask] = [:]
-    /// The images that are being fetched ahead.
-    private var fetches: [String: (fetcher: ContainerTask, waiting: [(Result<PreparedTask, SystemError>) -> Void])] =
-        [:]
+    private var pulls: [SharedPull] = []
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
@@ -139,13 +145,16 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package func fetchImage(
         of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
-        // The tasks of one service share a pull: registries count requests.
         let key = "\(launch.service) \(launch.spec.container?.lookup ?? 0) \(launch.spec.container?.image ?? "")"
-        guard fetches[key] == nil else { return fetches[key]?.waiting.append(done) ?? () }
+        // A retry with another login must not inherit the refusal of the first.
+        if let place = pulls.firstIndex(where: { $0.key == key && $0.credentials == credentials }) {
+            return pulls[place].waiting.append(done)
+        }
         let fetcher = ContainerTask(launch, runner: self)
-        fetches[key] = (fetcher, [done])
-        fetcher.fetchImage(credentials: credentials) { [weak self] result in
-            for done in self?.fetches.removeValue(forKey: key)?.waiting ?? [] { done(result) }
+        pulls.append(SharedPull(key: key, credentials: credentials, fetcher: fetcher, waiting: [done]))
+        fetcher.fetchImage(credentials: credentials) { [weak self, id = ObjectIdentifier(fetcher)] result in
+            guard let self, let place = pulls.firstIndex(where: { ObjectIdentifier($0.fetcher) == id }) else { return }
+            for done in pulls.remove(at: place).waiting { done(result) }
         }
     }
 
