@@ -38,7 +38,7 @@ extension Dispatcher {
     private static func endpointState(
         of task: StoredTask, _ observed: TaskStatus?, isAwaited: Bool, _ store: ReplicatedStore
     ) -> EndpointState? {
-        if store.mayRunUnheard(task) { return .lost }
+        if store.mayRunOnDownNode(task) { return .lost }
         guard !task.hasEnded else { return nil }
         guard task.desired <= .running else { return .unready }
         guard let observed else { return isAwaited ? .unspecified : task.isTakenBack ? .lost : .unready }

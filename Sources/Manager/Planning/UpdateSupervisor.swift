@@ -221,16 +221,21 @@ struct UpdateSupervisor {
     /// - Parameter awaited: is set to a task whose status must change, or whose monitor time must pass, before that.
     func proveSpec(_ positions: [Occupied], _ batches: inout Batches, awaited: inout TaskID?) -> UpdateProgress? {
         guard service.isUnproven, !isRunning else { return nil }
-        guard hasConverged(positions, &batches) else {
-            awaited = positions.first { !isExcused($0) && !hasConverged($0, &batches) }?.active.last?.id
+        if let lagging = firstLagging(positions, &batches) {
+            awaited = lagging.active.last?.id
             return nil
         }
+        guard !positions.allSatisfy(isExcused) else { return nil }
         return UpdateProgress { ($0.serviceID, $0.specRevision, $0.isProven) = (service.id, revision, true) }
     }
 
     /// Whether the spec has run for the monitor time, or to a good end, at every position that has room for it.
     private func hasConverged(_ positions: [Occupied], _ batches: inout Batches) -> Bool {
-        !positions.allSatisfy(isExcused) && positions.allSatisfy { isExcused($0) || hasConverged($0, &batches) }
+        !positions.allSatisfy(isExcused) && firstLagging(positions, &batches) == nil
+    }
+
+    private func firstLagging(_ positions: [Occupied], _ batches: inout Batches) -> Occupied? {
+        positions.first { !isExcused($0) && !hasConverged($0, &batches) }
     }
 
     private func isExcused(_ occupied: Occupied) -> Bool { occupied.isRefused && occupied.active[0].failures == 0 }

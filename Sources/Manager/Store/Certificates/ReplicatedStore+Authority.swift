@@ -46,7 +46,7 @@ extension ReplicatedStore {
 
     /// A task that may still run with a certificate's old files.
     func absentTask(using secret: Secret) -> StoredTask? {
-        serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first(where: mayRunUnheard)
+        serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first(where: mayRunOnDownNode)
     }
 
     /// Begins the next stage if it is due. Called after every command, since many kinds of them can release a version.

@@ -18,19 +18,3 @@ extension NodeStatus {
     /// Whether the node may be running its tasks, so that a leader waits for it before it marks it as down.
     package var mayHoldLease: Bool { state == .ready || isUnheard }
 }
-
-extension ReplicatedStore {
-    /// Whether a task may still run on a node that is down. A node counts as down also if only its daemon is away.
-    package func mayRunUnheard(_ task: StoredTask) -> Bool {
-        guard !task.hasEnded || task.state == .orphaned, condition(of: task.nodeID)?.isDown == true else {
-            return false
-        }
-        return !task.stopsOnPartition
-    }
-}
-
-extension StoredTask {
-    /// Not inlined, which would stop the optimiser of Swift 6.3.1.
-    @inline(never)
-    fileprivate var stopsOnPartition: Bool { spec?.onPartition == .stop }
-}
