@@ -304,3 +304,18 @@ extension ClusterSimulation {
         return nil
     }
 }
+
+extension ClusterSimulation {
+    /// For a failure's text: the rollouts that have not ended, and the tasks that they wait for.
+    func describeOpenRollouts() -> String {
+        guard case .rollouts(let list)? = try? awaitReply(managers[0], .listRollouts(ListObjects())).result else {
+            return "there is no list of rollouts"
+        }
+        return list.rollouts.compactMap { shown in
+            guard let rollout = shown.rollout, !rollout.state.hasEnded else { return nil }
+            let tasks = shown.waiting.map { "\($0.task) on \($0.node): \($0.fault?.text ?? "")" }
+            return
+                "the rollout of \(rollout.name) is \(rollout.state.word) (\(rollout.message)), and waits for \(tasks)"
+        }.joined(separator: "; ")
+    }
+}

@@ -37,7 +37,10 @@ extension ClusterSimulation {
         try advanceSeconds(15)
         consumers.containers.append(.init(name: "last", place: 1, position: GrantPosition(grant: "told")))
         try settleGrants { misplacedFolder(ids, consumers) }
-        for name in SimulatedConsumers.steady { try awaitReply(managers[0], rotationRequest(of: name, to: "good")) }
+        // A fault may have paused any rollout, and a newer one ends it.
+        for name in SimulatedConsumers.steady + ["moving"] {
+            try awaitReply(managers[0], rotationRequest(of: name, to: "good"))
+        }
         try settleGrants {
             leadersStore?.activeRollouts.isEmpty == true ? misplacedFolder(ids, consumers) : "a rollout"
         }
@@ -51,7 +54,7 @@ extension ClusterSimulation {
             guard obstacle() != nil else { return }
             try advanceSeconds(1)
         }
-        throw failure("no rest: \(obstacle() ?? "")")
+        throw failure("no rest: \(obstacle() ?? ""). \(describeOpenRollouts())")
     }
 
     // MARK: Requests

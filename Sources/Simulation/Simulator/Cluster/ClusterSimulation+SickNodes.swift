@@ -75,20 +75,13 @@ extension ClusterSimulation {
         }
         try advance(
             for: 60, until: { rollout.state.hasEnded },
-            else: { "F1: \(password) stays \(rollout.state.word), and waits for \(awaitedTasks())" })
+            else: { "F1: \(password) does not end: \(describeOpenRollouts())" })
         guard rollout.state == (password.hasPrefix("good") ? .completed : .rolledBack) else {
             throw failure("F1: \(password) is \(rollout.state.word): \(rollout.message)")
         }
         // Time for a wrong retirement.
         try advanceSeconds(2)
         if rollout.state == .completed { checks.completed = password }
-    }
-
-    private func awaitedTasks() -> [String] {
-        guard case .rollouts(let list)? = try? awaitReply(managers[0], .listRollouts(ListObjects())).result else {
-            return []
-        }
-        return list.rollouts.flatMap(\.waiting).map { "\($0.task) on \($0.node): \($0.fault?.text ?? "")" }
     }
 
     private func updateSpec(_ round: Int, areAllSick: Bool) throws(Failure) {
