@@ -68,7 +68,8 @@ struct ContainersTests {
                 "service", "update", "--with-registry-auth", "--image", "\(registry.host)/busybox:\(tag)", "app",
             ]
             let paused = try conclave(given, words)
-            #expect(paused.code == 1 && paused.errors.contains("task app.1 keeps running"), "\(paused.all)")
+            #expect(paused.code == 1 && paused.errors.contains("task app.1 was left running"), "\(paused.all)")
+            #expect(try cluster.must("m1", "service", "ps", "--no-trunc", "app").contains("could not pull its image"))
         }
         #expect(
             try conclave(password, ["service", "update", "--with-registry-auth", "--image", image, "-d", "app"]).code

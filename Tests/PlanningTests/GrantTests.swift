@@ -124,10 +124,10 @@ extension World {
             }
             world.now = world.now.adding(milliseconds: seconds * 1000 - 1)
             world.plan()
-            #expect(world.folders.isEmpty)
+            #expect(world.folders.isEmpty && world.store.folderCount(of: World.service) == 1)
             world.now = world.now.adding(milliseconds: 1)
             world.plan()
-            #expect(world.folders.count == 1)
+            #expect(world.folders.count == 1 && world.store.folderCount(of: World.service) == 1)
         }
     }
 

@@ -88,7 +88,7 @@ import Wire
         #expect(
             world.status?.state == (action == .pause ? .paused : action == .rollback ? .rollbackCompleted : .completed))
         if action == .pause {
-            #expect(world.status?.message.hasSuffix("keeps running: manifest unknown") == true)
+            #expect(world.status?.message.hasSuffix("was left running: manifest unknown") == true)
             // The same spec again waits for a new pull.
             world.update(next)
             world.pass(milliseconds: 30_000)

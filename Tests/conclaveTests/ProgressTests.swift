@@ -71,6 +71,21 @@ private struct Shown {
     #expect(shown.progress().outcome == .underWay)
 }
 
+@Test func `a pull shows while it runs, and as the cause of a rollback`() {
+    var shown = Shown(replicas: 1, update: .updating)
+    shown.service.service?.spec?.task?.container = ContainerSpec { $0.image = "app:2" }
+    shown.add(1, .running, revision: Index(3))
+    shown.tasks[0].task?.spec?.container = ContainerSpec { $0.image = "app:1" }
+    #expect(shown.progress().lines.map(\.text) == ["running: its node is pulling the new image"])
+    shown.tasks[0].task?.status?.nextRevision = Index(7)
+    shown.tasks[0].task?.status?.nextError = "no such tag"
+    #expect(shown.progress().lines.map(\.text) == ["running"])
+    shown.service.service?.spec?.task = shown.tasks[0].task?.spec
+    shown.service.service?.meta?.specRevision = Index(8)
+    shown.service.service?.updateStatus?.state = .rollbackCompleted
+    #expect(shown.progress().outcome == .rolledBack("update rolled back due to a failed pull: no such tag"))
+}
+
 @Test func `a task that outlived a newer one counts, and is listed first`() {
     var shown = Shown(replicas: 1, update: .rollbackCompleted, message: "rollback completed")
     shown.add(1, .failed, desired: .shutdown, error: "exit 3", revision: Index(3))

@@ -17,7 +17,7 @@ extension RequestPlanner {
             var shown = ShownService()
             shown.service = grant
             shown.service?.previousSpec = nil
-            shown.desired = UInt64(statuses.count)
+            shown.desired = UInt64(store.folderCount(of: grant.id))
             shown.running = UInt64(statuses.count { $0.state == .running })
             shown.consumers = statuses.reduce(0) { $0 + ($1.folder?.count ?? 0) }
             shown.nodes = UInt64(nodes.count(where: GrantNodes(grant).includes))

@@ -353,7 +353,8 @@ struct UpdateSupervisor {
             spec.constraints.allSatisfy({ $0.matches(node) })
         else { return nil }
         let name = view.store.shownName(node)
-        return Fault(text: "a failed pull on node \(name), where task \(task.name) keeps running: \(status.nextError)")
+        return Fault(
+            text: "a failed pull on node \(name), where task \(task.name) was left running: \(status.nextError)")
     }
 
     /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.

@@ -64,8 +64,3 @@ extension Caveats {
 extension Mount {
     fileprivate var engineDriver: String { volumeDriver.isEmpty ? "local" : volumeDriver }
 }
-
-extension ServiceSpec {
-    /// Whether an update starts a task's successor before it stops the task.
-    package var startsFirst: Bool { job == nil && update?.order == .startFirst }
-}

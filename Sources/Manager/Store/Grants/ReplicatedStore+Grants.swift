@@ -120,3 +120,10 @@ extension ReplicatedStore {
         return "on " + (parts.isEmpty ? "all nodes" : parts.joined(separator: ","))
     }
 }
+
+extension ReplicatedStore {
+    /// How many folders a grant should have. One that has failed counts, since it is made again after a delay.
+    package func folderCount(of grant: ServiceID) -> Int {
+        Set(tasks(of: grant).filter { $0.isActive || $0.state == .failed || $0.state == .rejected }.map(\.name)).count
+    }
+}

@@ -69,6 +69,9 @@ struct ServiceProgress {
         for task in current {
             if Self.hasConverged(task.task, service) { done += 1 }
             var line = Self.line(of: task, total: total, tasks, names, now: now)
+            if line.reason.isEmpty, Self.awaitsPull(task.task, service) {
+                line.reason = "its node is pulling the new image"
+            }
             if let number = numbers[task.task?.slot ?? 0] { line.head = "\(number)/\(max(total, current.count))" }
             lines.append(line)
         }
@@ -195,17 +198,28 @@ struct ServiceProgress {
         return tasks.compactMap(\.task).first { $0.id.description == failed }?.status?.error ?? ""
     }
 
-    /// How a task of the abandoned spec ended; empty: none is left. A completed rollback's message names no task.
+    /// How a task or a pull of the abandoned spec ended; empty: no task tells. A completed rollback's message names none.
     private static func rollbackCause(_ service: Service, _ tasks: [ShownTask]) -> String {
         let others = tasks.compactMap(\.task).filter { !isCurrent($0, service) }
         let abandoned = others.map(\.serviceRevision).max()
         let ended = others.first {
             $0.serviceRevision == abandoned && [.complete, .failed, .rejected].contains($0.state)
         }
+        let pulls = tasks.compactMap(\.task).filter { !TaskListing.failedPull(beside: $0).isEmpty }
+        if let pull = pulls.compactMap(\.status).max(by: { $0.nextRevision < $1.nextRevision }),
+            pull.nextRevision > abandoned ?? .zero || pull.nextRevision == abandoned && ended == nil
+        {
+            return "update rolled back due to a failed pull: \(pull.nextError)"
+        }
         guard let ended else { return "" }
         let error = ended.status?.error ?? ""
         return "update rolled back due to failure or early termination of task \(ended.id)"
             + (error.isEmpty ? "" : ": \(error)")
+    }
+
+    private static func awaitsPull(_ task: StoredTask?, _ service: Service) -> Bool {
+        guard let task, task.state == .running, service.updateStatus?.state == .updating else { return false }
+        return service.nextImage(for: task).map { $0.revision != task.status?.nextRevision } == true
     }
 
     private static func isCurrent(_ task: StoredTask, _ service: Service) -> Bool {

@@ -63,8 +63,8 @@ enum TaskListing {
             let name = isBare ? "\(task.serviceID).\(task.position)" : task.name
             let digest = task.imageDigest.isEmpty ? ImageName(status.imageDigest).digest : task.imageDigest
             let program = ServiceCommands.program(task.spec, digest: digest, full: isFull)
-            let reason =
-                undelivered(shown) ?? [reason(task, now: session.now), status.imageWarning].first { !$0.isEmpty } ?? ""
+            let reasons = [reason(task, now: session.now), failedPull(beside: task), status.imageWarning]
+            let reason = undelivered(shown) ?? reasons.first { !$0.isEmpty } ?? ""
             let error = reason.isEmpty ? "" : "\"\(reason.printable)\""
             listing.append(
                 id: task.id.description,
@@ -117,6 +117,12 @@ enum TaskListing {
         guard shown.task?.status?.state == .running, let failed = shown.held.first(where: { $0.stage == .failed })
         else { return nil }
         return failed.shown == failed.version ? failed.error : "a new value has not arrived: \(failed.error)"
+    }
+
+    /// Why an update has left a task running; empty: none has.
+    static func failedPull(beside task: StoredTask) -> String {
+        guard task.isActive, let error = task.status?.nextError, !error.isEmpty else { return "" }
+        return "an update could not pull its image: \(error)"
     }
 
     /// The reason why a task waits or failed; for a retry, when it will start.

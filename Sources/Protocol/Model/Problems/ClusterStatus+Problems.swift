@@ -75,9 +75,10 @@ extension ClusterStatus {
                 ? (.managerDiskFull, "has a full disk")
                 : member.recovering
                     ? (.managerRecovering, "is recovering its log") : (.managerUnreachable, "is unreachable")
+            let log = "ssh \(SocketAddress(member.address)?.host ?? member.name) journalctl -u conclaved"
             return Problem(
                 code, .node(member.name, member.nodeID), "manager \(member.name) \(words)",
-                try: "ssh \(SocketAddress(member.address)?.host ?? member.name) journalctl -u conclaved")
+                try: member.full ? "make room for its state directory; see \(log)" : log)
         }
     }
 }
