@@ -103,7 +103,7 @@ class Parts(unittest.TestCase):
 
 class Repository(unittest.TestCase):
     def test_each_listed_suite_and_test_is_found_in_the_source(self):
-        source = "".join(path.read_text() for path in (ROOT / "Tests/IntegrationTests").glob("*.swift"))
+        source = "".join(path.read_text() for path in ROOT.glob("Tests/*Tests/*.swift"))
         for name in [f"struct {suite}Tests " for suite in plan.MAIN_JOB] + plan.HEAVY_TESTS:
             self.assertTrue(name in source, name)
 

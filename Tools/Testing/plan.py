@@ -24,15 +24,26 @@ HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation", "Team", "Issuers", "ManualSite"]
+HEAVY += ["Lifetime", "KeyRotation", "Sizes"]
 # Single tests that need --all, in suites that otherwise do not.
-HEAVY_TESTS = ["a stack of containers and processes is deployed, updated and removed"]
+HEAVY_TESTS = [
+    "a stack of containers and processes is deployed, updated and removed",
+    "a seed reproduces a whole cluster run, event for event",
+    "daemons that crash on one object start in safe mode, report it, and allow its removal",
+    "a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns",
+    "all keys are rotated under load, whichever step a manager crashes after",
+    "in a year of schedules no credential is retired in use, and none is forgotten",
+    "a task runs until its node has the next image, or the time is up",
+    "updates that no node takes cost one replica in all",
+    "long refusals are remembered in abridged form",
+]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
 MAIN_JOB = ["Article", "NetworkStacks"]
 # Modules that the plain run tests with all their seeds and cases.
 THOROUGH = ["Fuzz"]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Lifetime", "Releases", "Watchdog", "Problems", "Roles", "Locking"]
-LONGEST += ["Runners", "KeyRotation", "Leaving", "Planning"]
+LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Releases", "Watchdog", "Problems", "Roles", "Locking"]
+LONGEST += ["Runners", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. An exit test needs that: it waits for any child, and never ends
