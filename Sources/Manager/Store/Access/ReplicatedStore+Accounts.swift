@@ -15,7 +15,8 @@ extension ReplicatedStore {
         }
         var user = change.creates ? try makeUser(change, at) : try findUser(change.name)
         user.forgetExpired(at: at.time)
-        let end = user.permits.contains(where: \.showsValues) ? endOfAccess(at) : at.time
+        let changesPermits = change.removes || !change.permitsRemoved.isEmpty || !change.permitsAdded.isEmpty
+        let end = changesPermits && user.permits.contains(where: \.showsValues) ? endOfAccess(at) : at.time
         try user.changePermits(change, at: at.time, endingAt: end)
         try changeLogins(of: &user, change, at)
         if change.resumes { user.isSuspended = false }

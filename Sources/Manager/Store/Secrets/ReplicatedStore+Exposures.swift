@@ -97,12 +97,13 @@ extension ReplicatedStore {
 
     /// Earlier levels did not record when a manager stopped being one; it was before this entry.
     mutating func dateFormerManagers(_ at: ApplyContext) {
+        let end = endOfAccess(at)
         for var exposure in exposures(of: .none) {
-            exposure.managerUntil = endOfAccess(at)
+            exposure.managerUntil = end
             exposures[CompositeKey(.none, exposure.nodeID)] = exposure
         }
         for node in nodes.values where node.wasManager && node.role != .manager {
-            recordFormerManager(node, until: endOfAccess(at))
+            recordFormerManager(node, until: end)
         }
     }
 
