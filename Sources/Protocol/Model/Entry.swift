@@ -86,7 +86,6 @@ public struct HardState: Message {
         self.doubt = doubt
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "term", &term)
         try coder.uint64(2, "vote", &vote)
@@ -115,7 +114,6 @@ public struct LogPosition: Message, Comparable {
     /// Terms and indexes from peers must be below this bound: near the integer maximum, arithmetic on them could trap.
     public static var bound: UInt64 { 1 << 62 }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "term", &term)
         try coder.uint64(2, "index", &index)
@@ -150,7 +148,6 @@ public struct Configuration: Message {
         self.learners = learners.sorted()
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64s(1, "voters", &voters)
         try coder.uint64s(2, "outgoing", &outgoing)

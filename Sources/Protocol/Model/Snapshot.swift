@@ -11,7 +11,6 @@ public struct SnapshotOffer: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "mark", &mark)
         try coder.uint64(2, "term", &term)
@@ -66,7 +65,6 @@ public struct SnapshotAnswer: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "offset", &offset)
         try coder.enumeration(2, "outcome", &outcome)

@@ -19,7 +19,6 @@ public struct SnapshotMark: Message {
         self.configuration = configuration
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "index", &index)
         try coder.uint64(2, "term", &term)

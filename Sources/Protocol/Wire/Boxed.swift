@@ -1,7 +1,9 @@
-/// An optional submessage that is usually absent, kept behind a pointer.
+/// An optional submessage behind a pointer, which copies share until one of them is changed.
 ///
-/// An inline `Optional` takes the room of the whole submessage in every stored row, and is moved with every copy. Show
-/// the field to a coder by its wrapper, as in `coder.message(6, "rotation", &_rotation)`: the property itself is
+/// Box a submessage that is large, such as a spec, or usually absent. An inline one takes its whole room in every
+/// message around it, and the compiler writes code to copy each of its fields wherever one of those is copied.
+///
+/// Show the field to a coder by its wrapper, as in `coder.message(6, "rotation", &_rotation)`: the property itself is
 /// computed, so a walk that only reads would write it back.
 @frozen
 @propertyWrapper
@@ -18,7 +20,21 @@ public enum Boxed<M: Message>: Equatable, Sendable {
     public var wrappedValue: M? {
         get { if case .present(let message) = self { message } else { nil } }
         set { self = Boxed(wrappedValue: newValue) }
+        _modify {
+            var message = take()
+            defer { put(message) }
+            yield &message
+        }
     }
+
+    /// Empties the box. While it shared the message's lists, every change of one would copy it.
+    @inlinable
+    @inline(never)
+    mutating func take() -> M? { exchange(&self, with: .absent).wrappedValue }
+
+    @inlinable
+    @inline(never)
+    mutating func put(_ message: consuming M?) { self = Boxed(wrappedValue: message) }
 }
 
 extension Coder {
@@ -34,7 +50,8 @@ extension Coder {
     public mutating func boxed<M: Message>(_ number: UInt32, _ name: StaticString, _ value: inout Boxed<M>)
         throws(WireError)
     {
-        let copy = try walkCopy(number, name, value)
+        var copy = value.wrappedValue
+        try message(number, name, &copy)
         if copy != value.wrappedValue { value.wrappedValue = copy }
     }
 }
@@ -47,7 +64,14 @@ extension Sizer {
     public mutating func boxed<M: Message>(_ number: UInt32, _ name: StaticString, _ value: inout Boxed<M>)
         throws(WireError)
     {
-        if case .present = value { try walkCopy(number, name, value) }
+        if case .present = value { addSize(of: value, number) }
+    }
+
+    @inlinable
+    @inline(never)
+    mutating func addSize<M: Message>(of value: Boxed<M>, _ number: UInt32) {
+        guard case .present(let message) = value else { return }
+        size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: message) { unsafe MessageKind.size($0, in: &self) }
     }
 }
 
@@ -57,7 +81,14 @@ extension Encoder {
     public mutating func boxed<M: Message>(_ number: UInt32, _ name: StaticString, _ value: inout Boxed<M>)
         throws(WireError)
     {
-        if case .present = value { try walkCopy(number, name, value) }
+        if case .present = value { write(value, number) }
+    }
+
+    @inlinable
+    @inline(never)
+    mutating func write<M: Message>(_ value: Boxed<M>, _ number: UInt32) {
+        guard case .present(let message) = value else { return }
+        unsafe withUnsafePointer(to: message) { unsafe writeField(MessageKind<M>.self, number, $0) }
     }
 }
 
@@ -67,31 +98,15 @@ extension Decoder {
     public mutating func boxed<M: Message>(_ number: UInt32, _ name: StaticString, _ value: inout Boxed<M>)
         throws(WireError)
     {
-        guard tag == number << 3 | WireType.length else { return }
-        try merge(number, name, into: &value)
+        if tag == number << 3 | WireType.length { try merge(into: &value) }
     }
 
     @inlinable
     @inline(never)
-    mutating func merge<M: Message>(_ number: UInt32, _ name: StaticString, into value: inout Boxed<M>)
-        throws(WireError)
-    {
-        // While the box shared the message's lists, every repetition of the field would copy them.
-        var merged = exchange(&value, with: .absent).wrappedValue
-        try message(number, name, &merged)
-        value.wrappedValue = merged
-    }
-}
-
-extension Coder {
-    @inlinable
-    @inline(never)
-    @discardableResult
-    mutating func walkCopy<M: Message>(_ number: UInt32, _ name: StaticString, _ value: Boxed<M>) throws(WireError)
-        -> M?
-    {
-        var copy = value.wrappedValue
-        try message(number, name, &copy)
-        return copy
+    mutating func merge<M: Message>(into value: inout Boxed<M>) throws(WireError) {
+        var message = if case .absent = value { M() } else { value.take() ?? M() }
+        try readNestedMessage(&message)
+        value = .present(message)
+        try readNextTag()
     }
 }

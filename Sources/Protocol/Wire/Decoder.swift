@@ -86,7 +86,13 @@ public struct Decoder: Coder, OneOfCoder {
     public mutating func singular<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value
     ) throws(WireError) {
-        guard tag == number << 3 | K.wire else { return }
+        if tag == number << 3 | K.wire { try readField(kind, into: &value) }
+    }
+
+    /// Not inlined, like all that reads a field: the optimiser's time grows with the square of a function's size.
+    @inlinable
+    @inline(never)
+    mutating func readField<K: Kind>(_ kind: K.Type, into value: inout K.Value) throws(WireError) {
         try K.read(&self, into: &value)
         try readNextTag()
     }
@@ -96,7 +102,12 @@ public struct Decoder: Coder, OneOfCoder {
     public mutating func optional<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value?
     ) throws(WireError) {
-        guard tag == number << 3 | K.wire else { return }
+        if tag == number << 3 | K.wire { try readField(kind, intoOptional: &value) }
+    }
+
+    @inlinable
+    @inline(never)
+    mutating func readField<K: Kind>(_ kind: K.Type, intoOptional value: inout K.Value?) throws(WireError) {
         // Not `== nil`, which compares, and copies to compare.
         if case .none = value { value = K.zero }
         try K.read(&self, into: &value!)
@@ -118,6 +129,7 @@ public struct Decoder: Coder, OneOfCoder {
 
     /// Reads elements that own memory: in place, counted, with one allocation for a run into an empty array.
     @inlinable
+    @inline(never)
     mutating func runOfElements<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ value: inout [K.Value]
     ) throws(WireError) {
@@ -133,6 +145,7 @@ public struct Decoder: Coder, OneOfCoder {
     }
 
     @inlinable
+    @inline(never)
     mutating func readUnpackedNumbers<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: inout [K.Value])
         throws(WireError)
     {
@@ -145,6 +158,7 @@ public struct Decoder: Coder, OneOfCoder {
     }
 
     @inlinable
+    @inline(never)
     mutating func packedRun<K: Kind>(_ kind: K.Type, _ value: inout [K.Value]) throws(WireError) {
         let length = try length()
         let outer = unsafe end
@@ -234,8 +248,17 @@ public struct Decoder: Coder, OneOfCoder {
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout T?,
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
-        guard tag == number << 3 | K.wire else { return }
-        // A repeat of the same member is merged; a different member replaces it.
+        if tag == number << 3 | K.wire { try readMember(kind, &value, make, get) }
+    }
+
+    /// A repeat of the same member is merged; a different member replaces it.
+    ///
+    /// The coders' functions for a member are not inlinable, or a oneof's code would contain that of all its members.
+    @usableFromInline
+    @inline(never)
+    mutating func readMember<K: Kind, T>(
+        _ kind: K.Type, _ value: inout T?, _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
+    ) throws(WireError) {
         var payload = K.zero
         if let set = value, let same = get(set) { payload = same }
         try K.read(&self, into: &payload)

@@ -28,9 +28,15 @@ public struct Encoder: Coder, OneOfCoder {
     public mutating func singular<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value
     ) throws(WireError) {
-        if K.isZero(value) { return }
+        if !K.isZero(value) { unsafe withUnsafePointer(to: &value) { unsafe writeField(kind, number, $0) } }
+    }
+
+    /// Not inlined: the optimiser's time grows with the square of a function's size.
+    @inlinable
+    @inline(never)
+    mutating func writeField<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: UnsafePointer<K.Value>) {
         tag(number, K.wire)
-        unsafe withUnsafePointer(to: &value) { unsafe K.write($0, to: &self) }
+        unsafe K.write(value, to: &self)
     }
 
     @inlinable
@@ -39,9 +45,8 @@ public struct Encoder: Coder, OneOfCoder {
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value?
     ) throws(WireError) {
         if case .none = value { return }
-        tag(number, K.wire)
         // In place: binding the value would copy it and retain its references.
-        unsafe withUnsafePointer(to: &value!) { unsafe K.write($0, to: &self) }
+        unsafe withUnsafePointer(to: &value!) { unsafe writeField(kind, number, $0) }
     }
 
     @inlinable
@@ -49,7 +54,12 @@ public struct Encoder: Coder, OneOfCoder {
     public mutating func repeated<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout [K.Value], packed: Bool
     ) throws(WireError) {
-        if value.isEmpty { return }
+        if !value.isEmpty { writeElements(kind, number, value, packed: packed) }
+    }
+
+    @inlinable
+    @inline(never)
+    mutating func writeElements<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: [K.Value], packed: Bool) {
         let isPacked = K.isNumber && packed
         if isPacked {
             tag(number, WireType.length)
@@ -104,8 +114,13 @@ public struct Encoder: Coder, OneOfCoder {
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
         guard let set = value, let payload = get(set) else { return }
-        tag(number, K.wire)
-        unsafe withUnsafePointer(to: payload) { unsafe K.write($0, to: &self) }
+        writeMember(kind, number, payload)
+    }
+
+    @usableFromInline
+    @inline(never)
+    mutating func writeMember<K: Kind>(_ kind: K.Type, _ number: UInt32, _ payload: K.Value) {
+        unsafe withUnsafePointer(to: payload) { unsafe writeField(kind, number, $0) }
     }
 
     @inlinable

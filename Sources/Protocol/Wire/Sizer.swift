@@ -88,7 +88,12 @@ public struct Sizer: Coder, OneOfCoder {
     public mutating func repeated<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout [K.Value], packed: Bool
     ) throws(WireError) {
-        if value.isEmpty { return }
+        if !value.isEmpty { addElements(kind, number, value, packed: packed) }
+    }
+
+    @inlinable
+    @inline(never)
+    mutating func addElements<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: [K.Value], packed: Bool) {
         if K.isNumber && packed {
             let slot = reserveLength()
             let run = elementsSize(kind, value)
@@ -148,6 +153,12 @@ public struct Sizer: Coder, OneOfCoder {
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
         guard let set = value, let payload = get(set) else { return }
+        addMember(kind, number, payload)
+    }
+
+    @usableFromInline
+    @inline(never)
+    mutating func addMember<K: Kind>(_ kind: K.Type, _ number: UInt32, _ payload: K.Value) {
         size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: payload) { unsafe K.size($0, in: &self) }
     }
 

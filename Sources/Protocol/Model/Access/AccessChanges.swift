@@ -16,7 +16,7 @@ public struct ChangeUser: Message {
     public var permitsRemoved: [Permit] = []
     public var key: UserKey?
     public var invitation: OpenInvitation?
-    public var trust: TokenTrust?
+    @Boxed public var trust: TokenTrust?
     /// A reference to the service whose tasks act as the user.
     public var service = ""
     /// The first hexadecimal digits of a key to remove.
@@ -28,7 +28,6 @@ public struct ChangeUser: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.bool(2, "creates", &creates)
@@ -37,7 +36,7 @@ public struct ChangeUser: Message {
         try coder.messages(5, "permits_removed", &permitsRemoved)
         try coder.message(6, "key", &key)
         try coder.message(7, "invitation", &invitation)
-        try coder.message(8, "trust", &trust)
+        try coder.message(8, "trust", &_trust)
         try coder.string(9, "service", &service)
         try coder.string(10, "key_removed", &keyRemoved)
         try coder.bool(11, "removes", &removes)
@@ -59,7 +58,6 @@ public struct ChangeAllowances: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
         try coder.messages(2, "added", &added)
@@ -86,7 +84,6 @@ public struct LogIn: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "proof", &proof)
         try coder.string(2, "user", &user)
@@ -105,19 +102,18 @@ public struct AdmitKey: Message {
     public var invitation = Bytes()
     public var token: SpentToken?
     /// The trust that the token has met, which must still be the user's.
-    public var trust: TokenTrust?
+    @Boxed public var trust: TokenTrust?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "user_id", &userID)
         try coder.message(2, "key", &key)
         try coder.bytes(3, "invitation", &invitation)
         try coder.message(4, "token", &token)
-        try coder.message(5, "trust", &trust)
+        try coder.message(5, "trust", &_trust)
         try coder.unknown(&unknown)
     }
 }
@@ -136,7 +132,6 @@ public struct RecordAccess: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "action", &action)
         try coder.string(2, "name", &name)

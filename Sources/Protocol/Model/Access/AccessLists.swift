@@ -4,16 +4,15 @@ import Wire
 @frozen
 public struct ShownUser: Message {
     /// Without `spent_tokens` and `ended_permits`.
-    public var user: User?
+    @Boxed public var user: User?
     public var service = ""
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "user", &user)
+        try coder.message(1, "user", &_user)
         try coder.string(2, "service", &service)
         try coder.unknown(&unknown)
     }
@@ -28,7 +27,6 @@ public struct UserList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "users", &users)
         try coder.unknown(&unknown)
@@ -48,7 +46,6 @@ public struct ShownStack: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.messages(2, "allowances", &allowances)
@@ -67,7 +64,6 @@ public struct StackList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "stacks", &stacks)
         try coder.unknown(&unknown)
@@ -84,7 +80,6 @@ public struct ListReaders: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "secret", &secret)
         try coder.string(2, "user", &user)
@@ -112,7 +107,6 @@ public struct ValueReader: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "kind", &kind)
         try coder.string(2, "name", &name)
@@ -137,7 +131,6 @@ public struct ReaderList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "readers", &readers)
         try coder.uint64(2, "omitted", &omitted)

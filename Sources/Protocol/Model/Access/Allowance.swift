@@ -55,7 +55,6 @@ public struct Allowance: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "kind", &kind)
         try coder.string(2, "value", &value)
@@ -78,7 +77,6 @@ public struct StackAllowances: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
         try coder.messages(2, "allowances", &allowances)

@@ -41,7 +41,6 @@ public struct Permit: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "role", &role)
         try coder.string(2, "stack", &stack)
@@ -68,7 +67,6 @@ public struct UserKey: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "key", &key)
         try coder.uint64(2, "added", &added)
@@ -92,7 +90,6 @@ public struct OpenInvitation: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "hash", &hash)
         try coder.uint64(2, "expires", &expires)
@@ -133,7 +130,6 @@ public struct TokenTrust: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "kind", &kind)
         try coder.string(2, "issuer", &issuer)
@@ -155,7 +151,6 @@ public struct SpentToken: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "hash", &hash)
         try coder.uint64(2, "expires", &expires)
@@ -172,7 +167,7 @@ public struct User: Message {
     public var permits: [Permit] = []
     public var keys: [UserKey] = []
     public var invitations: [OpenInvitation] = []
-    public var trust: TokenTrust?
+    @Boxed public var trust: TokenTrust?
     /// The service whose tasks on managers act as this user; none: no service does.
     public var serviceID = ServiceID.none
     public var spentTokens: [SpentToken] = []
@@ -187,7 +182,6 @@ public struct User: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.string(2, "name", &name)
@@ -195,7 +189,7 @@ public struct User: Message {
         try coder.messages(4, "permits", &permits)
         try coder.messages(5, "keys", &keys)
         try coder.messages(6, "invitations", &invitations)
-        try coder.message(7, "trust", &trust)
+        try coder.message(7, "trust", &_trust)
         try coder.bytes(8, "service_id", &serviceID)
         try coder.messages(9, "spent_tokens", &spentTokens)
         try coder.messages(10, "ended_permits", &endedPermits)

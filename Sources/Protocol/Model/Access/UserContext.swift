@@ -20,7 +20,6 @@ public struct UserContext: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "cluster_id", &clusterID)
         try coder.bytes(2, "root_digest", &rootDigest)

@@ -4,17 +4,16 @@ import Wire
 /// The first command: the cluster and its first manager. `Bootstrap` in `proto/command.proto`.
 @frozen
 public struct Bootstrap: Message {
-    public var cluster: Cluster?
-    public var node: Node?
+    @Boxed public var cluster: Cluster?
+    @Boxed public var node: Node?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "cluster", &cluster)
-        try coder.message(2, "node", &node)
+        try coder.message(1, "cluster", &_cluster)
+        try coder.message(2, "node", &_node)
         try coder.unknown(&unknown)
     }
 }
@@ -23,7 +22,7 @@ public struct Bootstrap: Message {
 @frozen
 public struct AddNode: Message {
     /// `member` is filled in by apply, for a manager.
-    public var node: Node?
+    @Boxed public var node: Node?
     /// Set only by earlier versions, whose managers each kept an issuing key.
     public var issuingKey: IssuingKey?
     /// The token that the node joins with; apply checks its limits and counts the use.
@@ -33,9 +32,8 @@ public struct AddNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "node", &node)
+        try coder.message(1, "node", &_node)
         try coder.message(2, "issuing_key", &issuingKey)
         try coder.bytes(3, "token", &token)
         try coder.unknown(&unknown)
@@ -48,9 +46,9 @@ public struct NodeObservation: Message {
     public var id = NodeID.none
     public var status: NodeStatus?
     /// Absent: unchanged.
-    public var description: NodeDescription?
+    @Boxed public var description: NodeDescription?
     /// Becomes `Node.accepted` if the row has none yet.
-    public var accepted: NodeDescription?
+    @Boxed public var accepted: NodeDescription?
     /// The tasks that a node which was down has kept. Those that were not replaced are taken back. Level 8.
     public var keptTasks: [TaskID] = []
     public var unknown = UnknownFields()
@@ -58,12 +56,11 @@ public struct NodeObservation: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "status", &status)
-        try coder.message(3, "description", &description)
-        try coder.message(4, "accepted", &accepted)
+        try coder.message(3, "description", &_description)
+        try coder.message(4, "accepted", &_accepted)
         try coder.bytes(5, "kept_tasks", &keptTasks)
         try coder.unknown(&unknown)
     }
@@ -78,7 +75,6 @@ public struct ObserveNodes: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "nodes", &nodes)
         try coder.unknown(&unknown)
@@ -97,7 +93,6 @@ public struct ApproveMember: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.bytes(2, "commitment", &commitment)
@@ -111,13 +106,13 @@ public struct TaskChange: Message {
     public var id = TaskID.none
     /// The task to create. Without a `spec` it gets the service's current one, if `serviceRevision` is still the spec
     /// revision. Apply fills in name, user and status.
-    public var create: StoredTask?
+    @Boxed public var create: StoredTask?
     /// Assigns the task to this node; ignored if the task is already assigned.
     public var nodeID = NodeID.none
     /// Raises the desired state; unspecified: unchanged.
     public var desired = TaskState.unspecified
     /// Stored if its state is higher than the stored one, or is equal and explains why the task waits or must stop.
-    public var status: TaskStatus?
+    @Boxed public var status: TaskStatus?
     /// Removes the task; ignored while the task is alive.
     public var remove = false
     /// Raises `StoredTask.renewed`.
@@ -131,13 +126,12 @@ public struct TaskChange: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
-        try coder.message(2, "create", &create)
+        try coder.message(2, "create", &_create)
         try coder.bytes(3, "node_id", &nodeID)
         try coder.enumeration(4, "desired", &desired)
-        try coder.message(5, "status", &status)
+        try coder.message(5, "status", &_status)
         try coder.bool(6, "remove", &remove)
         try coder.uint64(7, "renewed", &renewed)
         try coder.uint64(8, "drain_ms", &drainMilliseconds)
@@ -152,7 +146,7 @@ public struct TaskChange: Message {
 public struct UpdateProgress: Message {
     public var serviceID = ServiceID.none
     public var specRevision = Index.zero
-    public var status: UpdateStatus?
+    @Boxed public var status: UpdateStatus?
     /// Swaps the spec with the previous one: the update failed.
     public var rollback = false
     /// The spec has converged; `status` may then be absent. Level 11.
@@ -166,11 +160,10 @@ public struct UpdateProgress: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.uint64(2, "spec_revision", &specRevision)
-        try coder.message(3, "status", &status)
+        try coder.message(3, "status", &_status)
         try coder.bool(4, "rollback", &rollback)
         try coder.bool(5, "is_proven", &isProven)
         try coder.bool(6, "ends_hold", &endsHold)
@@ -192,7 +185,6 @@ public struct ImagePin: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.uint64(2, "spec_revision", &specRevision)
@@ -216,7 +208,7 @@ public struct ChangeTasks: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "changes", &changes)
         try coder.messages(2, "updates", &updates)
@@ -232,7 +224,7 @@ public struct ChangeTasks: Message {
 @frozen
 public struct Outcome: Message {
     /// Absent on success.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     /// The object's ID; 16 bytes.
     public var id = Bytes()
     public var revision = Index.zero
@@ -249,9 +241,9 @@ public struct Outcome: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "failure", &failure)
+        try coder.message(1, "failure", &_failure)
         try coder.bytes(2, "id", &id)
         try coder.uint64(3, "revision", &revision)
         try coder.uint64(4, "version", &version)

@@ -16,7 +16,6 @@ public struct JobRun: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.uint64(2, "after", &after)

@@ -22,7 +22,6 @@ public struct RenewNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.bytes(2, "expected", &expected)
@@ -49,7 +48,6 @@ public struct Rewrap: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "secret_id", &secretID)
         try coder.bytes(2, "value_id", &valueID)
@@ -74,7 +72,7 @@ public struct TurnKeys: Message {
     /// Keys that nothing names any more.
     public var retired: [KeyEpoch] = []
     /// With `activated`, if a root is staged.
-    public var root: RootTransition?
+    @Boxed public var root: RootTransition?
     /// With `activated`: the public half of the unlock key that is in force until then.
     public var unlockKey = Bytes()
     public var unknown = UnknownFields()
@@ -82,14 +80,13 @@ public struct TurnKeys: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "listed", &listed)
         try coder.messages(2, "staged", &staged)
         try coder.uint32(3, "activated", &activated)
         try coder.messages(4, "rewraps", &rewraps)
         try coder.messages(5, "retired", &retired)
-        try coder.message(6, "root", &root)
+        try coder.message(6, "root", &_root)
         try coder.bytes(7, "unlock_key", &unlockKey)
         try coder.unknown(&unknown)
     }

@@ -10,7 +10,6 @@ public struct RaiseLevel: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "level", &level)
         try coder.unknown(&unknown)
@@ -28,7 +27,6 @@ public struct RecordExec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.string(2, "program", &program)

@@ -18,13 +18,12 @@ public struct RolloutProgress: Message {
     public var troubles: [TaskTrouble] = []
     public var unreachable: [TaskTrouble] = []
     /// `message` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "revision", &revision)
@@ -35,7 +34,7 @@ public struct RolloutProgress: Message {
         try coder.string(7, "message", &message)
         try coder.messages(8, "troubles", &troubles)
         try coder.messages(9, "unreachable", &unreachable)
-        try coder.message(10, "fault", &recordedFault)
+        try coder.message(10, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -57,7 +56,6 @@ public struct Release: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "secret_id", &secretID)
         try coder.bytes(2, "config_id", &configID)
@@ -80,23 +78,22 @@ public struct HookResult: Message {
     /// The hook's login was refused. Level 9.
     public var refused = false
     /// `error` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     /// Present: the program was `check`, and `since` is the `asked` that it answers. Level 11.
-    public var credentialCheck: CredentialCheck?
+    @Boxed public var credentialCheck: CredentialCheck?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "secret_id", &secretID)
         try coder.uint64(2, "version", &version)
         try coder.uint64(3, "since", &since)
         try coder.string(4, "error", &error)
         try coder.bool(5, "refused", &refused)
-        try coder.message(6, "fault", &recordedFault)
-        try coder.message(7, "credential_check", &credentialCheck)
+        try coder.message(6, "fault", &_recordedFault)
+        try coder.message(7, "credential_check", &_credentialCheck)
         try coder.unknown(&unknown)
     }
 }

@@ -12,7 +12,6 @@ public struct ReadAudit: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "after", &after)
         try coder.uint64(2, "since", &since)
@@ -30,7 +29,6 @@ public struct AuditPage: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "records", &records)
         try coder.message(2, "head", &head)

@@ -23,7 +23,6 @@ public struct BackupRecipient: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "key", &key)
         try coder.bytes(2, "salt", &salt)
@@ -51,7 +50,6 @@ public struct CreateBackup: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "recipient", &recipient)
         try coder.unknown(&unknown)
@@ -90,7 +88,6 @@ public struct RestoreCluster: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "key", &key)
         try coder.string(2, "advertise", &advertise)

@@ -16,7 +16,6 @@ public struct ClaimFolder: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "grant", &grant)
         try coder.string(2, "volume", &volume)
@@ -35,7 +34,6 @@ public struct ClaimedFolder: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "path", &path)
         try coder.unknown(&unknown)

@@ -11,7 +11,6 @@ public struct GetStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "local", &local)
         try coder.unknown(&unknown)
@@ -27,18 +26,17 @@ public struct InitCluster: Message {
     /// The node's name; empty: the daemon's default.
     public var name = ""
     /// The certificates' life and the lock; absent: the defaults.
-    public var settings: ChangeCluster?
+    @Boxed public var settings: ChangeCluster?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "advertise", &advertise)
         try coder.enumeration(2, "availability", &availability)
         try coder.string(3, "name", &name)
-        try coder.message(4, "settings", &settings)
+        try coder.message(4, "settings", &_settings)
         try coder.unknown(&unknown)
     }
 }
@@ -57,7 +55,6 @@ public struct JoinCluster: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "token", &token)
         try coder.strings(2, "managers", &managers)
@@ -77,7 +74,6 @@ public struct LeaveCluster: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "force", &force)
         try coder.unknown(&unknown)
@@ -99,7 +95,6 @@ public struct GetJoinToken: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "role", &role)
         try coder.bool(2, "rotate", &rotate)
@@ -122,7 +117,6 @@ public struct RotateToken: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "token", &token)
         try coder.unknown(&unknown)
@@ -151,9 +145,9 @@ public struct ChangeCluster: Message {
     /// A node, which may have been removed, whose versions are marked as exposed; nothing else changes. Level 6.
     public var compromised = ""
     /// A problem to accept; nothing else changes. Level 11.
-    public var accept: Acceptance?
+    @Boxed public var accept: Acceptance?
     /// An acceptance to withdraw; nothing else changes. Level 11.
-    public var reopen: Acceptance?
+    @Boxed public var reopen: Acceptance?
     /// As in `ClusterSpec`; none, 0 and empty: unchanged. Ignored below level 11.
     public var addressPools: [String] = []
     public var subnetPrefix: UInt32 = 0
@@ -165,7 +159,6 @@ public struct ChangeCluster: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "certificate_seconds", &certificateSeconds)
         try coder.uint32(2, "task_history", &taskHistory)
@@ -178,8 +171,8 @@ public struct ChangeCluster: Message {
         try coder.bytes(9, "unlocked", &unlocked)
         try coder.uint32(10, "audit_days", &auditDays)
         try coder.string(11, "compromised", &compromised)
-        try coder.message(12, "accept", &accept)
-        try coder.message(13, "reopen", &reopen)
+        try coder.message(12, "accept", &_accept)
+        try coder.message(13, "reopen", &_reopen)
         try coder.strings(14, "address_pools", &addressPools)
         try coder.uint32(15, "subnet_prefix", &subnetPrefix)
         try coder.string(16, "node_pool", &nodePool)

@@ -12,7 +12,6 @@ public struct PutConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "spec", &spec)
         try coder.bytes(2, "data", &data)
@@ -39,7 +38,6 @@ public struct ReplaceConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.uint64(2, "expected", &expected)
@@ -66,7 +64,6 @@ public struct CreateConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
@@ -92,7 +89,6 @@ public struct UpdateConfigData: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "expected", &expected)
@@ -112,7 +108,6 @@ public struct RemoveConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.unknown(&unknown)

@@ -14,7 +14,6 @@ public struct WatchEvents: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "since", &since)
         try coder.uint64(2, "until", &until)
@@ -48,7 +47,6 @@ public struct ClusterEvent: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "index", &index)
         try coder.uint64(2, "time", &time)
@@ -75,7 +73,6 @@ public struct EventList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "events", &events)
         try coder.bool(2, "missed", &missed)

@@ -10,7 +10,6 @@ public struct GetUnlockKey: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.unknown(&unknown)
     }
@@ -28,7 +27,6 @@ public struct UnlockNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "key", &key)
         try coder.bool(2, "adds_command", &addsCommand)
@@ -70,7 +68,6 @@ public struct KeyStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "root_key", &rootKey)
         try coder.uint32(2, "root_epoch", &rootEpoch)

@@ -9,7 +9,6 @@ public struct PutNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "spec", &spec)
         try coder.unknown(&unknown)
@@ -26,7 +25,6 @@ public struct ConvertNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.unknown(&unknown)
@@ -37,7 +35,7 @@ public struct ConvertNetwork: Message {
 /// `proto/control.proto`.
 @frozen
 public struct ShownNetwork: Message {
-    public var network: Network?
+    @Boxed public var network: Network?
     public var services: [String] = []
     /// The tasks that have an address in it.
     public var tasks: UInt64 = 0
@@ -46,9 +44,8 @@ public struct ShownNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "network", &network)
+        try coder.message(1, "network", &_network)
         try coder.strings(2, "services", &services)
         try coder.uint64(3, "tasks", &tasks)
         try coder.unknown(&unknown)
@@ -64,7 +61,6 @@ public struct NetworkList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "networks", &networks)
         try coder.unknown(&unknown)
@@ -84,7 +80,6 @@ public struct CreateNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
@@ -103,7 +98,6 @@ public struct MoveNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.string(2, "name", &name)
@@ -120,7 +114,6 @@ public struct RemoveNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.unknown(&unknown)

@@ -32,7 +32,6 @@ public struct NodeCounts: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "started", &started)
         try coder.uint64(2, "disk_free_bytes", &diskFreeBytes)

@@ -18,7 +18,6 @@ public struct ChangeNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.uint64(2, "expected", &expected)
@@ -42,7 +41,6 @@ public struct DeleteNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.bool(2, "force", &force)
@@ -63,7 +61,7 @@ public struct UpdateNode: Message {
     /// The role in force from now on; unspecified: unchanged.
     public var role = Role.unspecified
     /// Becomes `Node.accepted`; absent: unchanged.
-    public var accepted: NodeDescription?
+    @Boxed public var accepted: NodeDescription?
     /// Admits a pending node.
     public var approve = false
     public var unknown = UnknownFields()
@@ -71,14 +69,13 @@ public struct UpdateNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "expected", &expected)
         try coder.message(3, "spec", &spec)
         try coder.string(4, "address", &address)
         try coder.enumeration(5, "role", &role)
-        try coder.message(6, "accepted", &accepted)
+        try coder.message(6, "accepted", &_accepted)
         try coder.bool(7, "approve", &approve)
         try coder.unknown(&unknown)
     }
@@ -95,7 +92,6 @@ public struct RemoveNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.bool(2, "force", &force)

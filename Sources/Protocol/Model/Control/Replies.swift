@@ -6,7 +6,7 @@ import Wire
 @frozen
 public struct Reply: Message {
     /// Absent on success.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     /// The index at which the store was read, or that of the entry that made the change.
     public var index = Index.zero
     /// The ID of the created or changed object; 16 bytes.
@@ -28,9 +28,9 @@ public struct Reply: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "failure", &failure)
+        try coder.message(1, "failure", &_failure)
         try coder.uint64(2, "index", &index)
         try coder.bytes(3, "id", &id)
         try coder.uint64(4, "version", &version)
@@ -138,7 +138,6 @@ public struct Joined: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.enumeration(2, "role", &role)
@@ -161,7 +160,6 @@ public struct ShownToken: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.secret(1, "token", &token)
         try coder.string(2, "address", &address)
@@ -203,7 +201,6 @@ public struct MemberStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "member", &member)
         try coder.bytes(2, "node_id", &nodeID)
@@ -258,11 +255,11 @@ public struct ClusterStatus: Message {
     public var recoveringThrough = Index.zero
     /// This manager's disk has no room for entries.
     public var full = false
-    public var backups: BackupRecord?
+    @Boxed public var backups: BackupRecord?
     /// The work items that the leader and this daemon skip after repeated crashes; one sentence each.
     public var careful: [String] = []
     /// From the leader.
-    public var keys: KeyStatus?
+    @Boxed public var keys: KeyStatus?
     /// Overdue certificates, wrong clocks and keys that wait for an operator; one sentence each.
     public var warnings: [String] = []
     /// This manager waits to be unlocked.
@@ -276,7 +273,7 @@ public struct ClusterStatus: Message {
     /// Only in the answer to a local request.
     public var counts: NodeCounts?
     /// The cluster's settings; only from a manager.
-    public var settings: ClusterSpec?
+    @Boxed public var settings: ClusterSpec?
     /// The cluster's metadata; only from a manager.
     public var meta: Meta?
     /// All that is wrong, the most urgent first; at most 32 of one code.
@@ -288,15 +285,14 @@ public struct ClusterStatus: Message {
     /// From the leader; also those whose problem is absent now.
     public var acceptances: [Acceptance] = []
     /// The user who has asked, with only a name and permits; absent: an administrator at a socket. Level 11.
-    public var asker: User?
+    @Boxed public var asker: User?
     /// Absent: the cluster has no certificate authority.
-    public var authority: ShownAuthority?
+    @Boxed public var authority: ShownAuthority?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "cluster_id", &clusterID)
@@ -320,25 +316,25 @@ public struct ClusterStatus: Message {
         try coder.string(20, "state", &state)
         try coder.string(21, "address", &address)
         try coder.bool(22, "memory_locked", &memoryLocked)
-        try coder.message(23, "backups", &backups)
+        try coder.message(23, "backups", &_backups)
         try coder.uint64(24, "recovering_through", &recoveringThrough)
         try coder.bool(25, "full", &full)
         try coder.strings(26, "careful", &careful)
-        try coder.message(27, "keys", &keys)
+        try coder.message(27, "keys", &_keys)
         try coder.strings(28, "warnings", &warnings)
         try coder.bool(29, "locked", &locked)
         try coder.uint64(30, "expiring", &expiring)
         try coder.uint32(31, "level", &level)
         try coder.message(32, "audit", &audit)
         try coder.message(33, "counts", &counts)
-        try coder.message(34, "settings", &settings)
+        try coder.message(34, "settings", &_settings)
         try coder.message(35, "meta", &meta)
         try coder.messages(36, "problems", &recordedProblems)
         try coder.bool(37, "lists_problems", &listsProblems)
         try coder.uint64(38, "omitted_problems", &omittedProblems)
         try coder.messages(39, "acceptances", &acceptances)
-        try coder.message(40, "asker", &asker)
-        try coder.message(41, "authority", &authority)
+        try coder.message(40, "asker", &_asker)
+        try coder.message(41, "authority", &_authority)
         try coder.unknown(&unknown)
     }
 }
@@ -346,7 +342,7 @@ public struct ClusterStatus: Message {
 /// A node and the leader's view of it. `ShownNode` in `proto/control.proto`.
 @frozen
 public struct ShownNode: Message {
-    public var node: Node?
+    @Boxed public var node: Node?
     public var leader = false
     /// Applies to managers only.
     public var reachable = false
@@ -357,9 +353,9 @@ public struct ShownNode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "node", &node)
+        try coder.message(1, "node", &_node)
         try coder.bool(2, "leader", &leader)
         try coder.bool(3, "reachable", &reachable)
         try coder.string(4, "problem", &problem)
@@ -390,7 +386,7 @@ public struct NodeList: Message {
 @frozen
 public struct ShownSecret: Message {
     /// The secret; its versions have no `sealed`.
-    public var secret: Secret?
+    @Boxed public var secret: Secret?
     public var current: UInt64 = 0
     /// Running tasks that have taken the current version.
     public var holding: UInt64 = 0
@@ -413,9 +409,9 @@ public struct ShownSecret: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "secret", &secret)
+        try coder.message(1, "secret", &_secret)
         try coder.uint64(2, "current", &current)
         try coder.uint64(3, "holding", &holding)
         try coder.uint64(4, "using", &using)
@@ -448,7 +444,7 @@ public struct SecretList: Message {
 /// A config. `ShownConfig` in `proto/control.proto`.
 @frozen
 public struct ShownConfig: Message {
-    public var config: Config?
+    @Boxed public var config: Config?
     /// The services that use the config; after 1000 names, a last item says how many more there are.
     public var services: [String] = []
     public var current: UInt64 = 0
@@ -463,9 +459,8 @@ public struct ShownConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "config", &config)
+        try coder.message(1, "config", &_config)
         try coder.strings(2, "services", &services)
         try coder.uint64(3, "current", &current)
         try coder.uint64(4, "holding", &holding)
@@ -486,7 +481,6 @@ public struct ConfigList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "configs", &configs)
         try coder.unknown(&unknown)
@@ -496,7 +490,7 @@ public struct ConfigList: Message {
 /// A service with its running and desired task counts. `ShownService` in `proto/control.proto`.
 @frozen
 public struct ShownService: Message {
-    public var service: Service?
+    @Boxed public var service: Service?
     public var running: UInt64 = 0
     public var desired: UInt64 = 0
     /// The tasks of a job's latest run that have succeeded.
@@ -516,9 +510,9 @@ public struct ShownService: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "service", &service)
+        try coder.message(1, "service", &_service)
         try coder.uint64(2, "running", &running)
         try coder.uint64(3, "desired", &desired)
         try coder.uint64(4, "completed", &completed)
@@ -550,7 +544,7 @@ public struct ServiceList: Message {
 /// A task with its last observed status. `ShownTask` in `proto/control.proto`.
 @frozen
 public struct ShownTask: Message {
-    public var task: StoredTask?
+    @Boxed public var task: StoredTask?
     public var nodeName = ""
     public var held: [HeldVersion] = []
     /// The versions that a live task should have.
@@ -560,9 +554,9 @@ public struct ShownTask: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "task", &task)
+        try coder.message(1, "task", &_task)
         try coder.string(2, "node_name", &nodeName)
         try coder.messages(3, "held", &held)
         try coder.messages(4, "due", &due)

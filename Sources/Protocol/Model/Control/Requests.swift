@@ -56,7 +56,6 @@ public struct ListObjects: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "references", &references)
         try coder.messages(2, "filters", &filters)
@@ -74,7 +73,6 @@ public struct Filter: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "key", &key)
         try coder.strings(2, "values", &values)
@@ -91,7 +89,6 @@ public struct DeleteObject: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.unknown(&unknown)

@@ -11,7 +11,6 @@ public struct ChangeRollout: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.enumeration(2, "action", &action)
@@ -23,22 +22,21 @@ public struct ChangeRollout: Message {
 /// `proto/control.proto`.
 @frozen
 public struct PreviewChange: Message {
-    public var secret: ReplaceSecret?
-    public var config: ReplaceConfig?
-    public var service: ReplaceService?
+    @Boxed public var secret: ReplaceSecret?
+    @Boxed public var config: ReplaceConfig?
+    @Boxed public var service: ReplaceService?
     /// Its pieces stay staged.
-    public var stack: DeployStack?
+    @Boxed public var stack: DeployStack?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "secret", &secret)
-        try coder.message(2, "config", &config)
-        try coder.message(3, "service", &service)
-        try coder.message(4, "stack", &stack)
+        try coder.message(1, "secret", &_secret)
+        try coder.message(2, "config", &_config)
+        try coder.message(3, "service", &_service)
+        try coder.message(4, "stack", &_stack)
         try coder.unknown(&unknown)
     }
 }
@@ -48,7 +46,7 @@ public struct PreviewChange: Message {
 @frozen
 public struct ShownRollout: Message {
     /// Without `batches` and `reached`.
-    public var rollout: Rollout?
+    @Boxed public var rollout: Rollout?
     /// The batches begun so far.
     public var batches: UInt64 = 0
     /// The tasks that follow its secrets and configs.
@@ -63,9 +61,8 @@ public struct ShownRollout: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "rollout", &rollout)
+        try coder.message(1, "rollout", &_rollout)
         try coder.uint64(2, "batches", &batches)
         try coder.uint64(3, "tasks", &tasks)
         try coder.uint64(4, "reached", &reached)
@@ -85,7 +82,6 @@ public struct RolloutList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "rollouts", &rollouts)
         try coder.unknown(&unknown)
@@ -107,7 +103,6 @@ public struct PlannedObject: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "kind", &kind)
         try coder.string(2, "name", &name)
@@ -133,7 +128,6 @@ public struct PlannedTask: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "service", &service)
         try coder.string(2, "task", &task)
@@ -158,7 +152,6 @@ public struct ChangePreview: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "objects", &objects)
         try coder.messages(2, "tasks", &tasks)
@@ -199,7 +192,6 @@ public struct SteerRollout: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.enumeration(2, "action", &action)

@@ -4,7 +4,7 @@ import Wire
 /// A new secret. `PutSecret` in `proto/control.proto`.
 @frozen
 public struct PutSecret: Message {
-    public var spec: SecretSpec?
+    @Boxed public var spec: SecretSpec?
     /// 1 … 511,999 bytes.
     public var value: SecretBox?
     /// With a `recipe`, `value` is absent.
@@ -14,9 +14,9 @@ public struct PutSecret: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "spec", &spec)
+        try coder.message(1, "spec", &_spec)
         try coder.secret(2, "value", &value)
         try coder.message(3, "change", &change)
         try coder.unknown(&unknown)
@@ -41,13 +41,13 @@ public struct ReplaceSecret: Message {
     /// Absent: unchanged; without a name: none. Level 9.
     public var driver: Driver?
     /// Absent: unchanged. Level 9.
-    public var rotation: RotationSpec?
+    @Boxed public var rotation: RotationSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.uint64(2, "expected", &expected)
@@ -58,7 +58,7 @@ public struct ReplaceSecret: Message {
         try coder.uint32(7, "keep", &keep)
         try coder.string(8, "hook", &hook)
         try coder.message(9, "driver", &driver)
-        try coder.message(10, "rotation", &rotation)
+        try coder.message(10, "rotation", &_rotation)
         try coder.unknown(&unknown)
     }
 }
@@ -69,17 +69,17 @@ public struct ReplaceSecret: Message {
 @frozen
 public struct CreateSecret: Message {
     public var id = SecretID.none
-    public var spec: SecretSpec?
+    @Boxed public var spec: SecretSpec?
     public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
-        try coder.message(2, "spec", &spec)
+        try coder.message(2, "spec", &_spec)
         try coder.message(3, "change", &change)
         try coder.unknown(&unknown)
     }
@@ -93,7 +93,7 @@ public struct UpdateSecret: Message {
     /// The spec revision that the user read; 0: any revision.
     public var expected = Index.zero
     /// Absent: unchanged.
-    public var spec: SecretSpec?
+    @Boxed public var spec: SecretSpec?
     /// Absent: every task gets the new version at once, without a rollout.
     public var change: VersionChange?
     public var unknown = UnknownFields()
@@ -101,11 +101,11 @@ public struct UpdateSecret: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "expected", &expected)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
     }
@@ -120,7 +120,6 @@ public struct RemoveSecret: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.unknown(&unknown)

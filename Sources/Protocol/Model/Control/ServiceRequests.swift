@@ -3,15 +3,14 @@ import Wire
 /// A new service. References to secrets and configs may give only names. `PutService` in `proto/control.proto`.
 @frozen
 public struct PutService: Message {
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "spec", &spec)
+        try coder.message(1, "spec", &_spec)
         try coder.unknown(&unknown)
     }
 }
@@ -22,7 +21,7 @@ public struct ReplaceService: Message {
     public var reference = ""
     public var expected = Index.zero
     /// The whole new spec.
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     /// Changes only the number of tasks; `spec` is then absent.
     public var replicas: UInt64?
     /// Rolls back to the previous spec; `spec` and `replicas` are then absent.
@@ -34,11 +33,10 @@ public struct ReplaceService: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.uint64(2, "expected", &expected)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.uint64(4, "replicas", &replicas)
         try coder.bool(5, "rollback", &rollback)
         try coder.bool(6, "restart", &restart)
@@ -65,7 +63,6 @@ public struct ListTasks: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "services", &services)
         try coder.strings(2, "nodes", &nodes)
@@ -84,16 +81,15 @@ public struct ListTasks: Message {
 @frozen
 public struct CreateService: Message {
     public var id = ServiceID.none
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
-        try coder.message(2, "spec", &spec)
+        try coder.message(2, "spec", &_spec)
         try coder.unknown(&unknown)
     }
 }
@@ -105,7 +101,7 @@ public struct UpdateService: Message {
     /// The spec revision that the user read; 0: any revision.
     public var expected = Index.zero
     /// Absent for a rollback.
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     /// Swaps the spec with the previous one.
     public var rollback = false
     public var unknown = UnknownFields()
@@ -113,11 +109,10 @@ public struct UpdateService: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "expected", &expected)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.bool(4, "rollback", &rollback)
         try coder.unknown(&unknown)
     }
@@ -132,7 +127,6 @@ public struct RemoveService: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.unknown(&unknown)

@@ -40,7 +40,6 @@ public struct PutPiece: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "deployment", &deployment)
         try coder.oneof("piece", &piece)
@@ -60,7 +59,7 @@ public struct DeployStack: Message {
     /// Removes the stack's services that the deployment does not have.
     public var prune = false
     /// For the secrets and configs that change.
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     /// The pieces are new versions of existing secrets and configs; `stack` is empty.
     public var set = false
     public var unknown = UnknownFields()
@@ -68,13 +67,12 @@ public struct DeployStack: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "deployment", &deployment)
         try coder.string(2, "stack", &stack)
         try coder.uint64(3, "pieces", &pieces)
         try coder.bool(4, "prune", &prune)
-        try coder.message(5, "rollout", &rollout)
+        try coder.message(5, "rollout", &_rollout)
         try coder.bool(6, "set", &set)
         try coder.unknown(&unknown)
     }
@@ -100,7 +98,7 @@ package func naming<Value>(piece: String, _ body: () throws(Failure) -> Value) t
 public struct StagedSecret: Message {
     /// The ID of the secret with this name, or a new ID.
     public var id = SecretID.none
-    public var spec: SecretSpec?
+    @Boxed public var spec: SecretSpec?
     /// The newest version when it was staged; 0: there was no such secret.
     public var current: UInt64 = 0
     /// Its `rollout` is unused.
@@ -110,10 +108,9 @@ public struct StagedSecret: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
-        try coder.message(2, "spec", &spec)
+        try coder.message(2, "spec", &_spec)
         try coder.uint64(3, "current", &current)
         try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
@@ -133,7 +130,6 @@ public struct StagedConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
@@ -147,16 +143,15 @@ public struct StagedConfig: Message {
 @frozen
 public struct StagedService: Message {
     public var id = ServiceID.none
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
-        try coder.message(2, "spec", &spec)
+        try coder.message(2, "spec", &_spec)
         try coder.unknown(&unknown)
     }
 }
@@ -198,7 +193,6 @@ public struct StagePiece: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "deployment", &deployment)
         try coder.oneof("piece", &piece)
@@ -216,7 +210,7 @@ public struct PublishStack: Message {
     /// Services of the stack that the deployment does not have are removed.
     public var prune = false
     /// Absent: every task gets the new versions at once, without a rollout.
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     /// The pieces are new versions of existing secrets and configs, of any stack or none.
     public var set = false
     public var unknown = UnknownFields()
@@ -224,13 +218,12 @@ public struct PublishStack: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "deployment", &deployment)
         try coder.string(2, "stack", &stack)
         try coder.uint64(3, "pieces", &pieces)
         try coder.bool(4, "prune", &prune)
-        try coder.message(5, "rollout", &rollout)
+        try coder.message(5, "rollout", &_rollout)
         try coder.bool(6, "set", &set)
         try coder.unknown(&unknown)
     }
@@ -241,16 +234,15 @@ public struct PublishStack: Message {
 public struct RollBackStack: Message {
     public var stack = ""
     /// The pace at which secrets and configs are rolled back.
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
-        try coder.message(2, "rollout", &rollout)
+        try coder.message(2, "rollout", &_rollout)
         try coder.unknown(&unknown)
     }
 }
@@ -260,16 +252,15 @@ public struct RollBackStack: Message {
 @frozen
 public struct UndoDeploy: Message {
     public var stack = ""
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
-        try coder.message(2, "rollout", &rollout)
+        try coder.message(2, "rollout", &_rollout)
         try coder.unknown(&unknown)
     }
 }

@@ -13,7 +13,6 @@ public struct ChangeVolume: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "volume", &volume)
         try coder.string(2, "node", &node)
@@ -39,7 +38,6 @@ public struct ShownVolume: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.messages(2, "homes", &homes)
@@ -59,7 +57,6 @@ public struct VolumeList: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "volumes", &volumes)
         try coder.unknown(&unknown)
@@ -80,7 +77,6 @@ public struct MoveVolume: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "volume", &volume)
         try coder.bytes(2, "node_id", &nodeID)

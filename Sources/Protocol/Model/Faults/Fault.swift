@@ -33,7 +33,6 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
         (self.subject, self.advice) = (subject, advice)
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "reason", &reason)
         try coder.string(2, "text", &text)

@@ -89,7 +89,6 @@ public struct Failure: Message, Error {
         self.advice = advice
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "code", &code)
         try coder.string(2, "message", &message)

@@ -28,7 +28,6 @@ public struct LinkParameters: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "version", &version)
         try coder.bytes(3, "cluster_id", &clusterID)
@@ -66,7 +65,6 @@ public struct ResponderPayload: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "parameters", &parameters)
         try coder.bytes(2, "certificate", &certificate)
@@ -90,20 +88,19 @@ public struct InitiatorPayload: Message {
     /// The node that the initiator wants to reach; none: any manager.
     public var expected = NodeID.none
     /// Present when the initiator joins with a token.
-    public var enrol: Enrol?
+    @Boxed public var enrol: Enrol?
     /// The roots that lead to the one above `issuer`, for a peer that has missed a rotation.
     public var roots: [RootTransition] = []
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "parameters", &parameters)
         try coder.bytes(2, "certificate", &certificate)
         try coder.bytes(3, "issuer", &issuer)
         try coder.bytes(4, "expected", &expected)
-        try coder.message(5, "enrol", &enrol)
+        try coder.message(5, "enrol", &_enrol)
         try coder.messages(32, "roots", &roots)
         coder.dropUnknown()
     }
@@ -120,7 +117,6 @@ public struct Welcome: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "parameters", &parameters)
         try coder.strings(2, "managers", &managers)
@@ -133,14 +129,13 @@ public struct Welcome: Message {
 @frozen
 public struct Goodbye: Message {
     /// Absent: nothing is wrong.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "failure", &failure)
+        try coder.message(1, "failure", &_failure)
         coder.dropUnknown()
     }
 }
@@ -182,7 +177,6 @@ public struct DialBulk: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) { coder.dropUnknown() }
 }
 
@@ -216,7 +210,7 @@ public struct Enrol: Message {
     public var issuingKey = Bytes()
     /// An Ed25519 signature over the key, made with the token's signing key; 64 bytes.
     public var tokenSignature = Bytes()
-    public var description: NodeDescription?
+    @Boxed public var description: NodeDescription?
     public var level: UInt32 = 0
     /// The row that waits for approval, when the joiner asks again.
     public var awaited = NodeID.none
@@ -224,7 +218,6 @@ public struct Enrol: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "key", &key)
         try coder.string(2, "name", &name)
@@ -233,7 +226,7 @@ public struct Enrol: Message {
         try coder.bytes(5, "incarnation", &incarnation)
         try coder.bytes(6, "issuing_key", &issuingKey)
         try coder.bytes(7, "token_signature", &tokenSignature)
-        try coder.message(8, "description", &description)
+        try coder.message(8, "description", &_description)
         try coder.uint32(9, "level", &level)
         try coder.bytes(32, "awaited", &awaited)
         coder.dropUnknown()
@@ -244,7 +237,7 @@ public struct Enrol: Message {
 @frozen
 public struct EnrolAnswer: Message {
     /// Present when the joiner is refused.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     public var nodeID = NodeID.none
     public var member = MemberID.none
     public var clusterID = ClusterID.none
@@ -270,9 +263,8 @@ public struct EnrolAnswer: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "failure", &failure)
+        try coder.message(1, "failure", &_failure)
         try coder.bytes(2, "node_id", &nodeID)
         try coder.uint64(3, "member", &member)
         try coder.bytes(4, "cluster_id", &clusterID)
@@ -301,17 +293,16 @@ public struct ClusterKeys: Message {
     /// The value that the member returns once the keys are on its disk; 32 bytes.
     public var commitment = Bytes()
     /// Stored together with the keys, so that they never rest under a weaker lock.
-    public var lock: LockPolicy?
+    @Boxed public var lock: LockPolicy?
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "sealed", &sealed)
         try coder.bytes(3, "commitment", &commitment)
-        try coder.message(4, "lock", &lock)
+        try coder.message(4, "lock", &_lock)
         coder.dropUnknown()
     }
 }
@@ -331,7 +322,6 @@ public struct ClusterKeysStored: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "commitment", &commitment)
@@ -350,7 +340,6 @@ public struct ClusterKeysWanted: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         coder.dropUnknown()
     }
@@ -361,16 +350,15 @@ public struct ClusterKeysWanted: Message {
 @frozen
 public struct UnlockAnswer: Message {
     /// Present when the manager stays locked.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     /// The private key of the manager's peer slot; 32 bytes.
     public var part: SecretBox?
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "failure", &failure)
+        try coder.message(1, "failure", &_failure)
         try coder.secret(2, "part", &part)
         coder.dropUnknown()
     }

@@ -65,7 +65,6 @@ public struct AuditHead: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "first", &first)
         try coder.uint64(2, "last", &last)

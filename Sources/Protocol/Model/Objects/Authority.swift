@@ -37,7 +37,6 @@ public struct AuthorityState: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "issuer", &issuer)
         try coder.uint64(2, "other", &other)
@@ -61,7 +60,6 @@ public struct AuthorityStep: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "pauses", &pauses)
         try coder.strings(2, "skipped", &skipped)
@@ -88,7 +86,6 @@ public struct ShownAuthority: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "state", &state)
         try coder.string(2, "bundle", &bundle)

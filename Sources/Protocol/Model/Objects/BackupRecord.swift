@@ -40,7 +40,6 @@ public struct NoteBackup: Message {
         self.taken = taken
     }
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "news", &news)
         try coder.uint64(2, "index", &index)
@@ -67,7 +66,6 @@ public struct BackupRecord: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "stored", &stored)
         try coder.uint64(2, "stored_index", &storedIndex)

@@ -30,7 +30,6 @@ public struct ClusterSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.uint32(2, "task_history", &taskHistory)
@@ -74,7 +73,6 @@ public struct JoinToken: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "role", &role)
         try coder.bytes(2, "handle", &handle)
@@ -100,7 +98,6 @@ public struct IssuingKey: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "certificate", &certificate)
@@ -120,7 +117,6 @@ public struct KeyEpoch: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "epoch", &epoch)
         try coder.bytes(2, "commitment", &commitment)
@@ -134,7 +130,7 @@ public struct KeyEpoch: Message {
 public struct Cluster: Message {
     public var id = ClusterID.none
     public var meta: Meta?
-    public var spec: ClusterSpec?
+    @Boxed public var spec: ClusterSpec?
     /// Ed25519 public key of the root; 32 bytes.
     public var rootKey = Bytes()
     public var rootEpoch: UInt32 = 0
@@ -155,12 +151,12 @@ public struct Cluster: Message {
     public var level: UInt32 = 0
     /// Stands for the keys in `keyState` and for `lock`; a new manager must acknowledge it; 32 bytes.
     public var keyringCommitment = Bytes()
-    public var backups: BackupRecord?
+    @Boxed public var backups: BackupRecord?
     /// Absent until a leader has listed the keys of a cluster that an earlier version bootstrapped.
-    public var keyState: KeyState?
+    @Boxed public var keyState: KeyState?
     /// The latest roots, oldest first; empty until the root is first rotated.
     public var roots: [RootTransition] = []
-    public var lock: LockPolicy?
+    @Boxed public var lock: LockPolicy?
     /// The entry that last added or removed a manager.
     public var managersRevision = Index.zero
     /// The problems that operators have accepted, oldest first. Level 11.
@@ -170,11 +166,10 @@ public struct Cluster: Message {
     @inlinable
     public init() {}
 
-    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.bytes(4, "root_key", &rootKey)
         try coder.uint32(5, "root_epoch", &rootEpoch)
         try coder.uint32(6, "certificate_epoch", &certificateEpoch)
@@ -186,10 +181,10 @@ public struct Cluster: Message {
         try coder.uint64(12, "last_member", &lastMember)
         try coder.uint32(13, "level", &level)
         try coder.bytes(14, "keyring_commitment", &keyringCommitment)
-        try coder.message(15, "backups", &backups)
-        try coder.message(16, "key_state", &keyState)
+        try coder.message(15, "backups", &_backups)
+        try coder.message(16, "key_state", &_keyState)
         try coder.messages(17, "roots", &roots)
-        try coder.message(18, "lock", &lock)
+        try coder.message(18, "lock", &_lock)
         try coder.uint64(19, "managers_revision", &managersRevision)
         try coder.messages(20, "acceptances", &acceptances)
         try coder.unknown(&unknown)

@@ -32,7 +32,7 @@ public struct CredentialCheck: Message {
     /// The version that was tried.
     public var version: UInt64 = 0
     /// Why it has not passed.
-    public var fault: Fault?
+    @Boxed public var fault: Fault?
     /// When the outcome last changed.
     public var since = Timestamp.zero
     /// Refused logins in a row.
@@ -52,10 +52,9 @@ public struct CredentialCheck: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "version", &version)
-        try coder.message(2, "fault", &fault)
+        try coder.message(2, "fault", &_fault)
         try coder.uint64(3, "since", &since)
         try coder.uint32(4, "refusals", &refusals)
         try coder.strings(5, "strangers", &strangers)

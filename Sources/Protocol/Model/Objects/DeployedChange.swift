@@ -8,7 +8,7 @@ public struct DeployedChange: Message {
     /// None: the object is a secret or a config.
     public var serviceID = ServiceID.none
     /// The service's spec before; absent: the deploy has created the service.
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     /// The digest of that spec.
     public var imageDigest = ""
     /// The versions before and after, of a secret or config.
@@ -18,11 +18,10 @@ public struct DeployedChange: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
         try coder.bytes(2, "service_id", &serviceID)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.string(4, "image_digest", &imageDigest)
         try coder.message(5, "step", &step)
         try coder.unknown(&unknown)

@@ -15,7 +15,6 @@ public struct BoundService: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "host", &host)
         try coder.string(2, "service", &service)
@@ -36,7 +35,6 @@ public struct HookSupport: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "names", &names)
         try coder.bool(2, "is_partial", &isPartial)

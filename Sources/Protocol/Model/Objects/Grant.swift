@@ -30,7 +30,6 @@ public struct GrantSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "hold", &hold)
         try coder.strings(2, "nodes", &nodes)
@@ -52,7 +51,6 @@ public struct Consumer: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.uint64(2, "started", &started)
@@ -77,13 +75,12 @@ public struct FolderStatus: Message {
     /// The grant's spec revision at that failure.
     public var failedRevision = Index.zero
     /// `failure` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "consumers", &consumers)
         try coder.uint64(2, "count", &count)
@@ -91,7 +88,7 @@ public struct FolderStatus: Message {
         try coder.string(4, "failure", &failure)
         try coder.messages(5, "failed_with", &failedWith)
         try coder.uint64(6, "failed_revision", &failedRevision)
-        try coder.message(7, "fault", &recordedFault)
+        try coder.message(7, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }

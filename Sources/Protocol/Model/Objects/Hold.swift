@@ -13,7 +13,6 @@ public struct Dependency: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "service", &service)
         try coder.bool(2, "awaits_completion", &awaitsCompletion)
@@ -26,7 +25,7 @@ public struct Dependency: Message {
 @frozen
 public struct Hold: Message {
     /// The spec that tasks are made from meanwhile; absent: the service is new, and gets none.
-    public var spec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
     /// The revision of the spec before the deploy.
     public var revision = Index.zero
     /// As in the service, for `spec`.
@@ -40,9 +39,8 @@ public struct Hold: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "spec", &spec)
+        try coder.message(1, "spec", &_spec)
         try coder.uint64(2, "revision", &revision)
         try coder.string(3, "image_digest", &imageDigest)
         try coder.messages(4, "sources", &sources)
@@ -55,7 +53,7 @@ public struct Hold: Message {
 @frozen
 public struct HoldReason: Message {
     /// In words.
-    public var fault: Fault?
+    @Boxed public var fault: Fault?
     /// The service at the end of the chain; empty: it is a secret.
     public var service = ""
     /// That service or secret has failed, so waiting is unlikely to help.
@@ -65,9 +63,8 @@ public struct HoldReason: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "fault", &fault)
+        try coder.message(1, "fault", &_fault)
         try coder.string(2, "service", &service)
         try coder.bool(3, "has_failed", &hasFailed)
         try coder.unknown(&unknown)

@@ -21,7 +21,6 @@ public struct JobSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "max_concurrent", &maxConcurrent)
         try coder.string(2, "schedule", &schedule)
@@ -48,7 +47,6 @@ public struct JobStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "iteration", &iteration)
         try coder.uint64(2, "started", &started)

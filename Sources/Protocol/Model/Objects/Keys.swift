@@ -48,7 +48,6 @@ public struct KeyState: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "keys", &keys)
         try coder.uint32(2, "last_epoch", &lastEpoch)
@@ -73,7 +72,6 @@ public struct RootTransition: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "epoch", &epoch)
         try coder.bytes(2, "key", &key)
@@ -103,7 +101,6 @@ public struct LockPolicy: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "revision", &revision)
         try coder.bool(2, "autolock", &autolock)

@@ -21,7 +21,6 @@ public struct NetworkSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.map(2, "labels", &labels)
@@ -58,7 +57,6 @@ public struct Network: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
@@ -84,7 +82,6 @@ public struct NetworkAddress: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "network_id", &networkID)
         try coder.uint32(2, "address", &address)
@@ -96,7 +93,7 @@ public struct NetworkAddress: Message {
 @frozen
 public struct TaskNetwork: Message {
     /// As it was when the task was assigned, without `meta`, labels and options.
-    public var network: Network?
+    @Boxed public var network: Network?
     /// 0 in a local network.
     public var address: UInt32 = 0
     public var unknown = UnknownFields()
@@ -104,9 +101,8 @@ public struct TaskNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "network", &network)
+        try coder.message(1, "network", &_network)
         try coder.uint32(2, "address", &address)
         try coder.unknown(&unknown)
     }
@@ -136,7 +132,6 @@ public struct NodeNetwork: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "unavailable", &unavailable)
         try coder.string(2, "tunnel_unavailable", &tunnelUnavailable)

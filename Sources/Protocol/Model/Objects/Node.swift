@@ -13,7 +13,6 @@ public struct NodeSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.map(1, "labels", &labels)
         try coder.enumeration(2, "availability", &availability)
@@ -45,7 +44,7 @@ public struct NodeDescription: Message {
     /// Whether a verification finds the new files at the paths that the task uses.
     public var showsStaged = false
     /// Absent: its version has no networks between hosts.
-    public var network: NodeNetwork?
+    @Boxed public var network: NodeNetwork?
     /// The host is shutting down: the node stops its tasks, and takes no new ones.
     public var isShuttingDown = false
     /// The number of user IDs that the node has for services; 0: one for each ordinal.
@@ -80,7 +79,7 @@ public struct NodeDescription: Message {
         try coder.strings(9, "runners", &runners)
         try coder.strings(10, "warnings", &warnings)
         try coder.bool(11, "shows_staged", &showsStaged)
-        try coder.message(12, "network", &network)
+        try coder.message(12, "network", &_network)
         try coder.bool(13, "is_shutting_down", &isShuttingDown)
         try coder.uint32(14, "user_ids", &userIDs)
         try coder.uint32(15, "level", &level)
@@ -106,7 +105,6 @@ public struct NodeStatus: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "state", &state)
         try coder.string(2, "message", &message)
@@ -126,7 +124,7 @@ public struct Node: Message {
     public var spec: NodeSpec?
     /// The role in force.
     public var role = Role.unspecified
-    public var description: NodeDescription?
+    @Boxed public var description: NodeDescription?
     public var status: NodeStatus?
     /// None for a worker.
     public var member = MemberID.none
@@ -187,7 +185,7 @@ public struct Node: Message {
         try coder.string(3, "name", &name)
         try coder.message(4, "spec", &spec)
         try coder.enumeration(5, "role", &role)
-        try coder.message(6, "description", &description)
+        try coder.message(6, "description", &_description)
         try coder.message(7, "status", &status)
         try coder.uint64(8, "member", &member)
         try coder.bytes(9, "incarnation", &incarnation)
@@ -265,7 +263,6 @@ public struct Credential: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "key", &key)
         try coder.bytes(2, "serial", &serial)

@@ -14,13 +14,12 @@ public struct NodeLock: Message {
     public var fileIsCredential = false
     public var command = false
     /// Why the unlock command would not open it.
-    public var commandFault: Fault?
+    @Boxed public var commandFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "is_locked", &isLocked)
         try coder.bool(2, "passphrase", &passphrase)
@@ -29,7 +28,7 @@ public struct NodeLock: Message {
         try coder.bool(5, "file_is_beside_state", &fileIsBesideState)
         try coder.bool(6, "file_is_credential", &fileIsCredential)
         try coder.bool(7, "command", &command)
-        try coder.message(8, "command_fault", &commandFault)
+        try coder.message(8, "command_fault", &_commandFault)
         try coder.unknown(&unknown)
     }
 }

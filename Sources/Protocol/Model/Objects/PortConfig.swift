@@ -20,7 +20,6 @@ public struct PortConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "target", &target)
         try coder.uint32(2, "published", &published)

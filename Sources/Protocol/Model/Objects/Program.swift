@@ -18,7 +18,6 @@ public struct FileTarget: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.string(2, "uid", &uid)
@@ -38,19 +37,18 @@ public struct SecretReference: Message {
     /// Pins a version; 0 follows the rollouts.
     public var version: UInt64 = 0
     /// Absent: only the file changes.
-    public var reaction: Reaction?
+    @Boxed public var reaction: Reaction?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "secret_id", &secretID)
         try coder.string(2, "secret_name", &secretName)
         try coder.message(3, "target", &target)
         try coder.uint64(4, "version", &version)
-        try coder.message(9, "reaction", &reaction)
+        try coder.message(9, "reaction", &_reaction)
         try coder.unknown(&unknown)
     }
 }
@@ -64,19 +62,18 @@ public struct ConfigReference: Message {
     /// Pins a version; 0 follows the rollouts.
     public var version: UInt64 = 0
     /// Absent: only the file changes.
-    public var reaction: Reaction?
+    @Boxed public var reaction: Reaction?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "config_id", &configID)
         try coder.string(2, "config_name", &configName)
         try coder.message(3, "target", &target)
         try coder.uint64(4, "version", &version)
-        try coder.message(5, "reaction", &reaction)
+        try coder.message(5, "reaction", &_reaction)
         try coder.unknown(&unknown)
     }
 }
@@ -107,7 +104,6 @@ public struct Mount: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "type", &type)
         try coder.string(2, "source", &source)
@@ -144,7 +140,6 @@ public struct HealthCheck: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "test", &test)
         try coder.uint64(2, "interval_ms", &intervalMilliseconds)
@@ -168,7 +163,6 @@ public struct Ulimit: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.int64(2, "soft", &soft)
@@ -208,7 +202,7 @@ public struct ProgramSpec: Message {
     /// Runs a small init as process 1 that forwards signals; absent: the runner's default.
     public var usesInit: Bool?
     public var mounts: [Mount] = []
-    public var health: HealthCheck?
+    @Boxed public var health: HealthCheck?
     public var ulimits: [Ulimit] = []
     /// Such as `CAP_NET_BIND_SERVICE`, or `ALL`.
     public var capabilitiesAdded: [String] = []
@@ -216,10 +210,10 @@ public struct ProgramSpec: Message {
     /// Extra lines for `/etc/hosts`: `address name`.
     public var hosts: [String] = []
     /// For each secret and config, as far as it has no verification, on-change or time limit of its own. Level 6.
-    public var reaction: Reaction?
+    @Boxed public var reaction: Reaction?
     /// This field and the later ones need level 7.
     public var sysctls = StringMap()
-    public var dns: DNSConfig?
+    @Boxed public var dns: DNSConfig?
     public var devices: [Device] = []
     /// The size of `/dev/shm`; 0: the runner's default.
     public var shmBytes: UInt64 = 0
@@ -231,7 +225,6 @@ public struct ProgramSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "command", &command)
         try coder.strings(2, "environment", &environment)
@@ -249,14 +242,14 @@ public struct ProgramSpec: Message {
         try coder.bool(14, "read_only", &readOnly)
         try coder.bool(15, "init", &usesInit)
         try coder.messages(16, "mounts", &mounts)
-        try coder.message(17, "health", &health)
+        try coder.message(17, "health", &_health)
         try coder.messages(18, "ulimits", &ulimits)
         try coder.strings(19, "capabilities_added", &capabilitiesAdded)
         try coder.strings(20, "capabilities_dropped", &capabilitiesDropped)
         try coder.strings(21, "hosts", &hosts)
-        try coder.message(22, "reaction", &reaction)
+        try coder.message(22, "reaction", &_reaction)
         try coder.map(23, "sysctls", &sysctls)
-        try coder.message(24, "dns", &dns)
+        try coder.message(24, "dns", &_dns)
         try coder.messages(25, "devices", &devices)
         try coder.uint64(26, "shm_bytes", &shmBytes)
         try coder.int32(27, "oom_score_adjustment", &oomScoreAdjustment)

@@ -44,7 +44,7 @@ public struct RolloutState: WireEnum {
 public struct RolloutSpec: Message {
     /// Without `parallelism`: 1 if a reference has a reaction, else all at once. Without `failureAction`: roll back.
     /// `order` is unused.
-    public var pace: UpdateConfig?
+    @Boxed public var pace: UpdateConfig?
     /// Tasks in a first batch that is monitored to its end before the next one begins; 0: no such batch.
     public var canary: UInt32 = 0
     /// How long tasks still see the old version after the rollout; 0: not at all.
@@ -61,9 +61,8 @@ public struct RolloutSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "pace", &pace)
+        try coder.message(1, "pace", &_pace)
         try coder.uint32(2, "canary", &canary)
         try coder.uint64(3, "overlap_ms", &overlapMilliseconds)
         try coder.bool(4, "stage", &stage)
@@ -86,7 +85,7 @@ public struct VersionChange: Message {
     public var rollback = false
     /// For `rollback`; 0: the version that was completed before the one in use.
     public var version: UInt64 = 0
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     /// For `rollback`: other secrets and configs that are rolled back in the same rollout. Level 6.
     public var along: [SourceVersion] = []
     /// Allows a version that a compromised node held, or an expired certificate in place of a valid one.
@@ -106,14 +105,13 @@ public struct VersionChange: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "note", &note)
         try coder.uint64(2, "expires", &expires)
         try coder.string(3, "recipe", &recipe)
         try coder.bool(4, "rollback", &rollback)
         try coder.uint64(5, "version", &version)
-        try coder.message(6, "rollout", &rollout)
+        try coder.message(6, "rollout", &_rollout)
         try coder.messages(7, "along", &along)
         try coder.bool(8, "force", &force)
         try coder.bool(9, "retire", &retire)
@@ -142,7 +140,6 @@ public struct RolloutStep: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "secret_id", &secretID)
         try coder.bytes(2, "config_id", &configID)
@@ -165,7 +162,6 @@ public struct DeployedVersion: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.uint64(2, "version", &version)
@@ -192,7 +188,6 @@ public struct RolloutPosition: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.uint64(2, "slot", &slot)
@@ -216,7 +211,6 @@ public struct RolloutBatch: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "index", &index)
         try coder.uint64(2, "begun", &begun)
@@ -233,18 +227,17 @@ public struct TaskTrouble: Message {
     /// At most 1,024 bytes.
     public var reason = ""
     /// `reason` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "task", &task)
         try coder.string(2, "node", &node)
         try coder.string(3, "reason", &reason)
-        try coder.message(4, "fault", &recordedFault)
+        try coder.message(4, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -256,7 +249,7 @@ public struct Rollout: Message {
     public var meta: Meta?
     public var actor: Actor?
     /// `parallelism` is filled in when the first batch is due.
-    public var spec: RolloutSpec?
+    @Boxed public var spec: RolloutSpec?
     public var steps: [RolloutStep] = []
     public var state = RolloutState.unspecified
     /// Why the rollout paused or rolled back.
@@ -274,18 +267,17 @@ public struct Rollout: Message {
     /// The first 16 tasks that were lost with their nodes, and may still run with either version.
     public var unreachable: [TaskTrouble] = []
     /// `message` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
         try coder.message(3, "actor", &actor)
-        try coder.message(4, "spec", &spec)
+        try coder.message(4, "spec", &_spec)
         try coder.messages(5, "steps", &steps)
         try coder.enumeration(6, "state", &state)
         try coder.string(7, "message", &message)
@@ -295,7 +287,7 @@ public struct Rollout: Message {
         try coder.bool(11, "reaches_all", &reachesAll)
         try coder.messages(12, "troubles", &troubles)
         try coder.messages(13, "unreachable", &unreachable)
-        try coder.message(14, "fault", &recordedFault)
+        try coder.message(14, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }

@@ -8,7 +8,7 @@ public struct RotationSpec: Message {
     /// `never`.
     public var schedule = ""
     /// How the versions that a rotation makes are rolled out.
-    public var rollout: RolloutSpec?
+    @Boxed public var rollout: RolloutSpec?
     /// The names of the secrets that the programs get, by the names of their files.
     public var seeds = StringMap()
     public var hookOptions = StringMap()
@@ -19,10 +19,9 @@ public struct RotationSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "schedule", &schedule)
-        try coder.message(2, "rollout", &rollout)
+        try coder.message(2, "rollout", &_rollout)
         try coder.map(3, "seeds", &seeds)
         try coder.map(4, "hook_options", &hookOptions)
         try coder.map(5, "members", &members)
@@ -68,7 +67,6 @@ public struct RotationStatus: Message {
     @inlinable
     public init() {}
 
-    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "turn", &turn)
         try coder.uint64(2, "next", &next)
@@ -119,7 +117,6 @@ public struct Obtained: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "driver", &driver)
         try coder.string(2, "handle", &handle)

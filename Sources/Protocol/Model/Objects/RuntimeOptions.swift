@@ -11,7 +11,6 @@ public struct LogDriver: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.map(2, "options", &options)
@@ -32,7 +31,6 @@ public struct DNSConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "servers", &servers)
         try coder.strings(2, "search", &search)
@@ -54,7 +52,6 @@ public struct Device: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "source", &source)
         try coder.string(2, "target", &target)

@@ -11,7 +11,6 @@ public struct Driver: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.map(2, "options", &options)
@@ -32,13 +31,13 @@ public struct SecretSpec: Message {
     public var keep: UInt32 = 0
     /// The name of a folder on the managers with the programs `prepare` and `retire`; empty: no hooks.
     public var hook = ""
-    public var rotation: RotationSpec?
+    @Boxed public var rotation: RotationSpec?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.map(2, "labels", &labels)
@@ -46,7 +45,7 @@ public struct SecretSpec: Message {
         try coder.message(4, "templating", &templating)
         try coder.uint32(5, "keep", &keep)
         try coder.string(6, "hook", &hook)
-        try coder.message(7, "rotation", &rotation)
+        try coder.message(7, "rotation", &_rotation)
         try coder.unknown(&unknown)
     }
 }
@@ -120,7 +119,7 @@ public struct StoredVersion: Message {
 public struct Secret: Message {
     public var id = SecretID.none
     public var meta: Meta?
-    public var spec: SecretSpec?
+    @Boxed public var spec: SecretSpec?
     /// Ascending; empty until a driver has given the first value.
     public var versions: [StoredVersion] = []
     public var standing: Standing?
@@ -144,7 +143,7 @@ public struct Secret: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
-        try coder.message(3, "spec", &spec)
+        try coder.message(3, "spec", &_spec)
         try coder.messages(4, "versions", &versions)
         try coder.message(5, "standing", &standing)
         try coder.message(6, "rotation", &_rotation)

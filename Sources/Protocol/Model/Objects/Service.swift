@@ -9,7 +9,6 @@ public struct ReplicatedMode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "replicas", &replicas)
         try coder.unknown(&unknown)
@@ -24,7 +23,6 @@ public struct GlobalMode: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.unknown(&unknown)
     }
@@ -48,7 +46,6 @@ public struct UpdateConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "parallelism", &parallelism)
         try coder.uint64(2, "delay_ms", &delayMilliseconds)
@@ -76,11 +73,11 @@ public struct ServiceSpec: Message {
     public var labels = StringMap()
     public var replicated: ReplicatedMode?
     public var global: GlobalMode?
-    public var task: TaskSpec?
-    public var update: UpdateConfig?
-    public var rollback: UpdateConfig?
+    @Boxed public var task: TaskSpec?
+    @Boxed public var update: UpdateConfig?
+    @Boxed public var rollback: UpdateConfig?
     /// Absent: the tasks are kept running.
-    public var job: JobSpec?
+    @Boxed public var job: JobSpec?
     /// Its names answer with its tasks' addresses, and it has no virtual address. Level 7.
     public var usesDNSRoundRobin = false
     /// They order a deploy, and are not part of the tasks. Level 11.
@@ -96,10 +93,10 @@ public struct ServiceSpec: Message {
         try coder.map(2, "labels", &labels)
         try coder.message(3, "replicated", &replicated)
         try coder.message(4, "global", &global)
-        try coder.message(7, "task", &task)
-        try coder.message(8, "update", &update)
-        try coder.message(9, "rollback", &rollback)
-        try coder.message(10, "job", &job)
+        try coder.message(7, "task", &_task)
+        try coder.message(8, "update", &_update)
+        try coder.message(9, "rollback", &_rollback)
+        try coder.message(10, "job", &_job)
         try coder.bool(11, "dns_round_robin", &usesDNSRoundRobin)
         try coder.messages(12, "dependencies", &dependencies)
         try coder.unknown(&unknown)
@@ -115,19 +112,18 @@ public struct UpdateStatus: Message {
     public var completed = Timestamp.zero
     public var message = ""
     /// `message` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "state", &state)
         try coder.uint64(2, "started", &started)
         try coder.uint64(3, "completed", &completed)
         try coder.string(4, "message", &message)
-        try coder.message(5, "fault", &recordedFault)
+        try coder.message(5, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -137,14 +133,14 @@ public struct UpdateStatus: Message {
 public struct Service: Message {
     public var id = ServiceID.none
     public var meta: Meta?
-    public var spec: ServiceSpec?
-    public var previousSpec: ServiceSpec?
+    @Boxed public var spec: ServiceSpec?
+    @Boxed public var previousSpec: ServiceSpec?
     /// Selects the service's own user from a node's range of user IDs.
     public var userOrdinal: UInt32 = 0
     /// The previous spec names a secret that was removed since.
     public var previousUnusable = false
     /// Absent: it was never updated.
-    public var updateStatus: UpdateStatus?
+    @Boxed public var updateStatus: UpdateStatus?
     /// The digest (`sha256:…`) that the spec's image tag resolved to when a node first fetched it; empty: no node has
     /// yet. Cleared when the image or its `lookup` changes.
     public var imageDigest = ""
@@ -176,11 +172,11 @@ public struct Service: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "meta", &meta)
-        try coder.message(3, "spec", &spec)
-        try coder.message(4, "previous_spec", &previousSpec)
+        try coder.message(3, "spec", &_spec)
+        try coder.message(4, "previous_spec", &_previousSpec)
         try coder.uint32(5, "user_ordinal", &userOrdinal)
         try coder.bool(6, "previous_unusable", &previousUnusable)
-        try coder.message(7, "update_status", &updateStatus)
+        try coder.message(7, "update_status", &_updateStatus)
         try coder.string(8, "image_digest", &imageDigest)
         try coder.string(9, "previous_image_digest", &previousImageDigest)
         try coder.uint32(10, "user_base", &userBase)

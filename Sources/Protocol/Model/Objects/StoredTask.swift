@@ -78,12 +78,12 @@ public struct StoredTask: Message {
     /// None: not yet assigned.
     public var nodeID = NodeID.none
     /// Copied from the service; only that of a grant's task ever changes.
-    public var spec: TaskSpec?
+    @Boxed public var spec: TaskSpec?
     /// Spec revision of the service that the task was made from.
     public var serviceRevision = Index.zero
     public var desired = TaskState.unspecified
     /// Committed when the task ends or fails to start; the states in between are only observed by the leader.
-    public var status: TaskStatus?
+    @Boxed public var status: TaskStatus?
     public var userOrdinal: UInt32 = 0
     /// The number of consecutive task ends in this slot before this task; determines its restart delay.
     public var failures: UInt32 = 0
@@ -124,10 +124,10 @@ public struct StoredTask: Message {
         try coder.string(4, "service_name", &serviceName)
         try coder.uint64(5, "slot", &slot)
         try coder.bytes(6, "node_id", &nodeID)
-        try coder.message(7, "spec", &spec)
+        try coder.message(7, "spec", &_spec)
         try coder.uint64(8, "service_revision", &serviceRevision)
         try coder.enumeration(9, "desired", &desired)
-        try coder.message(10, "status", &status)
+        try coder.message(10, "status", &_status)
         try coder.uint32(11, "user_ordinal", &userOrdinal)
         try coder.uint32(12, "failures", &failures)
         try coder.uint64(13, "start_after", &startAfter)

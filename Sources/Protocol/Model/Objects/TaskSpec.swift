@@ -8,7 +8,7 @@ public struct ContainerSpec: Message {
     /// The container's labels.
     public var labels = StringMap()
     /// Credentials for the image's registry: a secret whose value is the engine's `X-Registry-Auth`. Absent: none.
-    public var registry: SecretReference?
+    @Boxed public var registry: SecretReference?
     /// Incremented to have the tag looked up again: a node then fetches the image even if it has one of that name.
     public var lookup: UInt64 = 0
     /// The tag is not pinned to a digest: each node runs the image that it has under that name.
@@ -18,11 +18,10 @@ public struct ContainerSpec: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "image", &image)
         try coder.map(2, "labels", &labels)
-        try coder.message(3, "registry", &registry)
+        try coder.message(3, "registry", &_registry)
         try coder.uint64(4, "lookup", &lookup)
         try coder.bool(5, "unpinned", &unpinned)
         try coder.unknown(&unknown)
@@ -41,7 +40,6 @@ public struct NetworkAttachment: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "network", &network)
         try coder.strings(2, "aliases", &aliases)
@@ -60,7 +58,6 @@ public struct Resources: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "cpu_nano", &cpuNano)
         try coder.uint64(2, "memory_bytes", &memoryBytes)
@@ -84,7 +81,6 @@ public struct RestartPolicy: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "condition", &condition)
         try coder.uint64(2, "delay_ms", &delayMilliseconds)
@@ -108,7 +104,6 @@ public struct Placement: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "constraints", &constraints)
         try coder.strings(2, "spread", &spread)
@@ -120,15 +115,15 @@ public struct Placement: Message {
 /// The spec of one task of a service. `TaskSpec` in `proto/model.proto`.
 @frozen
 public struct TaskSpec: Message {
-    public var program: ProgramSpec?
+    @Boxed public var program: ProgramSpec?
     /// Absent: a host program, run in a sandbox.
-    public var container: ContainerSpec?
+    @Boxed public var container: ContainerSpec?
     /// The container's networks; empty: the engine's default bridge.
     public var networks: [NetworkAttachment] = []
     public var limits: Resources?
     public var reservations: Resources?
-    public var restart: RestartPolicy?
-    public var placement: Placement?
+    @Boxed public var restart: RestartPolicy?
+    @Boxed public var placement: Placement?
     /// Any change restarts the tasks.
     public var forceUpdate: UInt64 = 0
     public var onPartition = OnPartition.unspecified
@@ -136,9 +131,9 @@ public struct TaskSpec: Message {
     /// Level 7.
     public var ports: [PortConfig] = []
     /// Level 7.
-    public var logging: LogDriver?
+    @Boxed public var logging: LogDriver?
     /// The task is a folder; `program` has only its files and their reaction.
-    public var grant: GrantSpec?
+    @Boxed public var grant: GrantSpec?
     /// Level 9.
     public var dockerAPI = DockerAPILevel.unspecified
     public var unknown = UnknownFields()
@@ -148,19 +143,19 @@ public struct TaskSpec: Message {
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "program", &program)
-        try coder.message(2, "container", &container)
+        try coder.message(1, "program", &_program)
+        try coder.message(2, "container", &_container)
         try coder.messages(4, "networks", &networks)
         try coder.message(5, "limits", &limits)
         try coder.message(6, "reservations", &reservations)
-        try coder.message(7, "restart", &restart)
-        try coder.message(8, "placement", &placement)
+        try coder.message(7, "restart", &_restart)
+        try coder.message(8, "placement", &_placement)
         try coder.uint64(9, "force_update", &forceUpdate)
         try coder.enumeration(10, "on_partition", &onPartition)
         try coder.enumeration(11, "memory", &memory)
         try coder.messages(12, "ports", &ports)
-        try coder.message(13, "logging", &logging)
-        try coder.message(14, "grant", &grant)
+        try coder.message(13, "logging", &_logging)
+        try coder.message(14, "grant", &_grant)
         try coder.enumeration(15, "docker_api", &dockerAPI)
         try coder.unknown(&unknown)
     }

@@ -11,7 +11,6 @@ public struct TemplateNames: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "secrets", &secrets)
         try coder.strings(2, "configs", &configs)
@@ -32,7 +31,6 @@ public struct VariableTemplate: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.uint32s(2, "named", &named)

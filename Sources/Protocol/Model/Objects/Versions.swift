@@ -42,20 +42,19 @@ public struct HookStatus: Message {
     /// not. Level 6.
     public var keptUntil = Index.zero
     /// `error` in its parts; absent below level 11.
-    public var recordedFault: Fault?
+    @Boxed public var recordedFault: Fault?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "state", &state)
         try coder.uint64(2, "since", &since)
         try coder.uint64(3, "retire_after", &retireAfter)
         try coder.string(4, "error", &error)
         try coder.uint64(5, "kept_until", &keptUntil)
-        try coder.message(6, "fault", &recordedFault)
+        try coder.message(6, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
 }
@@ -76,7 +75,6 @@ public struct Standing: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "completed", &completed)
         try coder.uint64(2, "previous", &previous)
@@ -107,7 +105,6 @@ public struct Reaction: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "verify", &verify)
         try coder.string(2, "signal", &signal)

@@ -14,7 +14,6 @@ public struct NodeVolumes: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "local", &local)
         try coder.strings(2, "remote", &remote)
@@ -37,7 +36,6 @@ public struct VolumePlace: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.string(2, "node_name", &nodeName)
@@ -70,7 +68,6 @@ public struct VolumeHome: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "volume", &volume)
         try coder.string(2, "service", &service)

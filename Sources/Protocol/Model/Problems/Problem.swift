@@ -31,7 +31,6 @@ public struct ProblemObject: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "kind", &kind)
         try coder.string(2, "name", &name)
@@ -50,7 +49,7 @@ public struct Problem: Message {
     /// 0: not known.
     public var since = Timestamp.zero
     /// One sentence, and the output of the program that has failed.
-    public var fault: Fault?
+    @Boxed public var fault: Fault?
     /// What to do.
     public var advice = ""
     /// An operator has chosen to live with it.
@@ -60,13 +59,12 @@ public struct Problem: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "code", &code)
         try coder.enumeration(2, "severity", &severity)
         try coder.message(3, "object", &object)
         try coder.uint64(4, "since", &since)
-        try coder.message(5, "fault", &fault)
+        try coder.message(5, "fault", &_fault)
         try coder.string(6, "advice", &advice)
         try coder.bool(7, "accepted", &accepted)
         try coder.unknown(&unknown)
@@ -87,7 +85,6 @@ public struct Acceptance: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "code", &code)
         try coder.message(2, "object", &object)

@@ -30,7 +30,7 @@ public struct AssignedValue: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.bytes(2, "secret_id", &secretID)
@@ -51,7 +51,6 @@ public struct AssignedConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "config_id", &configID)
         try coder.uint64(2, "revision", &revision)
@@ -69,7 +68,6 @@ public struct RemovedValue: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.bytes(2, "secret_id", &secretID)
@@ -154,7 +152,6 @@ public struct RemovedTask: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         coder.dropUnknown()
@@ -171,7 +168,6 @@ public struct RemovedConfig: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "config_id", &configID)
         try coder.uint64(2, "revision", &revision)
@@ -324,15 +320,15 @@ public struct AssignmentApplied: Message {
 @frozen
 public struct TaskReport: Message {
     public var taskID = TaskID.none
-    public var status: TaskStatus?
+    @Boxed public var status: TaskStatus?
 
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
-        try coder.message(2, "status", &status)
+        try coder.message(2, "status", &_status)
         coder.dropUnknown()
     }
 }
@@ -394,7 +390,7 @@ public struct AssignedVersions: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.messages(2, "versions", &versions)

@@ -26,7 +26,6 @@ public struct ExecStart: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.strings(2, "command", &command)
@@ -92,7 +91,6 @@ public struct ExecResize: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "rows", &rows)
         try coder.uint32(2, "columns", &columns)
@@ -109,7 +107,6 @@ public struct ExecSignal: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "number", &number)
         try coder.unknown(&unknown)
@@ -121,16 +118,15 @@ public struct ExecSignal: Message {
 public struct ExecExit: Message {
     public var code: Int32 = 0
     /// Present when the program could not be run.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.int32(1, "code", &code)
-        try coder.message(2, "failure", &failure)
+        try coder.message(2, "failure", &_failure)
         try coder.unknown(&unknown)
     }
 }

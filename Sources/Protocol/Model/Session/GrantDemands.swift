@@ -45,15 +45,14 @@ public struct GrantDemands: Message {
 @frozen
 public struct GrantRefusal: Message {
     public var position: GrantPosition?
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "position", &position)
-        try coder.message(2, "failure", &failure)
+        try coder.message(2, "failure", &_failure)
         coder.dropUnknown()
     }
 }
@@ -67,7 +66,6 @@ public struct GrantRefusals: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "refusals", &refusals)
         coder.dropUnknown()

@@ -27,7 +27,6 @@ public struct LogsStart: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
         try coder.bytes(2, "task_id", &taskID)
@@ -56,7 +55,6 @@ public struct LogsPosition: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.uint64(4, "next", &next)
@@ -79,7 +77,6 @@ public struct LogsSource: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.bytes(2, "service_id", &serviceID)
@@ -147,16 +144,15 @@ public struct LogLine: Message {
 public struct LogsEnd: Message {
     public var taskID = TaskID.none
     /// Why the output is incomplete.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
-        try coder.message(2, "failure", &failure)
+        try coder.message(2, "failure", &_failure)
         try coder.unknown(&unknown)
     }
 }

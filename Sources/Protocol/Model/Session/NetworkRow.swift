@@ -5,8 +5,8 @@ import Wire
 /// this session are the whole view, and all earlier ones are dropped. `NetworkRow` in `proto/session.proto`.
 @frozen
 public struct NetworkRow: Message {
-    public var peer: NetworkPeer?
-    public var network: Network?
+    @Boxed public var peer: NetworkPeer?
+    @Boxed public var network: Network?
     public var service: ServiceEndpoint?
     public var task: TaskEndpoint?
     /// The row with this ID leaves the view.
@@ -15,10 +15,10 @@ public struct NetworkRow: Message {
     @inlinable
     public init() {}
 
-    @inlinable
+    @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "peer", &peer)
-        try coder.message(2, "network", &network)
+        try coder.message(1, "peer", &_peer)
+        try coder.message(2, "network", &_network)
         try coder.message(3, "service", &service)
         try coder.message(4, "task", &task)
         try coder.bool(5, "removed", &isRemoved)
@@ -46,7 +46,6 @@ public struct NetworkPeer: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.uint32(2, "number", &number)
@@ -74,7 +73,6 @@ public struct ServiceEndpoint: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "service_id", &serviceID)
         try coder.string(2, "name", &name)
@@ -96,7 +94,6 @@ public struct ServiceNames: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "network_id", &networkID)
         try coder.uint32(2, "virtual_address", &virtualAddress)
@@ -121,7 +118,6 @@ public struct TaskEndpoint: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.bytes(2, "service_id", &serviceID)

@@ -14,7 +14,6 @@ public struct CheckPaths: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.messages(2, "peers", &peers)
@@ -41,7 +40,6 @@ public struct TriedPath: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.string(2, "name", &name)
@@ -58,17 +56,16 @@ public struct PathReport: Message {
     /// The causes of the broken ones, and whatever else is wrong with the node's networks.
     public var faults: [Fault] = []
     /// Present when nothing could be tried.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "paths", &paths)
         try coder.messages(2, "faults", &faults)
-        try coder.message(3, "failure", &failure)
+        try coder.message(3, "failure", &_failure)
         try coder.unknown(&unknown)
     }
 }

@@ -14,7 +14,6 @@ public struct RenewalDue: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "serial", &serial)
         try coder.bool(2, "due", &due)
@@ -38,7 +37,6 @@ public struct Renew: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "held", &held)
         try coder.bytes(2, "key", &key)
@@ -52,14 +50,13 @@ public struct Renew: Message {
 @frozen
 public struct Renewed: Message {
     /// The new certificate and ticket, or the refusal; absent: nothing is due.
-    public var identity: EnrolAnswer?
+    @Boxed public var identity: EnrolAnswer?
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "identity", &identity)
+        try coder.message(1, "identity", &_identity)
         coder.dropUnknown()
     }
 }

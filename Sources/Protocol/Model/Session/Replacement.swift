@@ -58,7 +58,6 @@ public struct NextImage: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.uint64(2, "revision", &revision)

@@ -5,7 +5,7 @@ import Wire
 @frozen
 public struct Register: Message {
     public var previous = SessionID.none
-    public var description: NodeDescription?
+    @Boxed public var description: NodeDescription?
     /// X25519 public key that values are sealed to; drawn at each start of the agent; 32 bytes.
     public var sealKey = Bytes()
     /// Every task that the agent knows.
@@ -18,10 +18,9 @@ public struct Register: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "previous", &previous)
-        try coder.message(2, "description", &description)
+        try coder.message(2, "description", &_description)
         try coder.bytes(3, "seal_key", &sealKey)
         try coder.messages(4, "tasks", &tasks)
         try coder.messages(5, "held", &held)
@@ -42,7 +41,6 @@ public struct Registered: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "session", &session)
         try coder.uint64(2, "lease_ms", &leaseMilliseconds)
@@ -62,7 +60,6 @@ public struct Redirect: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "leader", &leader)
         try coder.messages(2, "managers", &managers)
@@ -116,7 +113,6 @@ public struct Unregistered: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "session", &session)
         coder.dropUnknown()

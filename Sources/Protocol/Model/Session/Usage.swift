@@ -13,7 +13,6 @@ public struct GetUsage: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "task_id", &taskID)
         try coder.string(2, "task", &task)
@@ -37,19 +36,18 @@ public struct TaskUsage: Message {
     /// Includes threads.
     public var processes: UInt64?
     /// Present when the usage could not be read.
-    public var failure: Failure?
+    @Boxed public var failure: Failure?
     public var unknown = UnknownFields()
 
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "clock_ms", &clockMilliseconds)
         try coder.uint64(2, "processor_ns", &processorNanoseconds)
         try coder.uint64(3, "memory_bytes", &memoryBytes)
         try coder.uint64(4, "processes", &processes)
-        try coder.message(5, "failure", &failure)
+        try coder.message(5, "failure", &_failure)
         try coder.unknown(&unknown)
     }
 }

@@ -15,7 +15,6 @@ public struct BackupHead: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "cluster_id", &clusterID)
         try coder.uint64(2, "taken", &taken)

@@ -49,7 +49,6 @@ public struct NodeIdentity: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "version", &version)
         try coder.bytes(2, "cluster_id", &clusterID)

@@ -4,7 +4,7 @@ import Wire
 /// holds versions, never values. `TaskNote` in `proto/storage.proto`.
 @frozen
 public struct TaskNote: Message {
-    public var task: StoredTask?
+    @Boxed public var task: StoredTask?
     /// The versions that the task's files show.
     public var shown: [HeldVersion] = []
     /// Whether the task has ended; its status says how.
@@ -23,9 +23,8 @@ public struct TaskNote: Message {
     @inlinable
     public init() {}
 
-    @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.message(1, "task", &task)
+        try coder.message(1, "task", &_task)
         try coder.messages(2, "shown", &shown)
         try coder.bool(3, "is_over", &isOver)
         try coder.uint32(4, "uid", &uid)
