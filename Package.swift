@@ -87,10 +87,13 @@ let targets: [Target] = [
     module(
         "Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "DriverContract", "Model", "Schedules",
         "Text", "Wire"),
-    module("Sources/Manager/ManagerState", "Model", "Store"),
+    module("Sources/Manager/Reporting", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
+    module("Sources/Manager/ManagerState", "Model", "Store", "Wire"),
     module("Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
-    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Text", "Wire"),
+    module(
+        "Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Reporting", "Schedules", "Store", "Text",
+        "Wire"),
     module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
     module(
         "Sources/Manager/Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "ManagerState", "Model",
@@ -102,8 +105,8 @@ let targets: [Target] = [
     module(
         "Sources/Manager/Managing", "Audit", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "DriverContract",
         "Identity", "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform",
-        "Raft",
-        "RaftLog", "Relaying", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
+        "Raft", "RaftLog", "Relaying", "Reporting", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport",
+        "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "Model", "Platform", "Wire", "Worker"),
@@ -121,7 +124,7 @@ let targets: [Target] = [
         "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
-    module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model"),
+    module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model", "Wire"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
     module("Sources/Host/HTTPServing", "Bytes", "CMicroHTTP", "Linux", "Platform"),
     module(
@@ -211,7 +214,9 @@ let targets: [Target] = [
     tests("Audit", "Audit", "Bytes", "Logging", "Model", "Store", "TestSupport", "Wire"),
     tests("Bytes", "Bytes"),
     tests("Certificates", "Bytes", "Certificates", "TestSupport"),
-    tests("ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Schedules", "Store", "TestSupport", "Wire"),
+    tests(
+        "ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Reporting", "Schedules", "Store", "TestSupport",
+        "Wire"),
     tests("CommandLine", "CommandLine"),
     tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Text", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
@@ -236,15 +241,13 @@ let targets: [Target] = [
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
-    tests("HostChecks", "HostChecks"),
+    tests("HostChecks", "HostChecks", "Text"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(
         "Integration", "Bytes", "CommandLine", "Cryptography", "DaemonTools", "Identity", "Link", "Linux", "Managing",
-        "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
-        "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway", "conclave-net",
-        "conclave-volumes",
-        "conclave-web", "conclaved",
-        "wire"),
+        "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire", "WireTools",
+        "client-example", "conclave", "conclave-driver", "conclave-gateway", "conclave-net", "conclave-volumes",
+        "conclave-web", "conclaved", "wire"),
     tests(
         "KeyManagement", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport",
         "Model", "Sealing", "Store", "TestSupport", "Wire"),
@@ -274,7 +277,9 @@ let targets: [Target] = [
         "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "Transport",
         "Wire"),
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
-    tests("Planning", "Bytes", "DriverContract", "Model", "Planning", "Store", "TestSupport", "Wire"),
+    tests(
+        "Planning", "Bytes", "Dispatching", "DriverContract", "Model", "Planning", "Reporting", "Store",
+        "TestSupport", "Wire"),
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
@@ -292,7 +297,7 @@ let targets: [Target] = [
     tests(
         "Storage", "Bytes", "Cryptography", "Model", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport", "Wire"),
-    tests("Store", "Bytes", "Model", "Schedules", "Store", "TestSupport", "Text", "Wire"),
+    tests("Store", "Bytes", "Model", "Reporting", "Schedules", "Store", "TestSupport", "Text", "Wire"),
     tests("Text", "Bytes", "Text"),
     tests(
         "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Membership",

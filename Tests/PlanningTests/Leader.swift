@@ -100,7 +100,7 @@ struct Leader {
     }
 
     mutating func step(_ event: HookPacer.Event) {
-        let around = HookPacer.Surroundings(ProblemFinder.Observations(tasks: world.reported), leader: World.node(1))
+        let around = HookPacer.Surroundings(Observations(tasks: world.reported), leader: World.node(1))
         let now = Moment.zero + .seconds(world.now.seconds)
         for run in pacer.step(event, store: world.store, around, at: now, time: world.now) {
             if run.call.program == .check { endCheck(run) } else { running.append(run) }

@@ -1,6 +1,7 @@
 import Bytes
 import DriverContract
 import Model
+import Reporting
 import Store
 import Testing
 import Wire

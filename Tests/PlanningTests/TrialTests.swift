@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Reporting
 import Store
 import Testing
 import Wire

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Reporting
 import Store
 import Wire
 
@@ -106,7 +107,7 @@ extension World {
 
 extension World {
     var problems: [Problem] {
-        var seen = ProblemFinder.Observations()
+        var seen = Observations()
         (seen.tasks, seen.ledger) = (reported, ledger)
         return ProblemFinder(store, seen, at: now).problems
     }

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Reporting
 import Store
 import Testing
 
@@ -43,7 +44,7 @@ extension World {
     /// A status that examines only the suspects must find every problem.
     private mutating func checkSuspects() {
         guard changedTasks.isEmpty, now > latest else { return }
-        var seen = ProblemFinder.Observations(tasks: reported)
+        var seen = Observations(tasks: reported)
         let all = ProblemFinder(store, seen, at: now).problems
         seen.suspects = suspects.update(store, observed: seen.tasks, at: now)
         if ProblemFinder(store, seen, at: now).problems != all { fault("a status overlooks one of \(all)") }

@@ -77,7 +77,7 @@ extension World {
     }
 
     func holdReason(_ name: String) -> HoldReason? {
-        DeployOrder(store, ProblemFinder.Observations(tasks: reported), at: now).reason(toHold: service(name))
+        DeployOrder(store, Observations(tasks: reported), at: now).reason(toHold: service(name))
     }
 
     var problemCodes: Set<ProblemCode> { Set(problems.compactMap(\.knownCode)) }

@@ -1,4 +1,5 @@
 import Bytes
+import Dispatching
 import Model
 import Store
 import Wire

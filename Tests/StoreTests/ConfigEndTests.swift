@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import Reporting
 @testable import Store
 
 @Suite struct ConfigEndTests {

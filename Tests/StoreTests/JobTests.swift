@@ -6,6 +6,7 @@ import Testing
 import Text
 import Wire
 
+@testable import Reporting
 @testable import Store
 
 /// A host that knows one zone.

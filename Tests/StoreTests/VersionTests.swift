@@ -3,6 +3,7 @@ import Model
 import Testing
 import Wire
 
+@testable import Reporting
 @testable import Store
 
 extension Hand {

@@ -110,7 +110,7 @@ extension RequestPlanner {
             observed.status(of: task).state == .running && task.spec.files.contains { $0.source == source }
         }
         let holding = running.count { task in
-            observed.held[task.id]?[source].map { $0.version == current && $0.hasReached(.swapped) } ?? false
+            observed.ledger[task.id]?[source].map { $0.version == current && $0.hasReached(.swapped) } ?? false
         }
         let state = object.standing.flatMap { store.rollouts[$0.rolloutID] }?.state ?? .unspecified
         return (current, UInt64(holding), UInt64(running.count), state)
@@ -193,7 +193,7 @@ extension RequestPlanner {
             }
             shown.reached += 1
             switch store.deliveryStatus(
-                of: sources, by: task, observed.status(of: task), ledger: observed.held[task.id] ?? [])
+                of: sources, by: task, observed.status(of: task), ledger: observed.ledger[task.id] ?? [])
             {
             case .confirmed: shown.confirmed += 1
             case .failed: shown.failed += 1
@@ -233,7 +233,7 @@ extension RequestPlanner {
             shown.addProgress(ofJob: service, in: store, zones: zones)
             if service.hold != nil {
                 let order = DeployOrder(
-                    store, ProblemFinder.Observations(tasks: observed.tasks, begun: observed.begun), at: observed.time)
+                    store, observed, at: observed.time)
                 shown.holdReason = order.reason(toHold: service)
                 if shown.encodedSize > Page.rowBytes { shown.service?.hold?.spec?.task = nil }
             }
@@ -263,7 +263,7 @@ extension RequestPlanner {
                 $0.task = task
                 $0.task?.status = observed.status(of: task)
                 $0.nodeName = store.node(task.nodeID).map(store.shownName) ?? ""
-                $0.held = task.hasEnded ? [] : observed.held[task.id] ?? []
+                $0.held = task.hasEnded ? [] : observed.ledger[task.id] ?? []
                 $0.due = task.isAlive ? store.assignedVersions(store.versions(for: task), of: task).versions : []
             }
         }

@@ -1,6 +1,7 @@
 import Bytes
 import ManagerState
 import Model
+import Reporting
 import Store
 import Wire
 

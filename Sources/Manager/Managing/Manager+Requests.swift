@@ -8,6 +8,7 @@ import Model
 import Planning
 import Platform
 import Raft
+import Reporting
 import Sealing
 import Store
 import Transport
@@ -83,7 +84,8 @@ extension Manager {
         case .preview(let proposal, let sealed, let stream):
             do throws(Failure) {
                 let reply = try Preview.previewCommand(
-                    proposal, sealed: sealed, in: store, observed: observations.tasks)
+                    proposal, sealed: sealed, in: store, observed: observations.tasks,
+                    warning: { Caveats($0).text(of: $1) })
                 let rights = try Rights.of(proposal.actor, in: store, at: proposal.time)
                 sendReply(rights?.cut(preview: reply, of: proposal) ?? reply, to: stream)
             } catch {

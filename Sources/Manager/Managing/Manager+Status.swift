@@ -10,6 +10,7 @@ import Planning
 import Platform
 import Raft
 import RaftLog
+import Reporting
 import Sealing
 import Storage
 import Store
@@ -61,7 +62,7 @@ extension Manager {
     }
 
     private func problemFinder(beside status: ClusterStatus) -> ProblemFinder {
-        var observed = ProblemFinder.Observations()
+        var observed = Observations()
         observed.ofLinks = status.managerProblems
         if let leadership {
             observed.suspects = leadership.suspectServices()

@@ -84,7 +84,7 @@ extension Manager: RequestView {
         observed.leader = leader ?? .none
         (observed.time, observed.begun) = (wallClock, leadership?.planner.begun ?? wallClock)
         observed.tasks = leadership?.dispatcher.observed ?? [:]
-        observed.held = leadership?.dispatcher.held ?? [:]
+        observed.ledger = leadership?.dispatcher.held ?? [:]
         observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])
         observed.problems = leadership?.renewals.problems.mapValues(\.text) ?? [:]
         return observed

@@ -25,10 +25,10 @@ package struct HookPacer {
 
     /// The leader's observations that are not in the store.
     package struct Surroundings {
-        let observed: ProblemFinder.Observations
+        let observed: Observations
         let leader: NodeID
 
-        package init(_ observed: ProblemFinder.Observations = ProblemFinder.Observations(), leader: NodeID = .none) {
+        package init(_ observed: Observations = Observations(), leader: NodeID = .none) {
             (self.observed, self.leader) = (observed, leader)
         }
     }

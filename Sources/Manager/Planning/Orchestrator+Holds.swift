@@ -34,6 +34,6 @@ extension Orchestrator {
 
 extension PlanView {
     var deployOrder: DeployOrder {
-        DeployOrder(store, ProblemFinder.Observations(tasks: observed, begun: begun), at: time)
+        DeployOrder(store, Observations(tasks: observed, begun: begun), at: time)
     }
 }

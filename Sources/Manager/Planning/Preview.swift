@@ -12,10 +12,12 @@ package struct Preview {
 
     private static let maxRows = 2048
 
+    /// - Parameter warning: words the warnings about the store after the command, and its changes.
     /// - Returns: the reply to a request for the preview.
     /// - Throws: the refusal that the command would get.
     package static func previewCommand(
-        _ proposal: Proposal, sealed: Bytes, in store: ReplicatedStore, observed: [TaskID: TaskStatus]
+        _ proposal: Proposal, sealed: Bytes, in store: ReplicatedStore, observed: [TaskID: TaskStatus],
+        warning: (ReplicatedStore, [Change]) -> String = { _, _ in "" }
     ) throws(Failure) -> Reply {
         let (after, changes) = try store.previewing(proposal, sealed: sealed)
         var preview = Preview(
@@ -25,7 +27,7 @@ package struct Preview {
         return Reply {
             $0.index = store.index
             $0.result = .preview(preview.preview)
-            $0.warning = Caveats(after).text(of: changes)
+            $0.warning = warning(after, changes)
         }
     }
 

@@ -21,7 +21,7 @@ struct Present: Sendable {}
 
 extension Dictionary where Value == Int {
     /// A key whose count reaches zero is removed.
-    mutating func addCount(_ change: Int, of key: Key) {
+    package mutating func addCount(_ change: Int, of key: Key) {
         let count = self[key, default: 0] + change
         self[key] = count == 0 ? nil : count
     }
@@ -29,7 +29,7 @@ extension Dictionary where Value == Int {
 
 extension Dictionary {
     /// The same within a group of counts, which is removed with its last key.
-    mutating func addCount<Inner>(_ change: Int, of inner: Inner, under key: Key) where Value == [Inner: Int] {
+    package mutating func addCount<Inner>(_ change: Int, of inner: Inner, under key: Key) where Value == [Inner: Int] {
         self[key, default: [:]].addCount(change, of: inner)
         if self[key]?.isEmpty == true { self[key] = nil }
     }

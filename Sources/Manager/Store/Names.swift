@@ -36,7 +36,7 @@ package enum Names {
     }
 
     /// Whether the kernel accepts the name as a host name, and it has the form that programs expect.
-    static func isHost(_ name: String) -> Bool { isVolume(name) && name.utf8.count <= StoreLimits.nameBytes }
+    package static func isHost(_ name: String) -> Bool { isVolume(name) && name.utf8.count <= StoreLimits.nameBytes }
 
     static func isNetwork(_ name: String) -> Bool { isHost(name) }
 
@@ -61,8 +61,15 @@ package enum Names {
 
 extension StringProtocol {
     /// For comparison without regard to case; names are ASCII.
-    var folded: String {
+    package var folded: String {
         guard utf8.contains(where: { $0 >= 0x41 && $0 <= 0x5a }) else { return String(self) }
         return String(decoding: utf8.map { $0 >= 0x41 && $0 <= 0x5a ? $0 | 0x20 : $0 }, as: UTF8.self)
+    }
+}
+
+extension Names {
+    /// The first twenty names, for a message.
+    package static func list(_ names: [String]) -> String {
+        names.prefix(20).joined(separator: ", ") + (names.count > 20 ? " and \(names.count - 20) more" : "")
     }
 }

@@ -32,7 +32,7 @@ extension ReplicatedStore {
     }
 
     /// The nodes that are down, wait for approval, or report warnings or faults, by ID.
-    var troubledNodes: some Sequence<Node> { indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] } }
+    package var troubledNodes: some Sequence<Node> { indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] } }
 
     /// The global services and grants, by ID.
     package var globalServiceIDs: [ServiceID] { indexes.services.global.map(\.key) }
@@ -42,6 +42,7 @@ extension ReplicatedStore {
     package var allSecrets: [Secret] { secrets.values }
     package var allConfigs: [Config] { configs.values }
     package var allServices: [Service] { services.values }
+    package var allServiceIDs: [ServiceID] { services.map(\.key) }
     package var allTasks: [StoredTask] { tasks.values }
 
     /// The rows that a scan examines in one tick: a few milliseconds of work.
@@ -116,6 +117,11 @@ extension ReplicatedStore {
     }
 
     package func hasTasks(using source: Source) -> Bool { indexes.tasks.servicesBySource[source] != nil }
+
+    /// The services whose live tasks name the secret or config, by ID.
+    package func serviceIDs(withTasksUsing source: Source) -> [ServiceID] {
+        indexes.tasks.servicesBySource[source]?.keys.sorted() ?? []
+    }
 
     /// The live tasks that name the secret or config, with or without a node.
     func taskIDs(using source: Source) -> [TaskID] {

@@ -87,12 +87,12 @@ package struct ReplicatedStore: Sendable {
         _modify { yield &contents.owned.value.exposures }
     }
     /// By the names of the volume and of the service.
-    var volumeHomes: OrderedMap<CompositeKey<String, String>, VolumeHome> {
+    package internal(set) var volumeHomes: OrderedMap<CompositeKey<String, String>, VolumeHome> {
         get { contents.shared.value.volumeHomes }
         _modify { yield &contents.owned.value.volumeHomes }
     }
     /// By the stack's name and the object's ID.
-    var deployedChanges: OrderedMap<CompositeKey<String, String>, DeployedChange> {
+    package internal(set) var deployedChanges: OrderedMap<CompositeKey<String, String>, DeployedChange> {
         get { contents.shared.value.deployedChanges }
         _modify { yield &contents.owned.value.deployedChanges }
     }
@@ -102,7 +102,7 @@ package struct ReplicatedStore: Sendable {
         _modify { yield &contents.owned.value.users }
     }
     /// By the stack's name.
-    var allowances: OrderedMap<String, StackAllowances> {
+    package internal(set) var allowances: OrderedMap<String, StackAllowances> {
         get { contents.shared.value.allowances }
         _modify { yield &contents.owned.value.allowances }
     }

@@ -2,7 +2,7 @@ import Model
 
 /// The groups of stacks that have a volume or a path in common. A task may write a value there, or run what another has
 /// written, so whoever deploys one of them is taken to reach them all.
-struct SharedData {
+package struct SharedData {
     private struct Place {
         var words: String
         /// Whether it includes the places whose keys begin with its own.
@@ -14,10 +14,10 @@ struct SharedData {
     private var leaders: [String: String] = [:]
     private var groups: [String: [String]] = [:]
     /// One thing that each owner shares, in words.
-    private(set) var words: [String: String] = [:]
+    package private(set) var words: [String: String] = [:]
 
     /// - Parameter isCounted: selects the allowances.
-    init(_ store: ReplicatedStore, counting isCounted: (Allowance) -> Bool) {
+    package init(_ store: ReplicatedStore, counting isCounted: (Allowance) -> Bool) {
         var places: [String: Place] = [:]
         func add(_ key: String, _ words: String, isWide: Bool, isWritten: Bool, _ owner: String) {
             places[key, default: Place(words: words, isWide: isWide)].owners.insert(owner)
@@ -51,12 +51,12 @@ struct SharedData {
     }
 
     /// A stack, or a name that no stack has for a service outside stacks.
-    static func owner(of service: Service) -> String {
+    package static func owner(of service: Service) -> String {
         service.stack.isEmpty ? service.workload.description : service.stack
     }
 
     /// All owners that share something with this one, directly or not, sorted; none if it shares nothing.
-    func group(of owner: String) -> [String] { leaders[owner].flatMap { groups[$0] } ?? [] }
+    package func group(of owner: String) -> [String] { leaders[owner].flatMap { groups[$0] } ?? [] }
 
     private mutating func joinOwners(of places: [(key: String, value: Place)]) {
         for (index, (key, place)) in places.enumerated() {

@@ -22,7 +22,7 @@ package struct StackBounds {
         allowances = store.allowances[stack]?.allowances ?? []
     }
 
-    func has(_ kind: AllowanceKind, where matches: (Allowance) -> Bool = { _ in true }) -> Bool {
+    package func has(_ kind: AllowanceKind, where matches: (Allowance) -> Bool = { _ in true }) -> Bool {
         allowances.contains { $0.kind == kind && matches($0) }
     }
 

@@ -36,7 +36,7 @@ extension Service {
     /// The specs that tasks are made from now, or would be if an update failed.
     var runnableSpecs: [ServiceSpec] { [spec, hold?.spec, isBeingUpdated ? previousSpec : nil].compactMap(\.self) }
 
-    var volumePatterns: [Wildcard] {
+    package var volumePatterns: [Wildcard] {
         // Most services have no mounts, and a copy of a spec is costly.
         let hasMounts =
             spec?.task?.program?.mounts.isEmpty == false || previousSpec?.task?.program?.mounts.isEmpty == false
@@ -65,7 +65,7 @@ extension ReplicatedStore {
     }
 
     /// The other stacks with services whose objects could have the same names, such as `shop_eu` for `shop`.
-    func stacks(overlapping stack: String) -> [String] {
+    package func stacks(overlapping stack: String) -> [String] {
         let (names, folded) = (indexes.services.stacks.names, stack.folded)
         let shorter = folded.utf8.indices.filter { folded.utf8[$0] == UInt8(ascii: "_") }.map { String(folded[..<$0]) }
         var found: [String] = []

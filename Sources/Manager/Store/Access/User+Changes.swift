@@ -67,7 +67,7 @@ extension User {
 }
 
 extension Permit {
-    var showsValues: Bool { role >= .deploy || logs }
+    package var showsValues: Bool { role >= .deploy || logs }
 
     fileprivate func checked(at time: Timestamp) throws(Failure) -> Permit {
         guard UserRole.all.contains(role) else {

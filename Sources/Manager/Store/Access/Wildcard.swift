@@ -1,7 +1,7 @@
 import Model
 
 /// One name, or all names that begin with a text.
-struct Wildcard: Equatable {
+package struct Wildcard: Equatable {
     let start: String
     let isExact: Bool
 
@@ -45,7 +45,7 @@ extension String {
 
 extension ReplicatedStore {
     /// The stacks whose services name, or have last used, one of these volumes; the empty name for services in no stack.
-    func stacks(using volume: Wildcard) -> Set<String> {
+    package func stacks(using volume: Wildcard) -> Set<String> {
         let named = indexes.services.stacks.byVolume
         var stacks: Set<String> = []
         named.scan(from: CompositeKey(volume.start, .none)) { key, stack in

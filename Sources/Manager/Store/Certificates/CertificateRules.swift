@@ -85,7 +85,7 @@ enum CertificateRules {
             !names.isEmpty
         else { return }
         throw Failure(
-            .conflict, "the certificate authority is in use by: \(Caveats.list(names.sorted()))",
+            .conflict, "the certificate authority is in use by: \(Names.list(names.sorted()))",
             try: "to replace its root: conclave authority rotate")
     }
 

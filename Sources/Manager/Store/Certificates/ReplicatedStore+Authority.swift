@@ -17,7 +17,7 @@ extension ReplicatedStore {
     }
 
     /// The secrets whose certificates the authority signs.
-    var certificates: [Secret] {
+    package var certificates: [Secret] {
         indexes.secrets.byProgram[CertificateContract.certificate]?.compactMap { secrets[$0.key] } ?? []
     }
 
@@ -35,7 +35,7 @@ extension ReplicatedStore {
     }
 
     /// The certificates for which the present stage waits.
-    func certificatesBehind(_ state: AuthorityState) -> some Collection<Secret> {
+    package func certificatesBehind(_ state: AuthorityState) -> some Collection<Secret> {
         certificates.lazy.filter { secret in
             guard state.wishes?.skipped.contains(secret.certifiedService) != true else { return false }
             return secret.versions.contains {
@@ -45,7 +45,7 @@ extension ReplicatedStore {
     }
 
     /// A task that may still run with a certificate's old files.
-    func absentTask(using secret: Secret) -> StoredTask? {
+    package func absentTask(using secret: Secret) -> StoredTask? {
         serviceIDs(using: secret.source).lazy.flatMap(sharedTasks(of:)).map(\.value).first(where: mayRunOnDownNode)
     }
 

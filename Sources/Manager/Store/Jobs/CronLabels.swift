@@ -4,15 +4,15 @@ import Text
 import Wire
 
 /// The labels by which the program swarm-cronjob runs a service on a schedule.
-struct CronLabels {
-    static let prefix = "swarm.cronjob."
+package struct CronLabels {
+    package static let prefix = "swarm.cronjob."
 
     private let enable: String?
     private let skipRunning: String?
     private let replicas: String?
-    let schedule: String?
+    package let schedule: String?
 
-    init(_ spec: ServiceSpec?) {
+    package init(_ spec: ServiceSpec?) {
         enable = spec?.labels[Self.prefix + "enable"]
         skipRunning = spec?.labels[Self.prefix + "skip-running"]
         replicas = spec?.labels[Self.prefix + "replicas"]
@@ -20,7 +20,7 @@ struct CronLabels {
     }
 
     /// Whether the labels ask for a schedule, or may mean to.
-    var areInUse: Bool { (try? Self.readFlag(enable, "enable")) ?? true }
+    package var areInUse: Bool { (try? Self.readFlag(enable, "enable")) ?? true }
 
     /// Gives a spec the settings of labels that are in use.
     ///
@@ -45,7 +45,7 @@ struct CronLabels {
     }
 
     /// Why labels that are in use have made no job of `spec`.
-    func fault(in spec: ServiceSpec) -> String {
+    package func fault(in spec: ServiceSpec) -> String {
         var spec = spec
         do throws(Failure) { try applySettings(to: &spec) } catch { return error.message }
         let text = schedule ?? ""
@@ -72,5 +72,5 @@ struct CronLabels {
 extension ServiceSpec {
     /// Whether an ordinary service keeps tasks running. swarm-cronjob restarts such a service on its schedule; as a job,
     /// the service would be down until then.
-    var keepsTasksRunning: Bool { job == nil && replicated?.replicas != 0 && !task.isMeantToEnd }
+    package var keepsTasksRunning: Bool { job == nil && replicated?.replicas != 0 && !task.isMeantToEnd }
 }

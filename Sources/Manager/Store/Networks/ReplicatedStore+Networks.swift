@@ -112,7 +112,7 @@ extension ReplicatedStore {
         let users = services(naming: name).map(\.name).sorted()
         guard !users.isEmpty else { return }
         throw Failure(
-            .conflict, "network \(name) is in use by service\(users.count == 1 ? "" : "s") \(Caveats.list(users))")
+            .conflict, "network \(name) is in use by service\(users.count == 1 ? "" : "s") \(Names.list(users))")
     }
 
     /// A node reports its engine's networks every few seconds, so a service may name one that the managers don't know
@@ -158,7 +158,7 @@ extension ReplicatedStore {
     }
 
     /// Why a local network can't come to span the nodes; `nil`: it can.
-    func reasonToStayLocal(_ spec: NetworkSpec) -> String? {
+    package func reasonToStayLocal(_ spec: NetworkSpec) -> String? {
         if spec.driver == "bridge" { return "its driver is bridge" }
         if let node = nodeWithEngineNetwork(spec.name) {
             return "it belongs to the container engine of node \(shownName(node))"
@@ -166,12 +166,12 @@ extension ReplicatedStore {
         return obstacleToSpanning
     }
 
-    func nodeWithEngineNetwork(_ name: String) -> Node? {
+    package func nodeWithEngineNetwork(_ name: String) -> Node? {
         nodes.first { $0.value.description?.network?.engineNetworks.contains(name) == true }?.value
     }
 
     /// Names a node that may get tasks, and can't be part of a network of the cluster.
-    var obstacleToSpanning: String? {
+    package var obstacleToSpanning: String? {
         let needsTunnel = nodes.count > 1
         return allNodes.lazy.filter(\.mayGetTasks).compactMap { node in
             node.lackOfNetworks(needsTunnel: needsTunnel).map {
@@ -227,14 +227,14 @@ extension ReplicatedStore {
 
     package func countLiveTasks(in network: NetworkID) -> Int { indexes.networks.liveTasks[network] ?? 0 }
 
-    func isNamedByServices(_ name: String) -> Bool {
+    package func isNamedByServices(_ name: String) -> Bool {
         indexes.networks.users.first(from: CompositeKey(name, .none))?.key.first == name
     }
 }
 
 extension Node {
     /// Whether the description is the node's own, and not the shorter one that it joined with.
-    var hasRegistered: Bool { description != nil && [.ready, .down].contains(status?.state) }
+    package var hasRegistered: Bool { description != nil && [.ready, .down].contains(status?.state) }
 
     /// Why the node can't run a task that has an address in a network of the cluster; `nil`: it can.
     package func lackOfNetworks(needsTunnel: Bool) -> String? {

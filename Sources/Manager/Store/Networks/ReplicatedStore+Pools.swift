@@ -28,7 +28,7 @@ extension ReplicatedStore {
 
     /// Why a node can't take its address from `pool`; `nil`: it can.
     @inline(never)
-    func lackOfPool(_ pool: Subnet, on node: Node) -> String? {
+    package func lackOfPool(_ pool: Subnet, on node: Node) -> String? {
         guard pool != .usualNodePool, node.hasRegistered else { return nil }
         if pool.has(node.address) { return "its own address is in the nodes' pool \(pool)" }
         return node.knowsPaths ? nil : "its conclaved is older than 0.9.0, and knows only \(Subnet.usualNodePool)"

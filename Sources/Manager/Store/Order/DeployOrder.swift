@@ -4,7 +4,7 @@ import Wire
 /// Finds the reason why a deploy is still held back. Nothing is remembered, so every leader finds the same.
 package struct DeployOrder {
     private let store: ReplicatedStore
-    private let observed: ProblemFinder.Observations
+    private let observed: Observations
     private let time: Timestamp
 
     /// After this many failures in a row, a program that is restarted without limit counts as failed.
@@ -18,7 +18,7 @@ package struct DeployOrder {
         var known: [ServiceID: HoldReason?] = [:]
     }
 
-    package init(_ store: ReplicatedStore, _ observed: ProblemFinder.Observations, at time: Timestamp) {
+    package init(_ store: ReplicatedStore, _ observed: Observations, at time: Timestamp) {
         self.store = store
         self.observed = observed
         self.time = time

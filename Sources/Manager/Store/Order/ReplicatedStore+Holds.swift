@@ -21,7 +21,7 @@ extension ReplicatedStore {
     func isOpenStep(_ service: Service) -> Bool {
         guard service.spec?.job.map({ !$0.isScheduled }) ?? (service.spec?.task).isMeantToEnd else { return false }
         return service.hold != nil
-            || isAwaited(service) && !DeployOrder(self, ProblemFinder.Observations(), at: .zero).hasCompleted(service)
+            || isAwaited(service) && !DeployOrder(self, Observations(), at: .zero).hasCompleted(service)
     }
 
     /// Holds back the services of a deploy that get new tasks or files, and have something to wait for.
@@ -75,8 +75,8 @@ extension ReplicatedStore {
         }
     }
 
-    func hasFailedForGood(_ job: Service, at time: Timestamp) -> Bool {
-        DeployOrder(self, ProblemFinder.Observations(), at: time).hasGivenUp(job)
+    package func hasFailedForGood(_ job: Service, at time: Timestamp) -> Bool {
+        DeployOrder(self, Observations(), at: time).hasGivenUp(job)
     }
 
     private mutating func runAgain(_ job: Service, _ at: ApplyContext) throws(Failure) {

@@ -17,8 +17,7 @@ extension ReplicatedStore {
     /// The services whose specs or live tasks name one of a rollout's secrets and configs, by ID.
     package func followingServices(of rollout: Rollout) -> [ServiceID] {
         let sources = rollout.steps.map(\.source)
-        let running = sources.flatMap { indexes.tasks.servicesBySource[$0, default: [:]].keys }
-        return Set(sources.flatMap(serviceIDs(using:)) + running).sorted()
+        return Set(sources.flatMap(serviceIDs(using:)) + sources.flatMap(serviceIDs(withTasksUsing:))).sorted()
     }
 
     /// The services that restart their tasks for a change of some file, and name `source`.

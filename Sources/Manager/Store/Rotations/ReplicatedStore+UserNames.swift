@@ -5,7 +5,7 @@ import Wire
 
 extension ReplicatedStore {
     /// The services that would get a new password without the name that goes with it, or the other way round.
-    func servicesWithHalf(of head: Secret) -> [Service] {
+    package func servicesWithHalf(of head: Secret) -> [Service] {
         guard let name = head.changingUserName else { return [] }
         let member = secret(named: name)
         let ids = Set(serviceIDs(using: head.source) + (member.map { serviceIDs(using: $0.source) } ?? []))
@@ -25,7 +25,7 @@ extension ReplicatedStore {
         guard let first = users.first else { return }
         throw Failure(
             .conflict, "secret \(head.name) can't get a driver yet",
-            why: "each version will have its own user name, and \(Caveats.list(users.map(\.name))) "
+            why: "each version will have its own user name, and \(Names.list(users.map(\.name))) "
                 + "would get the password without it, and be locked out",
             try: "store the present name as the secret \(name), give it to \(first.name) in place of the fixed one, "
                 + "and repeat this; in a stack file, make both changes in one deploy")

@@ -5,7 +5,7 @@ import Wire
 
 extension RotationRules {
     /// The remark that a restore adds to each credential, until the credential has been checked.
-    static let restoredRemark = "its credential is from a backup, and may have been retired since"
+    package static let restoredRemark = "its credential is from a backup, and may have been retired since"
 
     /// The secrets that have a driver or hooks, by ID.
     package var secretsWithPrograms: [SecretID] {

@@ -33,7 +33,7 @@ extension RotationRules {
     }
 
     /// An active rollout blocks rotations, unless it is paused and can't be rolled back.
-    func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
+    package func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
         store.activeRollout(of: secret).flatMap {
             $0.state == .paused && rollbackObstacle($0, at: time) != nil ? nil : $0
         }

@@ -64,7 +64,7 @@ extension RotationRules {
         let names = seededSecrets(of: secret).map(\.name).sorted()
         guard !names.isEmpty else { return }
         throw Failure(
-            .conflict, "secret '\(secret.name)' is in use as a seed of: \(Caveats.list(names))",
+            .conflict, "secret '\(secret.name)' is in use as a seed of: \(Names.list(names))",
             try: "remove those secrets first, or give them another --seed")
     }
 
@@ -103,7 +103,7 @@ extension RotationRules {
     }
 
     /// The seeds, and the values that stacks have generated once, whose schedules generate values that no server learns.
-    var scheduledPlainSeeds: [Secret] {
+    package var scheduledPlainSeeds: [Secret] {
         store.indexes.secrets.scheduledWithoutDriver.compactMap { store.secrets[$0.key] }.filter {
             $0.spec?.isGeneratedOnce == true || !seededSecrets(of: $0).isEmpty
         }

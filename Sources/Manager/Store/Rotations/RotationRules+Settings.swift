@@ -85,7 +85,7 @@ extension RotationRules {
             let advice =
                 users.isEmpty || !secret.hook.isEmpty
                 ? "a --driver, which changes it on its server; or --generate password, if no server must learn the value"
-                : "it is the login of \(Caveats.list(users)): change it on the server, then conclave secret update \(secret.name)"
+                : "it is the login of \(Names.list(users)): change it on the server, then conclave secret update \(secret.name)"
             throw Failure(
                 .invalid, "secret \(secret.name) can't be rotated",
                 why: "its value is neither generated nor given by a driver",

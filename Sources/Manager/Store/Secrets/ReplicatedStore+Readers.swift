@@ -14,7 +14,7 @@ package struct OldReader {
 
 extension ReplicatedStore {
     /// The tasks whose programs may still have another value than the completed one.
-    func oldReaders(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [OldReader] {
+    package func oldReaders(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [OldReader] {
         guard level >= FeatureLevel.logins, let present = object[version: object.completed] else { return [] }
         return taskIDs(using: object.source).compactMap { id in
             guard let line = ledger[id]?[object.source], line.hasOpenedOther, line.opened != present.number,

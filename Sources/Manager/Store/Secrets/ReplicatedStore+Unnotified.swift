@@ -14,7 +14,7 @@ extension ReplicatedStore {
     private static let startMilliseconds: UInt64 = 600_000
 
     /// The live tasks that follow a secret, and are neither notified of a change nor restarted for it.
-    func unnotifiedTasks(of source: Source) -> [StoredTask] {
+    package func unnotifiedTasks(of source: Source) -> [StoredTask] {
         tasks(using: source).filter {
             $0.nodeID != .none && $0.frozen[source] == nil && isUnnotified($0.spec, of: source)
                 && !isServed(source, by: $0.serviceName)
@@ -50,7 +50,7 @@ extension ReplicatedStore {
         }
     }
 
-    func isUnnotified(_ spec: TaskSpec?, of source: Source) -> Bool {
+    package func isUnnotified(_ spec: TaskSpec?, of source: Source) -> Bool {
         let references = reactingFiles(of: spec, following: [source])
         return !references.isEmpty && !references.contains { $0.reaction.map { $0.notifies || $0.restart } == true }
     }

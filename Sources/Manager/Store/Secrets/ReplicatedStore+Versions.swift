@@ -312,7 +312,7 @@ extension ReplicatedStore {
     }
 
     /// The versions that a service pins, or that a live task pins or keeps for life.
-    func pinnedVersions(of source: Source) -> Set<UInt64> {
+    package func pinnedVersions(of source: Source) -> Set<UInt64> {
         var pinned: Set<UInt64> = []
         func collect(_ spec: TaskSpec?) {
             spec.forEachReference { named, pin, _ in if named == source { pinned.insert(pin) } }

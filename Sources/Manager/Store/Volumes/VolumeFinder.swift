@@ -42,7 +42,7 @@ package struct VolumeFinder {
     }
 
     /// The node with data of the volume that the service's constraints keep it from; `nil`: there is none.
-    func excludedHome(of volume: String) -> String? {
+    package func excludedHome(of volume: String) -> String? {
         guard !store.isRemote(volume) else { return nil }
         let homes = store.volumeHomes.rows(under: volume)
         if let own = homes.first(where: { $0.service == service.name }) {
@@ -52,7 +52,7 @@ package struct VolumeFinder {
         return homes.first?.place?.nodeName ?? store.nodes(withVolume: volume).first?.name
     }
 
-    func suits(_ node: Node) -> Bool { constraints.allSatisfy { $0.matches(node) } }
+    package func suits(_ node: Node) -> Bool { constraints.allSatisfy { $0.matches(node) } }
 
     /// A node that has lost a label still has the data. Only the service's owner can send the task elsewhere.
     ///
@@ -124,7 +124,7 @@ extension VolumeFinder {
             text = "volume \(volume) is no longer on node \(node.name); restore it there, or \(waysOut)"
         case .several(let nodes):
             text =
-                "volume \(volume) is on several nodes (\(Caveats.list(nodes.map(\.name).sorted()))); "
+                "volume \(volume) is on several nodes (\(Names.list(nodes.map(\.name).sorted()))); "
                 + "name the one with the data: conclave volume move \(volume) NODE"
         }
         return Fault(.volumeAway, text: text)

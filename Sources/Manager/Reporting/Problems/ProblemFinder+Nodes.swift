@@ -1,4 +1,5 @@
 import Model
+import Store
 import Text
 import Wire
 
@@ -62,9 +63,7 @@ extension ProblemFinder {
         let local =
             store.networks.values.filter { $0.isLocal && store.isNamedByServices($0.name) } + store.unstoredNetworks
         let movable = local.filter { store.reasonToStayLocal($0.spec ?? NetworkSpec()) == nil }
-        let isNeeded = store.networks.contains {
-            !$0.value.isLocal && store.indexes.networks.addressCounts[$0.key] != nil
-        }
+        let isNeeded = store.networks.contains { !$0.value.isLocal && store.hasAddresses(in: $0.key) }
         return movable.map(Self.localNetwork) + (isNeeded ? Self.nodesLackingNetworks(in: store) : [])
     }
 

@@ -1,4 +1,5 @@
 import Model
+import Store
 import Wire
 
 /// Where a service that a driver connects to is now.
@@ -22,7 +23,7 @@ package struct ServerState: Equatable, Sendable {
 
     /// - Parameter leader: the node on which the driver runs.
     package init(
-        _ bound: BoundService, in store: ReplicatedStore, _ observed: ProblemFinder.Observations, leader: NodeID,
+        _ bound: BoundService, in store: ReplicatedStore, _ observed: Observations, leader: NodeID,
         at time: Timestamp
     ) {
         self.bound = bound

@@ -2,9 +2,9 @@ import Model
 import Wire
 
 /// The state of one position, derived from its tasks: whether a task serves, and if none does, since when and why.
-struct PositionHistory {
+package struct PositionHistory {
     /// How long a position may be vacant after a failure: a first restart, or a wait for room, is part of many deploys.
-    static let failureMilliseconds: UInt64 = 15_000
+    package static let failureMilliseconds: UInt64 = 15_000
     /// How long a task may take to stop and its successor to start, the pull included, while nothing fails.
     static let startMilliseconds: UInt64 = 300_000
     /// A program that keeps failing counts as running only once it has lasted so long.
@@ -12,11 +12,11 @@ struct PositionHistory {
 
     /// Oldest first; not empty.
     private let tasks: [StoredTask]
-    private let observed: ProblemFinder.Observations
+    private let observed: Observations
     private let time: Timestamp
-    let serves: Bool
+    package let serves: Bool
 
-    init(_ tasks: [StoredTask], _ observed: ProblemFinder.Observations, at time: Timestamp) {
+    init(_ tasks: [StoredTask], _ observed: Observations, at time: Timestamp) {
         self.tasks = tasks.sorted { ($0.meta?.specRevision ?? .zero, $0.id) < ($1.meta?.specRevision ?? .zero, $1.id) }
         self.observed = observed
         self.time = time
@@ -24,24 +24,24 @@ struct PositionHistory {
     }
 
     /// The histories of a service's positions, in order; without those that are being removed.
-    static func all(of tasks: [StoredTask], _ observed: ProblemFinder.Observations, at time: Timestamp)
+    package static func all(of tasks: [StoredTask], _ observed: Observations, at time: Timestamp)
         -> [PositionHistory]
     {
         Dictionary(grouping: tasks.filter { $0.desired != .remove }, by: \.position).sorted { $0.key < $1.key }
             .map { PositionHistory($0.value, observed, at: time) }
     }
 
-    static func serves(_ task: borrowing StoredTask, _ observed: ProblemFinder.Observations, at time: Timestamp) -> Bool
+    package static func serves(_ task: borrowing StoredTask, _ observed: Observations, at time: Timestamp) -> Bool
     {
         guard task.isActive, let status = observed.tasks[task.id], status.state == .running else { return false }
         return task.failures < 2 || status.since.adding(milliseconds: steadyMilliseconds) <= time
     }
 
-    var last: StoredTask { tasks[tasks.count - 1] }
-    var active: StoredTask? { tasks.last(where: \.isActive) }
+    package var last: StoredTask { tasks[tasks.count - 1] }
+    package var active: StoredTask? { tasks.last(where: \.isActive) }
 
     /// Whether the position is vacant for longer than an ordinary deploy explains.
-    var lacksTask: Bool {
+    package var lacksTask: Bool {
         guard !serves, !isFinished else { return false }
         if isGivenUp { return true }
         let isUnreported = active.map { $0.nodeID != .none && observed.tasks[$0.id] == nil } == true
@@ -52,7 +52,7 @@ struct PositionHistory {
 
     /// When the last task that served left, or else when the oldest was created. A program that has done its work leaves no
     /// vacancy until it is run again.
-    var vacantSince: Timestamp {
+    package var vacantSince: Timestamp {
         if let done = tasks.dropLast().lastIndex(where: { $0.state == .complete && $0.spec.isMeantToEnd }),
             done >= lastServed ?? 0
         {
@@ -63,9 +63,9 @@ struct PositionHistory {
     }
 
     /// The latest failure since a task served.
-    var fault: Fault? { tasks[(lastServed ?? 0)...].reversed().lazy.compactMap(\.status?.fault).first }
+    package var fault: Fault? { tasks[(lastServed ?? 0)...].reversed().lazy.compactMap(\.status?.fault).first }
 
-    var hasFailedTask: Bool {
+    package var hasFailedTask: Bool {
         tasks.contains {
             [.failed, .rejected].contains($0.state) && $0.status?.fault?.reason.isOfNode != true || $0.isLostWithHost
         }
@@ -90,5 +90,13 @@ struct PositionHistory {
         guard active == nil, hasFailedTask, last.hasEnded else { return false }
         let policy = last.spec?.restart ?? RestartPolicy()
         return policy.condition == .none || policy.maxAttempts > 0 && last.failures >= policy.maxAttempts
+    }
+}
+
+extension ReplicatedStore {
+    /// Most replicated services are whole, which shows without a copy of any task.
+    package func hasAllReplicas(_ service: Service, _ observed: Observations, at time: Timestamp) -> Bool {
+        let serving = sharedTasks(of: service.id).count { PositionHistory.serves($0.value, observed, at: time) }
+        return serving >= service.spec?.replicated?.replicas ?? 0
     }
 }

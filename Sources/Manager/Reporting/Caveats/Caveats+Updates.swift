@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Store
 import Wire
 
 extension Caveats {
@@ -80,7 +81,7 @@ extension Caveats {
         let files = StackRollback(of: stack, in: store).files.filter { sources.contains($0.source) }
         guard !files.isEmpty else { return lines }
         return lines + [
-            "\(Self.list(files.map { "\($0.source.kind) \($0.name)" })) changed in the same deploy as service "
+            "\(Names.list(files.map { "\($0.source.kind) \($0.name)" })) changed in the same deploy as service "
                 + "\(service.name), and \(files.count == 1 ? "stays" : "stay") new; to roll back everything: "
                 + "conclave stack rollback \(stack)"
         ]

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Store
 import Wire
 
 /// Who can read a secret's values, by any path through Conclave, and who once could.
@@ -109,9 +110,8 @@ package struct Readers {
         for (stack, allowance) in allowed[secret.id.bytes] ?? [] {
             add(stack, ", which \(allowance.ended == .zero ? "is" : "was") allowed \(secret.name)", allowance)
         }
-        let running = store.indexes.tasks.servicesBySource[secret.source].map { $0.keys.sorted() } ?? []
-        for service in store.services.values(of: store.serviceIDs(using: secret.source))
-            + running.compactMap(store.service)
+        for service in (store.serviceIDs(using: secret.source) + store.serviceIDs(withTasksUsing: secret.source))
+            .compactMap(store.service)
         where ways.services[SharedData.owner(of: service)] == nil {
             ways.services[SharedData.owner(of: service)] = service.name
             add(SharedData.owner(of: service), ", whose service \(service.name) has it")

@@ -1,5 +1,6 @@
 import DriverContract
 import Model
+import Store
 import Wire
 
 // MARK: - Secrets and configs
@@ -114,14 +115,12 @@ extension ProblemFinder {
 extension ProblemFinder {
     /// The rotations that fail, are overdue or have left a remark.
     var rotationProblems: [Problem] {
-        let late = store.indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.map(\.key.second)
-        let troubled = Set(late + store.indexes.secrets.withRotationTrouble.map(\.key)).sorted()
-        return troubled.compactMap { store.secrets[$0] }.compactMap(rotationProblem)
+        store.secretsWithRotationTrouble(at: time).compactMap(rotationProblem)
             + store.rotationRules.scheduledPlainSeeds.map(scheduledSeed)
     }
 
     private func scheduledSeed(_ seed: Secret) -> Problem {
-        let users = Caveats.list(store.rotationRules.seededSecrets(of: seed).map(\.name).sorted())
+        let users = Names.list(store.rotationRules.seededSecrets(of: seed).map(\.name).sorted())
         let use = users.isEmpty ? "its stack has generated it once" : "\(users) logs in with it"
         return Problem(
             .seedScheduled, ProblemObject(seed),

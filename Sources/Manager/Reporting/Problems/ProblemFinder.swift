@@ -1,30 +1,11 @@
 import Model
+import Store
 import Wire
 
 /// Makes the one list of what is wrong with a cluster, from its state and from what the leader has observed.
 ///
 /// Nothing is remembered between two calls, so a new leader finds the same problems.
 package struct ProblemFinder {
-    /// The leader's observations that are not in the store.
-    package struct Observations {
-        package var tasks: [TaskID: TaskStatus] = [:]
-        package var ledger: [TaskID: [HeldVersion]] = [:]
-        /// `false` spares the search of the ledger.
-        package var mayHaveTasksBehind = true
-        /// The only services that can have a problem, in order; `nil`: any can.
-        package var suspects: [ServiceID]?
-        /// When this leader began: nodes may not have reported to it yet.
-        package var begun = Timestamp.zero
-        /// The managers' health, and the nodes' certificates and clocks.
-        package var ofLinks: [Problem] = []
-
-        package init() {}
-
-        package init(tasks: [TaskID: TaskStatus], begun: Timestamp = .zero) {
-            (self.tasks, self.begun) = (tasks, begun)
-        }
-    }
-
     let store: ReplicatedStore
     let observed: Observations
     let time: Timestamp

@@ -1,4 +1,5 @@
 import Model
+import Store
 import Wire
 
 extension Caveats {
@@ -34,7 +35,7 @@ extension Caveats {
             let holders = store.nodes(withVolume: mount.source).map(\.name).sorted()
             guard isChanged == true || mount.storage != .localVolume && !holders.isEmpty else { return nil }
             return "the driver and options of volume \(mount.source) have no effect on "
-                + (holders.isEmpty ? "nodes that have it already" : "\(Self.list(holders)), where it exists already")
+                + (holders.isEmpty ? "nodes that have it already" : "\(Names.list(holders)), where it exists already")
                 + "; give it a new name, or remove it there"
         }
     }
@@ -44,7 +45,7 @@ extension Caveats {
         guard store.nodes[id].map({ $0.spec?.availability == .drain }) ?? true else { return [] }
         return store.volumeHomes.compactMap { _, home in
             guard home.place?.nodeID == id, !store.isRemote(home.volume),
-                let service = store.indexes.services.byName[home.service.folded].flatMap(store.service),
+                let service = store.service(named: home.service),
                 store.slotData(of: service).contains(where: { $0.ownVolumes.contains(home.volume) })
             else { return nil }
             if case .blocked(let fault) = VolumeFinder(store, for: service).demand(of: [home.volume]) {
@@ -56,7 +57,7 @@ extension Caveats {
             let copies = store.nodes(withVolume: home.volume).filter { $0.id != id }.map(\.name).sorted()
             return "service \(service.name) moves, and the data of volume \(home.volume) stays behind on node "
                 + (home.place?.nodeName ?? "")
-                + (copies.isEmpty ? "" : "; on \(Self.list(copies)) it would find an older copy")
+                + (copies.isEmpty ? "" : "; on \(Names.list(copies)) it would find an older copy")
         }
     }
 }

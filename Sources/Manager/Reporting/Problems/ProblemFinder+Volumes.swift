@@ -1,4 +1,5 @@
 import Model
+import Store
 import Wire
 
 extension ProblemFinder {
@@ -27,7 +28,7 @@ extension ProblemFinder {
         }
         let others =
             homes.count < 2
-            ? "" : "; conclave volume ls shows the same for \(Caveats.list(homes.dropFirst().map(\.volume)))"
+            ? "" : "; conclave volume ls shows the same for \(Names.list(homes.dropFirst().map(\.volume)))"
         guard let home = homes.first, let old = home.leftBehind?.nodeName,
             let new = home.place?.nodeName
         else { return nil }

@@ -1,4 +1,5 @@
 import Model
+import Store
 import Wire
 
 /// Builds the warnings that accompany a successful command.
@@ -10,7 +11,7 @@ package struct Caveats {
 
     /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
-        guard changes.contains(where: { $0.object.kind != .secret }) || !store.indexes.secrets.byProgram.isEmpty else {
+        guard changes.contains(where: { $0.object.kind != .secret }) || !store.programNames.isEmpty else {
             return ""
         }
         var seen: Set<Change.Object> = []
@@ -49,7 +50,7 @@ package struct Caveats {
         let members = store.allNodes.filter(GrantNodes(grant).includes)
         guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
         let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        return old.isEmpty ? [] : ["\(Self.list(old.map(store.shownName))) can't hold grants until upgraded"]
+        return old.isEmpty ? [] : ["\(Names.list(old.map(store.shownName))) can't hold grants until upgraded"]
     }
 
     /// An update replaces the change that is held back, and waits for the same dependencies.
@@ -101,7 +102,7 @@ package struct Caveats {
         }
         guard !blind.isEmpty else { return nil }
         return
-            "on \(Self.list(blind.map(store.shownName))), the verify of service \(service.name) finds new files only in "
+            "on \(Names.list(blind.map(store.shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
@@ -119,7 +120,7 @@ package struct Caveats {
         }
         guard !names.isEmpty else { return [] }
         return [
-            "the new tasks of \(Self.list(Set(names).sorted())) start with the changed files, and verify them only "
+            "the new tasks of \(Names.list(Set(names).sorted())) start with the changed files, and verify them only "
                 + "afterwards; to have files verified before a program sees them, deploy them before the services"
         ]
     }
@@ -145,12 +146,8 @@ package struct Caveats {
                         ? "the old credential stays until each task has opened the new file, as far as its node can tell"
                         : "a program that does not read its file again loses its login when the old credential is retired"
                 }
-            return "no on-change action notifies \(noun) \(Self.list(names)) "
+            return "no on-change action notifies \(noun) \(Names.list(names)) "
                 + "of the new \(step.name): \(fate)"
         }
-    }
-
-    static func list(_ names: [String]) -> String {
-        names.prefix(20).joined(separator: ", ") + (names.count > 20 ? " and \(names.count - 20) more" : "")
     }
 }

@@ -1,4 +1,5 @@
 import Model
+import Store
 import Wire
 
 extension Caveats {
@@ -38,7 +39,7 @@ extension Caveats {
         let lacking = store.allNodes.filter { $0.role == .manager && $0.lacksProgram(program) }
         guard !lacking.isEmpty else { return nil }
         return
-            "\(Self.list(lacking.map(store.shownName))) can't run \(program), which every manager needs; on each of them: "
+            "\(Names.list(lacking.map(store.shownName))) can't run \(program), which every manager needs; on each of them: "
             + Node.cure(forLackOf: program)
     }
 }

@@ -1,9 +1,10 @@
 import Model
+import Store
 import Wire
 
 extension ProblemFinder {
     var workloadProblems: [Problem] {
-        (observed.suspects ?? store.services.map(\.key)).lazy.compactMap(store.service).flatMap {
+        (observed.suspects ?? store.allServiceIDs).lazy.compactMap(store.service).flatMap {
             service -> [Problem] in
             switch service.kind {
             case _ where service.isWithdrawn: []
@@ -14,16 +15,6 @@ extension ProblemFinder {
             case .grant: problems(ofGrant: service)
             }
         } + store.heldServices.compactMap(store.service).compactMap(heldDeploy)
-    }
-
-    /// Whether a service has no problem, and can get none until it, one of its tasks or a task's status changes.
-    ///
-    /// The problems of jobs, grants, global services and volumes also depend on the nodes.
-    func isSettled(_ service: Service) -> Bool {
-        guard service.kind == .service, service.spec?.global == nil, service.hold == nil, !service.hasMounts else {
-            return false
-        }
-        return service.updateStatus?.isPaused != true && hasAllReplicas(service)
     }
 
     /// A migration that hangs never fails, so a deploy that waits for this long is a problem too.
@@ -42,17 +33,11 @@ extension ProblemFinder {
 
     // MARK: - Services
 
-    /// Most replicated services are whole, which shows without a copy of any task.
-    private func hasAllReplicas(_ service: Service) -> Bool {
-        let serving = store.sharedTasks(of: service.id).count { PositionHistory.serves($0.value, observed, at: time) }
-        return serving >= service.spec?.replicated?.replicas ?? 0
-    }
-
     private func missingReplicas(of service: Service) -> Problem? {
         let service = service.whileHeld ?? service
         guard let spec = service.spec?.task else { return nil }
         let replicas = service.spec?.global == nil ? Int(clamping: service.spec?.replicated?.replicas ?? 0) : nil
-        if replicas != nil, hasAllReplicas(service) { return nil }
+        if replicas != nil, store.hasAllReplicas(service, observed, at: time) { return nil }
         let constraints = spec.constraints
         let positions = histories(of: store.tasks(of: service.id)).filter { position in
             guard replicas == nil, !position.serves else { return true }
@@ -125,7 +110,7 @@ extension ProblemFinder {
         return found + [
             Problem(
                 .grantNeedsUpgrade, ProblemObject(grant), since: grant.meta?.created ?? .zero,
-                "\(Caveats.list(old)) can't hold \(grant.workload) until upgraded", try: "upgrade Conclave there")
+                "\(Names.list(old)) can't hold \(grant.workload) until upgraded", try: "upgrade Conclave there")
         ]
     }
 

@@ -1,5 +1,6 @@
 import Model
 import Schedules
+import Store
 import Wire
 
 extension Caveats {

@@ -1,5 +1,6 @@
 import DriverContract
 import Model
+import Store
 import Wire
 
 // MARK: - Logins, and the programs that make them
@@ -9,9 +10,8 @@ extension ProblemFinder {
     private static let awayMilliseconds: UInt64 = 60_000
 
     var loginProblems: [Problem] {
-        let indexes = store.indexes.secrets
-        return indexes.withCheck.compactMap { store.secrets[$0.key] }.flatMap(checkProblems)
-            + indexes.withUserName.compactMap { store.secrets[$0.key] }.flatMap(incompleteSets) + missingDrivers
+        store.secretsWithCheck.flatMap(checkProblems) + store.secretsWithUserName.flatMap(incompleteSets)
+            + missingDrivers
     }
 
     private func checkProblems(of secret: Secret) -> [Problem] {
@@ -47,7 +47,7 @@ extension ProblemFinder {
         }
         guard !check.strangers.isEmpty else { return found }
         let kept = secret.versions.filter(\.isUnretired).compactMap(\.obtained?.handle)
-        let names = ProgramOutput("\(Caveats.list(check.strangers)); the cluster uses \(Caveats.list(kept))")
+        let names = ProgramOutput("\(Names.list(check.strangers)); the cluster uses \(Names.list(kept))")
         return found + [
             Problem(
                 .loginUnknown, object, since: check.since,
@@ -70,7 +70,7 @@ extension ProblemFinder {
 
     /// One problem for each manager that could not run a driver or a hook if it led.
     private var missingDrivers: [Problem] {
-        let programs = store.indexes.secrets.byProgram.keys.sorted()
+        let programs = store.programNames.sorted()
         guard !programs.isEmpty else { return [] }
         return store.allNodes.filter { $0.role == .manager }.compactMap { node in
             let missing = programs.filter { node.lacksProgram($0) }
@@ -78,7 +78,7 @@ extension ProblemFinder {
             let name = store.shownName(node)
             return Problem(
                 .driverMissing, ProblemObject("node", name, id: node.id.description),
-                "manager \(name) can't run \(Caveats.list(missing)), so rotations would fail while it leads",
+                "manager \(name) can't run \(Names.list(missing)), so rotations would fail while it leads",
                 try: "on \(name): " + missing.map(Node.cure).joined(separator: "; "))
         }
     }

@@ -1,4 +1,5 @@
 import Model
+import Store
 
 /// The services that may have a problem, so that a leader's status need not examine all the others again.
 package struct SuspectServices: Sendable {
@@ -28,11 +29,21 @@ package struct SuspectServices: Sendable {
                 if case .task = change.object { services.insert(change.service) }
             }
         } else {
-            services = Set(store.services.map(\.key))
+            services = Set(store.allServiceIDs)
         }
-        let finder = ProblemFinder(store, ProblemFinder.Observations(tasks: observed), at: time)
-        services = services.filter { store.services.read($0) { !finder.isSettled($0) } ?? false }
+        let observed = Observations(tasks: observed)
+        services = services.filter { id in
+            store.service(id).map { $0.mayHaveOtherProblem || !store.hasAllReplicas($0, observed, at: time) } ?? false
+        }
         updated = store.index
         return services.sorted()
+    }
+}
+
+extension Service {
+    /// Whether the service can have a problem although all its replicas run. Those of jobs, grants, global services and
+    /// volumes also depend on the nodes.
+    fileprivate var mayHaveOtherProblem: Bool {
+        kind != .service || spec?.global != nil || hold != nil || hasMounts || updateStatus?.isPaused == true
     }
 }
