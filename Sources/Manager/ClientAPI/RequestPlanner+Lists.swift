@@ -176,7 +176,7 @@ extension RequestPlanner {
     private func countTasks(of rollout: Rollout, in shown: inout ShownRollout, _ observed: Observations) {
         let sources = Set(rollout.steps.map(\.source))
         // A task without a node comes first: the task that it is to replace only waits for it.
-        let active = store.followers(of: rollout).filter(\.isActive)
+        let active = store.affectedTasks(of: rollout).filter(\.isActive)
         for task in active.filter({ $0.nodeID == .none }) + active.filter({ $0.nodeID != .none }) {
             if task.nodeID != .none { shown.tasks += 1 }
             guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else {

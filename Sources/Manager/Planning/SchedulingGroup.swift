@@ -48,7 +48,7 @@ struct SchedulingGroup {
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
-        let level = store.nodeLevel(of: task.spec)
+        let (level, addresses) = (store.nodeLevel(of: task.spec), store.addressRules)
         var branches: [[String]: Int] = [:]
         for index in indexes {
             let node = nodes[index]
@@ -60,7 +60,7 @@ struct SchedulingGroup {
                 refused.countRefusal(.release)
                 continue
             }
-            if let obstacle = store.addressRules.obstacle(to: networks, on: node) {
+            if let obstacle = addresses.obstacle(to: networks, on: node) {
                 refused.obstacles[obstacle, default: 0] += 1
                 continue
             }

@@ -196,15 +196,7 @@ extension ReplicatedStore {
     }
 
     /// A node's name in messages and beside tasks: `NAME#SHORTID` while another row has the same name.
-    package func shownName(_ node: Node) -> String {
-        let name = node.name.folded
-        var isShared = false
-        indexes.nodes.byName.scan(from: CompositeKey(name, .none)) { key, _ in
-            isShared = key.first == name && key.second != node.id
-            return key.second == node.id
-        }
-        return isShared ? "\(node.name)#\(node.id.short)" : node.name
-    }
+    package func shownName(_ node: Node) -> String { indexes.nodes.byName.shownName(node) }
 
     /// Finds a node by full ID; else by name, shown name or ID prefix, which together must match one node.
     ///

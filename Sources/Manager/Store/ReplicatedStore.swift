@@ -159,11 +159,6 @@ package struct ReplicatedStore: Sendable {
         offered >= level ? nil : "its version has feature level \(offered), and the cluster works at level \(level)"
     }
 
-    /// Moves the store out, to rules that change it and put it back. With a copy, their first write would copy the tables.
-    mutating func lendOut() -> ReplicatedStore { exchange(&self, with: Self.vacant) }
-
-    private static let vacant = ReplicatedStore(remembering: 1)
-
     package init() { self.init(remembering: StoreLimits.requests) }
 
     init(remembering capacity: Int) { contents = Indirect(Contents(requests: RequestMemory(capacity: capacity))) }

@@ -78,7 +78,7 @@ extension ProblemFinder {
         store.nodes.compactMap { _, node in
             guard node.hasRegistered,
                 let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1)
-                    ?? store.lackOfPool(store.nodePool, on: node)
+                    ?? node.lackOfPool(store.nodePool)
             else { return nil }
             let name = store.shownName(node)
             return Problem(

@@ -47,9 +47,9 @@ extension AddressRules {
 
     func holder(of port: PortConfig, besides own: ServiceID) -> (Service, PortConfig)? {
         guard port.published != 0 else { return nil }
-        for id in store.indexes.networks.publishers.secondKeys(of: port.indexKey, from: ServiceID.none) where id != own
+        for id in index.publishers.secondKeys(of: port.indexKey, from: ServiceID.none) where id != own
         {
-            guard let other = store.services[id],
+            guard let other = services[id],
                 let theirs = other.ports.first(where: { $0.collides(with: port) && !($0.isHostMode && port.isHostMode) }
                 )
             else { continue }
@@ -59,17 +59,18 @@ extension AddressRules {
     }
 
     private func isPublished(_ port: PortConfig) -> Bool {
-        store.indexes.networks.publishers.first(from: CompositeKey(port.indexKey, .none))?.key.first == port.indexKey
+        index.publishers.first(from: CompositeKey(port.indexKey, .none))?.key.first == port.indexKey
     }
 
     /// The ports of a new task. A host-mode port without a number gets one that is free on its node, from the other
     /// end of the range than ingress ports.
     func ports(of spec: TaskSpec, service: ServiceID, on node: NodeID) -> [PortConfig] {
-        var numbered = store.services[service]?.ports ?? []
+        var numbered = services[service]?.ports ?? []
         guard spec.ports.contains(where: { $0.published == 0 }) else { return spec.ports }
         let named = Set(spec.ports.map(\.indexKey))
         numbered.removeAll { named.contains($0.indexKey) }
-        let used = named.union(store.tasks(on: node).filter { !$0.hasEnded }.flatMap(\.ports).map(\.indexKey))
+        let others = tasks.values(of: tasksByNode.secondKeys(of: node, from: TaskID.none))
+        let used = named.union(others.filter { !$0.hasEnded }.flatMap(\.ports).map(\.indexKey))
         var numbers = Self.chosenPorts.reversed().makeIterator()
         return spec.ports.compactMap { port in
             guard port.published == 0 else { return port }

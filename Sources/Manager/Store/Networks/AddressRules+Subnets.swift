@@ -11,13 +11,13 @@ extension AddressRules {
     /// Gives the network the subnet of its spec, or else a free one.
     func allocateSubnet(of network: inout Network, beside others: [Network]) throws(Failure) {
         let (id, name) = (network.id, network.name)
-        var taken = store.indexes.networks.subnets
-        if let own = store.networks[id]?.subnet, let place = taken.firstIndex(of: own) { taken.remove(at: place) }
+        var taken = index.subnets
+        if let own = networks[id]?.subnet, let place = taken.firstIndex(of: own) { taken.remove(at: place) }
         taken += others.filter { $0.id != id }.compactMap(\.subnet)
         let subnet: Subnet
         if let wanted = Subnet(network.spec?.subnet ?? "") {
             if taken.contains(where: { $0.overlaps(wanted) }),
-                let other = (store.networks.values + others).first(where: {
+                let other = (networks.values + others).first(where: {
                     $0.id != id && $0.subnet?.overlaps(wanted) == true
                 })
             {
@@ -25,11 +25,11 @@ extension AddressRules {
                     .conflict, "network \(name) (\(wanted)) overlaps network \(other.name) (\(other.subnet ?? wanted))",
                     try: "another subnet, or none: the cluster then chooses one")
             }
-            for (_, node) in store.nodes {
+            for (_, node) in nodes {
                 guard let route = node.description?.network?.route(overlapping: wanted) else { continue }
                 throw Failure(
                     .conflict,
-                    "network \(name) (\(wanted)) overlaps \(route.printable) of node \(store.shownName(node))",
+                    "network \(name) (\(wanted)) overlaps \(route.printable) of node \(nodesByName.shownName(node))",
                     try: "another subnet, or none: the cluster then chooses one")
             }
             subnet = wanted
@@ -53,7 +53,6 @@ extension AddressRules {
     }
 
     private func freeSubnet(for name: String, avoiding taken: [Subnet]) throws(Failure) -> Subnet {
-        let settings = store.cluster?.spec ?? ClusterSpec()
         if let found = freeSubnet(in: settings, avoiding: taken) { return found }
         var failure = Failure(
             .unavailable, "there is no free subnet for network \(name)",
@@ -67,10 +66,9 @@ extension AddressRules {
 
     private func freeSubnet(in settings: ClusterSpec, avoiding taken: [Subnet]) -> Subnet? {
         var routes: Set<Subnet> = []
-        for (_, node) in store.nodes {
+        for (_, node) in nodes {
             routes.formUnion(node.description?.network?.routes.compactMap { Subnet($0.prefix { $0 != " " }) } ?? [])
-            let addresses = [node.address, node.status?.address ?? ""].compactMap(IPv4Address.init(endpoint:))
-            routes.formUnion(addresses.map { Subnet($0, prefix: 32) })
+            routes.formUnion([node.address, node.status?.address ?? ""].compactMap(Subnet.init(endpoint:)))
         }
         // A route for a whole site is avoided too, as long as some pool lies outside all of them.
         for obstacles in [Array(routes), routes.filter { $0.prefix >= 16 }] {
@@ -102,13 +100,13 @@ extension AddressRules {
         var address = network.lastAddress
         repeat {
             address = range.contains(address &+ 1) ? address + 1 : range.lowerBound
-        } while store.indexes.networks.addresses[CompositeKey(network.id, address)] != nil
+        } while index.addresses[CompositeKey(network.id, address)] != nil
         network.lastAddress = address
         return address
     }
 
-    private func hasFreeAddress(_ network: Network) -> Bool {
-        store.indexes.networks.addressCounts[network.id] ?? 0 < network.subnet?.assignable.count ?? 0
+    func hasFreeAddress(_ network: Network) -> Bool {
+        index.addressCounts[network.id] ?? 0 < network.subnet?.assignable.count ?? 0
     }
 
     static func fullMessage(_ network: Network) -> String {
@@ -118,34 +116,15 @@ extension AddressRules {
     /// Why a task with these networks can't be assigned to the node now; `nil`: it can.
     package func obstacle(to networks: [Network], on node: Node) -> String? {
         for network in networks where !network.isLocal {
-            let needsTunnel = store.nodes.count > 1 && network.name != Network.ingressName
+            let needsTunnel = nodes.count > 1 && network.name != Network.ingressName
             if let why = node.lackOfNetworks(needsTunnel: needsTunnel) { return why }
-            if needsTunnel, let why = store.lackOfPool(store.nodePool, on: node) { return why }
+            if needsTunnel, let why = node.lackOfPool(settings.effectiveNodePool) { return why }
             if let subnet = network.subnet, let route = node.description?.network?.route(overlapping: subnet) {
                 return "network \(network.name) (\(subnet)) overlaps \(route.prefix(bytes: 100).printable)"
             }
             if !hasFreeAddress(network) { return Self.fullMessage(network) }
         }
         return nil
-    }
-
-    /// Gives a task its addresses and ports on a node.
-    ///
-    /// - Returns: `false` if a subnet is full; nothing has changed then, and the next plan says so.
-    mutating func connectTask(_ task: inout StoredTask, on node: NodeID) -> Bool {
-        guard let spec = task.spec else { return true }
-        let wanted = store.networks(of: spec)
-        guard wanted.allSatisfy({ $0.isLocal || hasFreeAddress($0) }) else { return false }
-        task.networks = wanted.map { network in
-            var network = network
-            var attached = TaskNetwork { $0.network = network.forNodes }
-            guard !network.isLocal, let address = takeAddress(in: &network) else { return attached }
-            store.putSilently(network)
-            attached.address = address
-            return attached
-        }
-        task.ports = spec.publishesPorts ? ports(of: spec, service: task.serviceID, on: node) : []
-        return true
     }
 }
 

@@ -1,15 +1,22 @@
-/// Which subnet a network gets, and which addresses and ports a service and its tasks get.
+import Model
+
+/// Which subnet a network gets, and which addresses and ports a service and its tasks get. Writes nothing.
 package struct AddressRules {
-    var store: ReplicatedStore
+    let settings: ClusterSpec
+    let networks: OrderedMap<NetworkID, Network>
+    let index: NetworkIndexes
+    let nodes: OrderedMap<NodeID, Node>
+    let nodesByName: NodeNames
+    let services: OrderedMap<ServiceID, Service>
+    let tasks: OrderedMap<TaskID, StoredTask>
+    let tasksByNode: OrderedMap<CompositeKey<NodeID, TaskID>, Present>
 }
 
 extension ReplicatedStore {
+    /// Don't keep the rules across a write, which would then copy the tables.
     package var addressRules: AddressRules {
-        get { AddressRules(store: self) }
-        _modify {
-            var rules = AddressRules(store: lendOut())
-            defer { self = rules.store }
-            yield &rules
-        }
+        AddressRules(
+            settings: cluster?.spec ?? ClusterSpec(), networks: networks, index: indexes.networks, nodes: nodes,
+            nodesByName: indexes.nodes.byName, services: services, tasks: tasks, tasksByNode: indexes.tasks.byNode)
     }
 }

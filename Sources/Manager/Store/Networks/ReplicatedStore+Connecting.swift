@@ -53,6 +53,25 @@ extension ReplicatedStore {
         return connected
     }
 
+    /// Gives a task its addresses and ports on a node.
+    ///
+    /// - Returns: `false` if a subnet is full; nothing has changed then, and the next plan says so.
+    mutating func connectTask(_ task: inout StoredTask, on node: NodeID) -> Bool {
+        guard let spec = task.spec else { return true }
+        let wanted = networks(of: spec)
+        guard wanted.allSatisfy({ $0.isLocal || addressRules.hasFreeAddress($0) }) else { return false }
+        task.networks = wanted.map { network in
+            var network = network
+            var attached = TaskNetwork { $0.network = network.forNodes }
+            guard !network.isLocal, let address = addressRules.takeAddress(in: &network) else { return attached }
+            putSilently(network)
+            attached.address = address
+            return attached
+        }
+        task.ports = spec.publishesPorts ? addressRules.ports(of: spec, service: task.serviceID, on: node) : []
+        return true
+    }
+
     mutating func putConnected(_ connected: ConnectedService, _ at: ApplyContext) {
         for network in connected.networks {
             if networks[network.id] == nil { put(network, at, spec: true) } else { putSilently(network) }

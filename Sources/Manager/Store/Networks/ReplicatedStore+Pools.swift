@@ -15,7 +15,7 @@ extension ReplicatedStore {
             throw Failure(.conflict, refusal, why: "network \(network.name) has some of them", try: "another /16")
         }
         for node in nodes.values {
-            if let why = lackOfPool(pool, on: node) {
+            if let why = node.lackOfPool(pool) {
                 throw Failure(
                     .conflict, refusal, why: "node \(shownName(node)): \(why)",
                     try: node.knowsPaths ? "another /16" : "upgrade that node")
@@ -26,18 +26,10 @@ extension ReplicatedStore {
         }
     }
 
-    /// Why a node can't take its address from `pool`; `nil`: it can.
-    @inline(never)
-    package func lackOfPool(_ pool: Subnet, on node: Node) -> String? {
-        guard pool != .usualNodePool, node.hasRegistered else { return nil }
-        if pool.has(node.address) { return "its own address is in the nodes' pool \(pool)" }
-        return node.knowsPaths ? nil : "its conclaved is older than 0.9.0, and knows only \(Subnet.usualNodePool)"
-    }
-
     /// The node as an end of the tunnel; `nil`: it has no networks.
     package func networkPeer(_ node: Node) -> NetworkPeer? {
         guard let network = node.description?.network, network.unavailable.isEmpty, node.networkNumber != 0,
-            !node.pending, lackOfPool(nodePool, on: node) == nil
+            !node.pending, node.lackOfPool(nodePool) == nil
         else { return nil }
         var peer = NetworkPeer()
         peer.nodeID = node.id
@@ -61,12 +53,17 @@ extension ReplicatedStore {
     }
 }
 
-extension Subnet {
-    /// - Parameter address: with or without a port.
-    fileprivate func has(_ address: String) -> Bool { IPv4Address(endpoint: address).map(contains) == true }
-}
-
 extension Node {
+    /// Why the node can't take its address from `pool`; `nil`: it can.
+    @inline(never)
+    package func lackOfPool(_ pool: Subnet) -> String? {
+        guard pool != .usualNodePool, hasRegistered else { return nil }
+        if Subnet(endpoint: address)?.overlaps(pool) == true {
+            return "its own address is in the nodes' pool \(pool)"
+        }
+        return knowsPaths ? nil : "its conclaved is older than 0.9.0, and knows only \(Subnet.usualNodePool)"
+    }
+
     /// Whether its version probes paths, and follows the cluster's `nodePool`.
     package var knowsPaths: Bool { @inline(never) get { description?.level ?? 0 >= FeatureLevel.paths } }
 }
@@ -79,7 +76,8 @@ extension ClusterSpec {
     ///
     /// - Throws: `conflict` if the nodes' pool has one of the host's own `addresses`.
     package func checkPools(beside addresses: [String]) throws(Failure) {
-        guard !nodePool.isEmpty, let own = addresses.first(where: effectiveNodePool.has) else { return }
+        let own = addresses.first { Subnet(endpoint: $0)?.overlaps(effectiveNodePool) == true }
+        guard !nodePool.isEmpty, let own else { return }
         throw Failure(
             .conflict, "the nodes can't have the addresses \(nodePool)", why: "this host has the address \(own)",
             try: "another /16")

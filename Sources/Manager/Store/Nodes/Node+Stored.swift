@@ -27,7 +27,7 @@ extension Node: StoredObject {
 
 struct NodeIndexes: Sendable {
     /// By folded name, which several rows may have.
-    var byName = OrderedMap<CompositeKey<String, NodeID>, Present>()
+    var byName = NodeNames()
     /// By the key of the newest credential; each list is ordered.
     var byKey: [Bytes: [NodeID]] = [:]
     /// The number of rows whose role is worker.
@@ -91,5 +91,19 @@ extension Node {
     fileprivate var isTroubled: Bool {
         pending || status?.state == .down || description?.warnings.isEmpty == false
             || description?.faults.isEmpty == false
+    }
+}
+
+typealias NodeNames = OrderedMap<CompositeKey<String, NodeID>, Present>
+
+extension NodeNames {
+    func shownName(_ node: Node) -> String {
+        let name = node.name.folded
+        var isShared = false
+        scan(from: CompositeKey(name, .none)) { key, _ in
+            isShared = key.first == name && key.second != node.id
+            return key.second == node.id
+        }
+        return isShared ? "\(node.name)#\(node.id.short)" : node.name
     }
 }

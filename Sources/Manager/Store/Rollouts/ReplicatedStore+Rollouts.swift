@@ -30,7 +30,7 @@ extension ReplicatedStore {
     }
 
     /// The live tasks that follow one of a rollout's secrets and configs, with or without a node.
-    package func followers(of rollout: Rollout) -> [StoredTask] {
+    package func affectedTasks(of rollout: Rollout) -> [StoredTask] {
         let sources = Set(rollout.steps.map(\.source))
         var seen: Set<TaskID> = []
         return rollout.steps.flatMap { taskIDs(using: $0.source) }.filter { seen.insert($0).inserted }

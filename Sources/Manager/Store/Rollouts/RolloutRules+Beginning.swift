@@ -15,7 +15,7 @@ extension RolloutRules {
         if at.level >= FeatureLevel.sets { spec?.rollback = change?.rollback == true }
         (outcome.rolloutID, outcome.unchanged) = rollOut([update.target] + update.along, spec, at)
         // Unchanged content creates no revision, and the next update may expect the revision in this answer.
-        if outcome.unchanged, let meta = store.versioned(update.target.source)?.meta {
+        if outcome.unchanged, let meta = versioned(update.target.source)?.meta {
             outcome.revision = meta.specRevision
         }
         return outcome
@@ -29,7 +29,7 @@ extension RolloutRules {
         -> (rollout: RolloutID, isUnchanged: Bool)
     {
         let objects = targets.compactMap { target in
-            store.versioned(target.source).map { (object: $0, to: target.version) }
+            versioned(target.source).map { (object: $0, to: target.version) }
         }
         guard let spec else {
             for (object, to) in objects where object.standing != nil { completeVersion(to, of: object.source, nil, at) }
@@ -37,9 +37,9 @@ extension RolloutRules {
         }
         let moving = objects.filter { !isHeading($0.object, for: $0.to, spec) }
         guard !moving.isEmpty else {
-            return (objects.lazy.compactMap { [self] in store.activeRollout(of: $0.object)?.id }.first ?? .none, true)
+            return (objects.lazy.compactMap { [self] in activeRollout($0.object.standing)?.id }.first ?? .none, true)
         }
-        if var rollout = store.activeRollout(of: moving[0].object), rollout.state.isForward,
+        if var rollout = activeRollout(moving[0].object.standing), rollout.state.isForward,
             rollout.steps.count == 1 || spec.rollback && at.level >= FeatureLevel.sets,
             moving.allSatisfy({ object, to in
                 to == object.completed && rollout.steps[object.source].map { $0.to != to } == true
@@ -53,8 +53,8 @@ extension RolloutRules {
         guard spec.stage || moving.contains(where: { object, to in isWatched(object, to: to) }) else {
             for (object, to) in moving {
                 completeVersion(to, of: object.source, Rollout { $0.spec = spec }, isOfSet: moving.count > 1, at)
-                if store.versioned(object.source)?.meta?.revision != at.index {
-                    store.amend(object.source, at) { _ in }
+                if versioned(object.source)?.meta?.revision != at.index {
+                    amend(object.source, at) { _ in }
                 }
             }
             return (.none, false)
@@ -64,12 +64,12 @@ extension RolloutRules {
 
     /// Whether a version needs a rollout, since a credential, another rollout or a task is concerned.
     func isWatched(_ object: some Versioned, to version: UInt64) -> Bool {
-        store.hasTasks(using: object.source) || object.hasCredential(version)
-            || store.activeRollout(object.standing)?.id != nil
+        hasTasks(using: object.source) || object.hasCredential(version)
+            || activeRollout(object.standing)?.id != nil
     }
 
     private func isHeading(_ object: any Versioned, for version: UInt64, _ spec: RolloutSpec) -> Bool {
-        guard let rollout = store.activeRollout(of: object), rollout.state.isForward else {
+        guard let rollout = activeRollout(object.standing), rollout.state.isForward else {
             // A first credential that could not be prepared is tried again.
             return version == object.completed
                 && (!object.hasCredential(version) || object[version: version]?.credential == .prepared)
@@ -88,7 +88,7 @@ extension RolloutRules {
             $0.attempt = at.index
         }
         rollout.steps = targets.compactMap { target in
-            store.versioned(target.source).map { object in
+            versioned(target.source).map { object in
                 RolloutStep {
                     $0.source = object.source
                     $0.name = object.name
@@ -100,14 +100,14 @@ extension RolloutRules {
         }
         if rollout.steps.count > 1 {
             let set = Set(rollout.steps.map(\.source))
-            for var task in store.followers(of: rollout) where task.isActive && task.nodeID != .none {
+            for var task in affectedTasks(of: rollout) where task.isActive && task.nodeID != .none {
                 let count = task.frozen.count
-                store.freezeVersions(of: &task, along: set)
-                if task.frozen.count > count { store.put(task, at) }
+                freezeVersions(of: &task, along: set)
+                if task.frozen.count > count { put(task, at) }
             }
         }
         for step in rollout.steps {
-            store.amend(step.source) {
+            amend(step.source) {
                 var standing = $0.standing ?? Standing()
                 standing.completed = step.from
                 standing.rolloutID = rollout.id
@@ -137,7 +137,7 @@ extension RolloutRules {
         var along: [SourceVersion] = []
         var deployed: [Source: [DeployedVersion]] = [:]
         for target in targets {
-            guard var old = store.versioned(target.source).flatMap({ store.activeRollout(of: $0) }) else { continue }
+            guard var old = versioned(target.source).flatMap({ activeRollout($0.standing) }) else { continue }
             if old.state == .monitoring {
                 completeRollout(&old, at)
             } else {
@@ -158,13 +158,13 @@ extension RolloutRules {
 
     /// Asks for the credentials that are missing or, if none is, lets the tasks be reached.
     mutating func startRollout(_ rollout: inout Rollout, _ at: ApplyContext) {
-        guard store.prepareCredentials(of: rollout, at) else { return rollout.state = .preparing }
+        guard prepareCredentials(of: rollout, at) else { return rollout.state = .preparing }
         rollout.state = .running
         var pace = rollout.pace
         pace.parallelism = parallelism(of: rollout)
         rollout.spec?.pace = pace
         // The one batch begins with this entry: waiting for the planner would double the time to the tasks.
-        if pace.parallelism == 0, rollout.spec?.canary == 0, rollout.batches.isEmpty, !store.isHeldBack(rollout) {
+        if pace.parallelism == 0, rollout.spec?.canary == 0, rollout.batches.isEmpty, !isHeldBack(rollout) {
             addBatch(nil, to: &rollout, at)
         }
     }
@@ -172,8 +172,8 @@ extension RolloutRules {
     /// The size of a rollout's batches: as asked; else 1 if any task reacts to the change; else 0, all at once.
     package func parallelism(of rollout: Rollout) -> UInt64 {
         let sources = Set(rollout.steps.map(\.source))
-        let reacts = Set(sources.flatMap(store.serviceIDs(using:))).contains { id in
-            store.reactingFiles(of: store.services[id]?.spec?.task, following: sources).contains {
+        let reacts = Set(sources.flatMap(serviceIDs(using:))).contains { id in
+            reactingFiles(of: services[id]?.spec?.task, following: sources).contains {
                 $0.reaction?.unlessEmpty != nil
             }
         }

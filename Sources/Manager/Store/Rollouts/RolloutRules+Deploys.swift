@@ -15,13 +15,13 @@ extension RolloutRules {
     ///   - areReturning: the services are rolled back with the files, and so join even if their spec was rolled back
     ///     before.
     mutating func joinRollout(
-        _ id: RolloutID, to named: [ServiceID], after before: ReplicatedStore, areReturning: Bool = false,
+        _ id: RolloutID, to named: [ServiceID], after before: RolloutRules, areReturning: Bool = false,
         _ at: ApplyContext
     ) {
-        guard let rollout = store.rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
+        guard let rollout = rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
         let joined = named.filter { id in
-            guard let service = store.services[id], areReturning || service.replacesTasks(of: before.services[id])
+            guard let service = services[id], areReturning || service.replacesTasks(of: before.services[id])
             else { return false }
             return !(service.spec?.task).references(following: sources).isEmpty
         }
@@ -30,15 +30,15 @@ extension RolloutRules {
 
     /// Joins a rollout to a service whose deploy was held back until this entry.
     mutating func joinRollout(_ id: RolloutID, late service: ServiceID, _ at: ApplyContext) {
-        guard var rollout = store.rollouts[id], [.running, .monitoring, .paused].contains(rollout.state) else { return }
+        guard var rollout = rollouts[id], [.running, .monitoring, .paused].contains(rollout.state) else { return }
         if rollout.state == .monitoring { rollout.state = .running }
-        join(rollout, to: [service], after: store, at)
+        join(rollout, to: [service], after: self, at)
     }
 
     /// Cancels the single batch of a rollout that this entry has begun, if it would reach a service that is held back.
     mutating func spareHeldServices(in id: RolloutID, _ at: ApplyContext) {
-        guard var rollout = store.rollouts[id], rollout.attempt == at.index, rollout.reachesAll,
-            store.isHeldBack(rollout)
+        guard var rollout = rollouts[id], rollout.attempt == at.index, rollout.reachesAll,
+            isHeldBack(rollout)
         else { return }
         rollout.forgetBatches()
         rollout.reachesAll = false
@@ -46,22 +46,22 @@ extension RolloutRules {
     }
 
     private mutating func join(
-        _ running: Rollout, to joined: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext
+        _ running: Rollout, to joined: [ServiceID], after before: RolloutRules, _ at: ApplyContext
     ) {
         var rollout = running
         let sources = Set(rollout.steps.map(\.source))
         // An old task that has no node yet may still get one, and start before the update replaces it.
         for old in joined.flatMap(before.tasks(of:)) where old.isAlive {
-            guard var task = store.tasks[old.id] else { continue }
+            guard var task = tasks[old.id] else { continue }
             for reference in task.spec.references(following: sources) {
-                guard let object = store.versioned(reference.source) else { continue }
+                guard let object = versioned(reference.source) else { continue }
                 let had = before.version(of: reference, for: old).flatMap { object[version: $0.version] }
                 task.frozen[object.source] = SourceVersion(object.source, had?.number ?? object.completed)
             }
-            store.put(task, at)
+            put(task, at)
         }
         for (place, step) in rollout.steps.enumerated() {
-            let following = Set(store.serviceIDs(using: step.source)).intersection(joined)
+            let following = Set(serviceIDs(using: step.source)).intersection(joined)
             let added = following.sorted().map { id in
                 DeployedVersion {
                     $0.serviceID = id
@@ -78,7 +78,7 @@ extension RolloutRules {
     /// The rollout that began in the same entry as a service's current spec, if it has been reversed.
     package func reversedRollout(deployedWith service: Service) -> Rollout? {
         (service.spec?.task).references.lazy
-            .compactMap { store.versioned($0.source)?.standing.flatMap { store.rollouts[$0.rolloutID] } }
+            .compactMap { versioned($0.source)?.standing.flatMap { rollouts[$0.rolloutID] } }
             .first {
                 [.rollingBack, .rolledBack].contains($0.state) && $0.meta?.specRevision == service.meta?.specRevision
             }
@@ -90,7 +90,7 @@ extension RolloutRules {
         guard rollout.state.isForward else { return [:] }
         return rollout.steps.reduce(into: [:]) { lasting, step in
             lasting[step.source] = step.deployed.filter { deployed in
-                guard let service = store.services[deployed.serviceID] else { return false }
+                guard let service = services[deployed.serviceID] else { return false }
                 return [nil, .updating, .completed].contains(service.updateStatus?.state)
             }
         }
@@ -98,10 +98,10 @@ extension RolloutRules {
 
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.
     mutating func thawTasks(of rollout: Rollout, except lasting: Set<ServiceID> = [], _ at: ApplyContext) {
-        for var task in store.followers(of: rollout)
+        for var task in affectedTasks(of: rollout)
         where !task.frozen.isEmpty && !task.spec.restartsOnChange && !lasting.contains(task.serviceID) {
             for step in rollout.steps { task.frozen[step.source] = nil }
-            store.put(task, at)
+            put(task, at)
         }
     }
 }

@@ -5,7 +5,7 @@ import Wire
 
 extension RolloutRules {
     mutating func applyRolloutProgress(_ progress: RolloutProgress, _ at: ApplyContext) {
-        guard var rollout = store.rollouts[progress.id], rollout.meta?.revision == progress.revision else { return }
+        guard var rollout = rollouts[progress.id], rollout.meta?.revision == progress.revision else { return }
         rollout.troubles = Array((rollout.troubles + progress.troubles).prefix(StoreLimits.rolloutFailures))
         let isWalking = rollout.state == .running || rollout.state == .monitoring
         switch progress.state {
@@ -20,7 +20,7 @@ extension RolloutRules {
             rollout.storeFault(of: progress, level: at.level)
         case .completed where isWalking: completeRollout(&rollout, at)
         case .rollingBack where isWalking:
-            if let end = store.rotationRules.rollbackObstacle(rollout, at: at.time) {
+            if let end = rotationRules.rollbackObstacle(rollout, at: at.time) {
                 rollout.state = .paused
                 rollout.storeFault(of: progress, after: "no way back, since \(end); ", level: at.level)
             } else {
@@ -35,10 +35,10 @@ extension RolloutRules {
     }
 
     mutating func steerRollout(_ command: SteerRollout, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard var rollout = store.rollouts[command.id] else { throw ReplicatedStore.notFound("rollout", command.id) }
+        guard var rollout = rollouts[command.id] else { throw ReplicatedStore.notFound("rollout", command.id) }
         var outcome = ReplicatedStore.successOutcome(rollout.id, at)
         outcome.rolloutID = rollout.id
-        try store.rotationRules.checkDestination(of: command, rollout, at)
+        try rotationRules.checkDestination(of: command, rollout, at)
         switch (command.action, rollout.state) {
         case (.pause, .preparing), (.pause, .running), (.pause, .monitoring):
             rollout.state = .paused
@@ -76,7 +76,7 @@ extension RolloutRules {
     mutating func abandonVersions(of rollout: Rollout, _ at: ApplyContext) {
         let end = at.time.adding(milliseconds: rollout.batches.isEmpty ? 0 : rollout.spec?.overlapMilliseconds ?? 0)
         for step in rollout.steps {
-            store.amend(step.source) { object in
+            amend(step.source) { object in
                 let after = max(end, object[version: step.to]?.hook?.retireAfter ?? .zero)
                 object[version: step.to]?.hook?.retireAfter = after
                 guard at.level >= FeatureLevel.sets, step.to != step.from else { return }
@@ -96,8 +96,8 @@ extension RolloutRules {
         _ number: UInt64, of source: Source, _ rollout: Rollout?, isOfSet: Bool = false, _ at: ApplyContext
     ) {
         switch source {
-        case .secret(let id): completeVersion(number, ofRow: store.secrets[id], rollout, isOfSet: isOfSet, at)
-        case .config(let id): completeVersion(number, ofRow: store.configs[id], rollout, isOfSet: isOfSet, at)
+        case .secret(let id): completeVersion(number, ofRow: secrets[id], rollout, isOfSet: isOfSet, at)
+        case .config(let id): completeVersion(number, ofRow: configs[id], rollout, isOfSet: isOfSet, at)
         }
     }
 
@@ -109,8 +109,8 @@ extension RolloutRules {
         completeVersion(
             number, in: &object, rollout?.spec, by: rollout?.id ?? .none, isOfSet: isOfSet,
             wasRefused: rollout?.troubles.isEmpty == false, at)
-        store.putSilently(object)
-        store.rotationRules.noticeNewSeed(object.source, at)
+        putSilently(object)
+        rotationRules.noticeNewSeed(object.source, at)
     }
 
     /// Writes to a version only if that changes it, since the first write copies all versions.
@@ -137,33 +137,33 @@ extension RolloutRules {
         standing.rolloutID = rollout
         object.standing = standing
         // Tasks that refused the version still show the old one.
-        store.pruneVersions(&object, sparing: wasRefused ? standing.previous : 0)
+        pruneVersions(&object, sparing: wasRefused ? standing.previous : 0)
     }
 
     /// Stores a rollout, and notes the versions that it entitles nodes to.
     mutating func putRollout(_ rollout: Rollout, _ at: ApplyContext) {
         var rollout = rollout
-        let old = store.rollouts[rollout.id]
+        let old = rollouts[rollout.id]
         if rollout.state.hasEnded { rollout.forgetBatches() }
-        store.put(rollout, at)
-        if rollout.state.hasEnded { store.rotationRules.noticeEnd(of: rollout, at) }
+        put(rollout, at)
+        if rollout.state.hasEnded { rotationRules.noticeEnd(of: rollout, at) }
         let isAsBefore =
             rollout.state == .monitoring
             || rollout.reachesAll && old?.reachesAll == true && rollout.state != .rollingBack
-        if !isAsBefore { for step in rollout.steps { store.recordExposures(to: step.source) } }
-        while store.indexes.rollouts.ended.count > StoreLimits.endedRollouts,
-            let oldest = store.indexes.rollouts.ended.first(from: CompositeKey(.zero, .none)),
-            let ended = store.rollouts[oldest.key.second]
+        if !isAsBefore { for step in rollout.steps { recordExposures(to: step.source) } }
+        while endedRollouts.count > StoreLimits.endedRollouts,
+            let oldest = endedRollouts.first(from: CompositeKey(.zero, .none)),
+            let ended = rollouts[oldest.key.second]
         {
-            store.removeObject(ended, at)
+            remove(ended, at)
         }
     }
 
     /// Takes a secret or config that is being removed out of its rollout.
     mutating func leaveRollout(_ object: some Versioned, _ at: ApplyContext) {
-        guard var rollout = store.activeRollout(of: object) else { return }
+        guard var rollout = activeRollout(object.standing) else { return }
         rollout.steps[object.source] = nil
-        guard !rollout.steps.isEmpty else { return store.removeObject(rollout, at) }
+        guard !rollout.steps.isEmpty else { return remove(rollout, at) }
         if rollout.state == .preparing { startRollout(&rollout, at) }
         putRollout(rollout, at)
     }

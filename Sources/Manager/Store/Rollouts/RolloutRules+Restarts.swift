@@ -7,11 +7,11 @@ extension RolloutRules {
     ///
     /// A rollback is not verified, and an old program can't judge files that were deployed with a new one.
     func mustVerify(_ due: SourceVersion, beforeRestartOf task: StoredTask) -> Bool {
-        guard !due.returning, task.spec.verifiesBeforeRestart || store.restartsForTemplate(task.spec),
-            let rollout = store.versioned(due.source)?.standing.flatMap({ store.rollouts[$0.rolloutID] })
+        guard !due.returning, task.spec.verifiesBeforeRestart || restartsForTemplate(task.spec),
+            let rollout = versioned(due.source)?.standing.flatMap({ rollouts[$0.rolloutID] })
         else { return false }
         return rollout.steps[due.source]?.version(deployedWith: task.serviceID) == nil
-            || task.serviceRevision == store.services[task.serviceID]?.meta?.specRevision
+            || task.serviceRevision == services[task.serviceID]?.meta?.specRevision
     }
 
     /// Whether an outdated task stays for now, because it has yet to accept its next versions, or has refused them.
@@ -22,7 +22,7 @@ extension RolloutRules {
     package func awaitsVerification(_ task: StoredTask, observed: TaskStatus?, ledger: [HeldVersion]) -> Bool {
         guard task.nodeID != .none, observed == nil || observed?.state == .running else { return false }
         let next = task.frozen.compactMap { frozen in
-            store.dueVersion(of: frozen.source, for: task).flatMap { $0.version == frozen.version ? nil : $0 }
+            dueVersion(of: frozen.source, for: task).flatMap { $0.version == frozen.version ? nil : $0 }
         }
         return next.allSatisfy { mustVerify($0, beforeRestartOf: task) }
             && next.contains { ledger.line(answering: $0)?.stage != .verified }

@@ -21,21 +21,21 @@ extension RolloutRules {
         }
         let set = object[version: object.completed]?.set ?? .zero
         let steps: [RolloutStep]
-        if let rollout = store.activeRollout(of: object) {
+        if let rollout = activeRollout(object.standing) {
             steps = rollout.steps.filter { $0.to != $0.from }.compactMap { one in
-                store.versioned(one.source).map { step($0, from: one.to, to: one.from) }
+                versioned(one.source).map { step($0, from: one.to, to: one.from) }
             }
         } else if set == .zero {
             // A set from below level 6 is known for as long as its rollout is remembered.
             steps = (completingRollout(of: object)?.steps ?? []).compactMap { one in
-                guard one.to != one.from, let member = store.versioned(one.source), member.completed == one.to else {
+                guard one.to != one.from, let member = versioned(one.source), member.completed == one.to else {
                     return nil
                 }
                 return step(member, from: one.to, to: one.from)
             }
         } else {
-            steps = store.indexes.sources.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(
-                store.versioned
+            steps = sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(
+                versioned
             ).map {
                 step($0, from: $0.completed, to: $0[version: $0.completed]?.replaced ?? 0)
             }
@@ -45,7 +45,7 @@ extension RolloutRules {
 
     /// The latest rollout that completed an object's present version.
     private func completingRollout(of object: some Versioned) -> Rollout? {
-        let completing = store.rollouts.values.filter { rollout in
+        let completing = rollouts.values.filter { rollout in
             rollout.state == .completed
                 && rollout.steps[object.source].map { $0.to == object.completed && $0.from != $0.to } == true
         }
@@ -57,7 +57,7 @@ extension RolloutRules {
     /// - Parameter asked: 0: the one before the current one.
     func rollbackTarget(of object: some Versioned, _ asked: UInt64) throws(Failure) -> UInt64 {
         let (kind, completed) = (object.source.kind, object.completed)
-        if asked == 0, store.activeRollout(of: object) != nil { return completed }
+        if asked == 0, activeRollout(object.standing) != nil { return completed }
         let before = object.standing.map(\.previous).flatMap { $0 == 0 ? nil : $0 } ?? completed &- 1
         guard let version = object[version: asked == 0 ? before : asked] else {
             throw Failure(
@@ -75,7 +75,7 @@ extension RolloutRules {
         }
         var (seen, targets): (Set<Source>, [SourceVersion]) = ([first], [])
         for one in asked {
-            guard let object = store.versioned(one.source) else {
+            guard let object = versioned(one.source) else {
                 throw Failure(.notFound, "a \(one.source.kind) of the set has been removed", try: "the command again")
             }
             guard seen.insert(one.source).inserted else {

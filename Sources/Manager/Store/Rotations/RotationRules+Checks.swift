@@ -9,22 +9,22 @@ extension RotationRules {
 
     /// The secrets that have a driver or hooks, by ID.
     package var secretsWithPrograms: [SecretID] {
-        store.indexes.secrets.byProgram.values.flatMap { $0.map(\.key) }.sorted()
+        index.byProgram.values.flatMap { $0.map(\.key) }.sorted()
     }
 
     /// Whether a secret has a value that is meant to work now.
-    package func hasValueToCheck(_ secret: Secret) -> Bool { secret.hasPrograms && store.hasValidValue(secret) }
+    package func hasValueToCheck(_ secret: Secret) -> Bool { secret.hasPrograms && hasValidValue(secret) }
 
     /// The handles of all credentials that may be valid. Secrets may share a server, so they are taken together.
     package var knownHandles: Set<String> {
         Set(
-            secretsWithPrograms.compactMap { store.secrets[$0] }.flatMap(\.versions).filter {
+            secretsWithPrograms.compactMap { secrets[$0] }.flatMap(\.versions).filter {
                 $0.credential != .retired
             }.compactMap(\.obtained?.handle))
     }
 
     mutating func askForCheck(of id: SecretID, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard var secret = store.secrets[id].map(store.head) else { throw ReplicatedStore.notFound("secret", id) }
+        guard var secret = secrets[id].map(self.head) else { throw ReplicatedStore.notFound("secret", id) }
         guard hasValueToCheck(secret) else {
             throw Failure(
                 .invalid, "secret \(secret.name) can't be checked",
@@ -34,7 +34,7 @@ extension RotationRules {
         var check = secret.lastCheck ?? CredentialCheck()
         check.asked = at.index
         secret.lastCheck = check
-        store.put(secret, at)
+        put(secret, at)
         return ReplicatedStore.successOutcome(secret.id, at)
     }
 
@@ -53,7 +53,7 @@ extension RotationRules {
     }
 
     mutating func recordCheck(_ result: HookResult, _ at: ApplyContext) {
-        guard var secret = store.secrets[result.secretID], secret.hasPrograms, var check = result.credentialCheck else {
+        guard var secret = secrets[result.secretID], secret.hasPrograms, var check = result.credentialCheck else {
             return
         }
         let old = secret.lastCheck ?? CredentialCheck()
@@ -75,7 +75,7 @@ extension RotationRules {
         let isQuiet =
             check.outcome == .unspecified && check.strangers.isEmpty && check.warning.isEmpty && check.asked == .zero
         secret.lastCheck = isQuiet ? nil : check
-        store.put(secret, at)
+        put(secret, at)
     }
 }
 

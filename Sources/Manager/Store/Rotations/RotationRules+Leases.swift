@@ -7,13 +7,13 @@ import Wire
 extension RotationRules {
     /// Why a version from a driver does not work and can't be made to; `nil`: as far as the cluster knows, it can.
     func endOfValue(_ target: SourceVersion, at time: Timestamp) -> String? {
-        guard let secret = store.secrets[target.secretID], let obtained = secret[version: target.version]?.obtained
+        guard let secret = self.secrets[target.secretID], let obtained = secret[version: target.version]?.obtained
         else {
             return nil
         }
         let name = "\(secret.name)@\(target.version)"
         if obtained.revoked { return "\(name) stopped working when its source made the next value" }
-        if obtained.isLease, store.head(of: secret)[version: target.version]?.isGivenUp != false {
+        if obtained.isLease, head(of: secret)[version: target.version]?.isGivenUp != false {
             return "the lease of \(name) was revoked"
         }
         guard let end = obtained.expires.unlessZero, end <= time else { return nil }
@@ -28,10 +28,10 @@ extension RotationRules {
     }
 
     func checkNotEnded(_ target: SourceVersion, _ at: ApplyContext) throws(Failure) {
-        guard let why = endOfValue(target, at: at.time), let secret = store.secrets[target.secretID] else { return }
+        guard let why = endOfValue(target, at: at.time), let secret = self.secrets[target.secretID] else { return }
         throw Failure(
             .conflict, "version \(target.version) of secret \(secret.name) can't be used any more", why: why,
-            try: "a new value: conclave secret rotate \(store.head(of: secret).name)")
+            try: "a new value: conclave secret rotate \(head(of: secret).name)")
     }
 
     /// Refuses to resume or abort a rollout if that would send tasks to a value that no longer works.
@@ -47,11 +47,11 @@ extension RotationRules {
     func completingSets(_ asked: [SourceVersion], _ at: ApplyContext) throws(Failure) -> [SourceVersion] {
         var targets = asked
         for target in asked {
-            if let secret = store.secrets[target.secretID] { try CertificateRules.checkUse(of: secret) }
-            guard let secret = store.secrets[target.secretID], secret.isObtained else { continue }
+            if let secret = self.secrets[target.secretID] { try CertificateRules.checkUse(of: secret) }
+            guard let secret = self.secrets[target.secretID], secret.isObtained else { continue }
             try checkNotEnded(target, at)
-            let (head, isObtained) = (store.head(of: secret), secret[version: target.version]?.obtained != nil)
-            for other in [head] + store.members(of: head) where other.id != secret.id {
+            let (head, isObtained) = (self.head(of: secret), secret[version: target.version]?.obtained != nil)
+            for other in [head] + members(of: head) where other.id != secret.id {
                 let named = targets[other.source]?.version
                 let match = other.versions.last {
                     (named ?? $0.number) == $0.number
@@ -61,7 +61,7 @@ extension RotationRules {
                 // use.
                 let isSpared =
                     named == nil
-                    && (target.version == secret.completed || !isObtained && store.users(of: other.source).isEmpty)
+                    && (target.version == secret.completed || !isObtained && users(of: other.source).isEmpty)
                 guard match != nil || isSpared else {
                     throw Failure(
                         .conflict, "secret \(secret.name) can't be rolled back to version \(target.version)",

@@ -17,8 +17,8 @@ extension RotationRules {
 
     /// The runs that are due, the most urgent first. The cost does not grow with the secrets that are not due.
     package func dueRotations(at time: Timestamp) -> [HookCall] {
-        store.indexes.secrets.byRotationRun.prefix { $0.key.first <= time }.compactMap { pair in
-            guard let secret = store.secrets[pair.key.second], let status = secret.rotation,
+        index.byRotationRun.prefix { $0.key.first <= time }.compactMap { pair in
+            guard let secret = self.secrets[pair.key.second], let status = secret.rotation,
                 status.asked != .zero || blockingRollout(of: secret, at: time) == nil
             else { return nil }
             return HookCall(secret: secret.id, version: nextNumber(of: secret), program: .obtain, since: status.turn)
@@ -34,16 +34,16 @@ extension RotationRules {
 
     /// An active rollout blocks rotations, unless it is paused and can't be rolled back.
     package func blockingRollout(of secret: Secret, at time: Timestamp) -> Rollout? {
-        store.activeRollout(of: secret).flatMap {
+        activeRollout(of: secret).flatMap {
             $0.state == .paused && rollbackObstacle($0, at: time) != nil ? nil : $0
         }
     }
 
     mutating func recordRotation(_ result: RotationResult, _ at: ApplyContext) throws(Failure) -> Outcome {
-        if let head = store.secrets[result.secretID], head.rotation?.turn == result.turn {
-            store.releaseEndedLeases(of: head, at)
+        if let head = self.secrets[result.secretID], head.rotation?.turn == result.turn {
+            releaseEndedLeases(of: head, at)
         }
-        guard var secret = store.secrets[result.secretID], var status = secret.rotation, status.turn == result.turn
+        guard var secret = secrets[result.secretID], var status = secret.rotation, status.turn == result.turn
         else {
             throw Failure(.conflict, "the secret was changed while it was being rotated")
         }
@@ -64,7 +64,7 @@ extension RotationRules {
                 secret.rotation?.storeFault(of: result, level: at.level)
             }
             secret.countFailure(isRefusal: result.refused, at)
-            store.put(secret, at)
+            put(secret, at)
             return outcome
         }
         noteWorkingSeeds(of: secret, begun: max(result.turn, result.asked), at)
@@ -79,10 +79,10 @@ extension RotationRules {
             }
             return outcome
         }
-        let targets = ([secret] + store.members(of: secret)).map { SourceVersion($0.source, number) }
+        let targets = ([secret] + members(of: secret)).map { SourceVersion($0.source, number) }
         // A rollout that this one supersedes must not end the rotation.
         amendRotation(of: secret.id) { $0.rolloutID = .none }
-        let rollout = store.rolloutRules.rollOut(targets, rolloutSpec(for: secret, result, at), at).rollout
+        let rollout = rollOut(targets, rolloutSpec(for: secret, result, at), at)
         amendRotation(of: secret.id) { ($0.rolloutID, $0.error) = (rollout, "") }
         if rollout == .none { finishRotation(of: secret.id, at) } else { pauseRenewal(of: secret.id, at) }
         (outcome.version, outcome.rolloutID) = (number, rollout)
@@ -91,19 +91,19 @@ extension RotationRules {
 
     /// No rotation is begun: after a test restore, it would retire what the real cluster uses.
     mutating func warnOfRestoredCredentials() {
-        for var secret in store.secrets.map(\.value)
+        for var secret in secrets.map(\.value)
         where secret.rotation != nil && secret.hasCredential(secret.completed) {
             let advice = "conclave secret rotate \(secret.name)"
             secret.rotation?.storeRemark(
-                "\(Self.restoredRemark); run: \(advice)", level: store.level)
+                "\(Self.restoredRemark); run: \(advice)", level: level)
             secret.lastCheck = nil
-            store.putSilently(secret)
+            putSilently(secret)
         }
     }
 
     /// Ends the rotations whose rollout has ended.
     mutating func noticeEnd(of rollout: Rollout, _ at: ApplyContext) {
-        for step in rollout.steps where store.secrets[step.secretID]?.rotation?.rolloutID == rollout.id {
+        for step in rollout.steps where secrets[step.secretID]?.rotation?.rolloutID == rollout.id {
             amendRotation(of: step.secretID) { $0.rolloutID = .none }
             switch rollout.state {
             case .completed: finishRotation(of: step.secretID, at)
@@ -123,7 +123,7 @@ extension RotationRules {
     /// for the next regular time; a secret without one owes nothing.
     private mutating func postponeRotation(of id: SecretID, _ at: ApplyContext) {
         pauseRenewal(of: id, at)
-        let renewal = store.secrets[id]?.renewalTime
+        let renewal = secrets[id]?.renewalTime
         amendRotation(of: id) { status in
             let times = [status.next.unlessZero, renewal.map { max($0, status.retry) }]
             guard let retry = times.compactMap({ $0 }).min() else { return status.settleDebt() }
@@ -134,15 +134,15 @@ extension RotationRules {
 
     /// A rotation whose `prepare` has failed is tried again like one whose `obtain` has.
     mutating func noticeFailedPrepare(_ result: HookResult, in rollout: Rollout, _ at: ApplyContext) {
-        guard var secret = store.secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
+        guard var secret = secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
         secret.rotation?.rolloutID = .none
         secret.rotation?.storeFault(of: result, after: "prepare failed ", level: at.level)
         secret.countFailure(isRefusal: result.refused, at)
-        store.putSilently(secret)
+        putSilently(secret)
     }
 
     func nextNumber(of head: Secret) -> UInt64 {
-        (([head] + store.members(of: head)).compactMap { $0.newest?.number }.max() ?? 0) &+ 1
+        (([head] + members(of: head)).compactMap { $0.newest?.number }.max() ?? 0) &+ 1
     }
 
     private func rolloutSpec(for secret: Secret, _ result: RotationResult, _ at: ApplyContext) -> RolloutSpec {
@@ -159,7 +159,7 @@ extension RotationRules {
     }
 
     private mutating func finishRotation(of id: SecretID, _ at: ApplyContext) {
-        let isOutdated = store.secrets[id].map(hasOutdatedLease) == true
+        let isOutdated = secrets[id].map(hasOutdatedLease) == true
         amendRotation(of: id) { status in
             status.settleDebt()
             status.last = at.time
@@ -170,17 +170,17 @@ extension RotationRules {
 
     /// A version that is still due for renewal after a run must not cause the next run at once.
     private mutating func pauseRenewal(of id: SecretID, _ at: ApplyContext) {
-        guard let secret = store.secrets[id] else { return }
+        guard let secret = self.secrets[id] else { return }
         let pause = min(secret.twelfthOfLifeMilliseconds ?? 60_000, Self.longestRenewalPauseMilliseconds)
         let isDue = secret.renewalTime.map { $0 <= at.time } == true
         amendRotation(of: id) { $0.retry = isDue ? at.time.adding(milliseconds: pause) : .zero }
     }
 
     private mutating func amendRotation(of id: SecretID, _ edit: (inout RotationStatus) -> Void) {
-        guard var secret = store.secrets[id], var status = secret.rotation else { return }
+        guard var secret = secrets[id], var status = secret.rotation else { return }
         edit(&status)
         secret.rotation = status
-        store.putSilently(secret)
+        putSilently(secret)
     }
 }
 

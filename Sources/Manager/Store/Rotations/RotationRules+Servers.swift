@@ -10,7 +10,7 @@ import Wire
 extension RotationRules {
     /// Binds the names that a secret's options have gained, and forgets those that no credential needs any more.
     mutating func bindServices(of id: SecretID, after old: Secret?) {
-        guard var secret = store.secrets[id], secret.hasPrograms || !secret.boundServices.isEmpty else { return }
+        guard var secret = secrets[id], secret.hasPrograms || !secret.boundServices.isEmpty else { return }
         let names = secret.hasPrograms ? secret.programOptions.hostNames : []
         let past = secret.versions.filter(\.isUnretired).flatMap { $0.obtained?.driver?.options.hostNames ?? [] }
         var bound = secret.boundServices.filter { names.contains($0.host) || past.contains($0.host) }
@@ -22,16 +22,16 @@ extension RotationRules {
                 BoundService { ($0.host, $0.service, $0.stack) = (name, service.name, service.meta?.stack ?? "") })
         }
         if !secret.hasPrograms { secret.lastCheck = nil }
-        guard bound != secret.boundServices || secret.lastCheck != store.secrets[id]?.lastCheck else { return }
+        guard bound != secret.boundServices || secret.lastCheck != secrets[id]?.lastCheck else { return }
         secret.boundServices = bound
-        store.putSilently(secret)
+        putSilently(secret)
     }
 
     private func findServer(_ name: String, in stack: String) -> Service? {
         let own =
             stack.isEmpty
-            ? nil : store.service(named: "\(stack)_\(name)").flatMap { $0.meta?.stack == stack ? $0 : nil }
-        return (own ?? store.service(named: name)).flatMap { $0.kind == .service ? $0 : nil }
+            ? nil : service(named: "\(stack)_\(name)").flatMap { $0.meta?.stack == stack ? $0 : nil }
+        return (own ?? service(named: name)).flatMap { $0.kind == .service ? $0 : nil }
     }
 }
 

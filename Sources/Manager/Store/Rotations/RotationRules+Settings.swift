@@ -14,7 +14,7 @@ extension RotationRules {
         let (spec, isAsked) = (secret.rotationSpec, change?.rotate == true)
         try checkOwnership(of: secret, after: old, isAsked: isAsked, at)
         if spec.seeds != old?.rotationSpec.seeds { try checkSeeds(of: secret) }
-        try store.checkMembers(of: secret, after: old)
+        try checkMembers(of: secret, after: old)
         if old?.spec?.driver != nil, secret.spec?.driver == nil { secret.forgetDriver() }
         guard secret.spec?.driver != nil || spec.isScheduled || isAsked || secret.rotation != nil else { return }
 

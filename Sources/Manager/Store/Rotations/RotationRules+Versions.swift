@@ -12,8 +12,8 @@ extension RotationRules {
     {
         guard result.error.isEmpty else { throw Failure(.unavailable, result.error) }
         if let obstacle = rotationObstacle(of: head) { throw Failure(.conflict, obstacle) }
-        try store.checkRoom(at.sealed.count)
-        let (set, request, number) = ([head] + store.members(of: head), head.rotation?.request, nextNumber(of: head))
+        try checkRoom(at.sealed.count)
+        let (set, request, number) = ([head] + members(of: head), head.rotation?.request, nextNumber(of: head))
         guard result.sizes.count == set.count, (result.obtained == nil) == (head.spec?.driver == nil) else {
             throw Failure(.invalid, "the values do not match the secret's set")
         }
@@ -51,12 +51,12 @@ extension RotationRules {
     mutating func storeVersions(_ made: [StoredVersion], of head: Secret, _ result: RotationResult, _ at: ApplyContext)
         -> UInt64?
     {
-        var set = [head] + store.members(of: head)
+        var set = [head] + members(of: head)
         // The time to ask again belongs to the source, whichever of its values is in use.
         if let obtained = result.obtained, obtained.renews != .zero, obtained.expires == .zero {
             set[0][version: head.completed]?.obtained?.renews = obtained.renews
         }
-        let current = store.currentVersion(of: head)
+        let current = currentVersion(of: head)
         guard let same = [current, head.newest?.number ?? 0].first(where: { Self.repeats(made, $0, of: set) }) else {
             for (secret, version) in zip(set, made) { addRotatedVersion(version, to: secret, at) }
             return made[0].number
@@ -64,23 +64,23 @@ extension RotationRules {
         for place in set.indices { set[place][version: same]?.refresh(from: made[place], result) }
         let isUnprepared = head.rotation?.error.isEmpty == false && head[version: same]?.obtained?.prepares == true
         let isWanted =
-            same == current ? !store.hasValidValue(head) : head.rotation?.request?.force == true || isUnprepared
-        if same != current, !isWanted, store.activeRollout(of: head)?.state != .staged {
+            same == current ? !hasValidValue(head) : head.rotation?.request?.force == true || isUnprepared
+        if same != current, !isWanted, activeRollout(of: head)?.state != .staged {
             let advice = "conclave secret rotate --force \(head.name)"
             set[0].rotation?.storeRemark(
                 "its source still gives version \(same), which was rolled back; to try that again: \(advice)",
                 level: at.level)
         }
-        for secret in set { store.putSilently(secret) }
+        for secret in set { putSilently(secret) }
         return isWanted ? same : nil
     }
 
     /// Whether the source still gives the content whose rollout was rolled back.
     func repeatsRefused(_ made: [StoredVersion], of head: Secret) -> Bool {
-        guard let newest = head.newest, newest.rolledBack, newest.number != store.currentVersion(of: head) else {
+        guard let newest = head.newest, newest.rolledBack, newest.number != currentVersion(of: head) else {
             return false
         }
-        return Self.repeats(made, newest.number, of: [head] + store.members(of: head))
+        return Self.repeats(made, newest.number, of: [head] + members(of: head))
     }
 
     private static func repeats(_ made: [StoredVersion], _ number: UInt64, of set: [Secret]) -> Bool {
@@ -101,8 +101,8 @@ extension RotationRules {
             for place in secret.versions.indices { secret.versions[place].obtained?.revoked = true }
         }
         secret.versions.append(version)
-        store.pruneVersions(&secret, sparing: version.number)
-        store.put(secret, at, spec: true)
+        pruneVersions(&secret, sparing: version.number)
+        put(secret, at, spec: true)
     }
 }
 

@@ -154,7 +154,7 @@ extension ReplicatedStore {
             draft.put(service, at)
         }
         let returned = rollback.services.map(\.serviceID)
-        draft.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: self, areReturning: true, at)
+        draft.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: rolloutRules, areReturning: true, at)
         for service in returned.compactMap({ draft.services[$0] }) { try draft.addressRules.checkPortsAreFree(service) }
         for target in targets {
             let template = draft.versioned(target.source)?[version: target.version]?.template

@@ -115,7 +115,7 @@ extension ReplicatedStore {
             try holdServices(named.sorted(), changing: targets.map(\.source), secretIDs, after: before, at)
             rolloutRules.spareHeldServices(in: rollout, at)
         }
-        rolloutRules.joinRollout(rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before, at)
+        rolloutRules.joinRollout(rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before.rolloutRules, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in

@@ -76,7 +76,7 @@ extension ReplicatedStore {
     private mutating func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node, isWithinGrant(task, on: node) else { return }
-        guard at.level < FeatureLevel.networks || addressRules.connectTask(&task, on: node) else { return }
+        guard at.level < FeatureLevel.networks || connectTask(&task, on: node) else { return }
         task.nodeID = node
         freezeVersions(of: &task)
         if let service = services[task.serviceID].map({ $0.whileHeld ?? $0 }),

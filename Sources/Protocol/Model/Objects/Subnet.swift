@@ -47,6 +47,12 @@ package struct Subnet: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.init(address, prefix: prefix)
     }
 
+    /// The subnet of one address, which is given with or without a port.
+    package init?(endpoint: String) {
+        guard let address = IPv4Address(endpoint: endpoint) else { return nil }
+        self.init(address, prefix: 32)
+    }
+
     package var last: IPv4Address { IPv4Address(base.rawValue | UInt32.max >> prefix) }
     package var description: String { "\(base)/\(prefix)" }
 
