@@ -21,7 +21,7 @@ package final class HookRunner: Hooks {
     /// Empty on the host: each run has a file system there that only it sees.
     static let runFolder = "/run/conclave-hook"
     /// A DNS provider may take many minutes to publish a record, and lego has its own limits.
-    private static let acmeLimit = Duration.seconds(7200)
+    private static let orderLimit = Duration.seconds(7200)
 
     private let host: any Host
     private let options: Options
@@ -53,14 +53,14 @@ package final class HookRunner: Hooks {
 
     package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool {
         guard isOfDriver, isShipped(name) else { return HostPath.facts(of: "\(options.folder)/\(name)/check") != nil }
-        return !CertificateContract.holdsKey(name) && name != CertificateContract.acme
+        return DriverTraits.of(name).hasCheck
     }
 
     package func findSupport(done: @escaping (HookSupport) -> Void) {
         let (files, folder) = (host.files, options.folder)
         host.work.diskJob {
-            let shipped = ClientPackage.ofDrivers.filter { _, client in
-                client.paths(in: Self.searchPath).contains { unsafe access($0, X_OK) == 0 }
+            let shipped = DriverTraits.shipped.filter { _, traits in
+                traits.client?.paths(in: Self.searchPath).contains { unsafe access($0, X_OK) == 0 } == true
             }
             let own = ((try? files.list(folder)) ?? []).filter { $0.utf8.count <= StoreLimits.nameBytes }
             // A node's description is bounded.
@@ -115,14 +115,14 @@ package final class HookRunner: Hooks {
             ]
         }
         do {
-            let own = launch.isOfDriver && CertificateContract.holdsKey(launch.hook) ? try authorityUser.get() : nil
+            let own = launch.isOfDriver && DriverTraits.of(launch.hook).holdsKey ? try authorityUser.get() : nil
             arguments += ["uid=\(own ?? user.uid)", "gid=\(own ?? user.gid)"]
             arguments += try command(of: launch.hook, launch.program, isOfDriver: launch.isOfDriver)
             var request = SpawnRequest(
                 program: try Helper.path(on: host), arguments: arguments, environment: environment)
             request.diesWithParent = true
-            let isACME = launch.isOfDriver && launch.hook == CertificateContract.acme && isShipped(launch.hook)
-            try process.startHook(request, within: isACME ? Self.acmeLimit : options.limit, on: host)
+            let isOrder = launch.isOfDriver && DriverTraits.of(launch.hook).placesOrders && isShipped(launch.hook)
+            try process.startHook(request, within: isOrder ? Self.orderLimit : options.limit, on: host)
         } catch {
             process.abandonHook(HookEnd(failure: "\(error)"), on: host)
         }
@@ -130,8 +130,8 @@ package final class HookRunner: Hooks {
 
     /// A folder with a program `obtain` takes the place of the shipped driver of its name.
     private func isShipped(_ name: String) -> Bool {
-        CertificateContract.holdsKey(name)
-            || ClientPackage.ofDrivers[name] != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
+        DriverTraits.of(name).holdsKey
+            || DriverTraits.of(name).client != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
     }
 
     /// The helper's last arguments.

@@ -1,11 +1,11 @@
 /// The names and formats that the leader, the store and the shipped certificate drivers share.
 package enum CertificateContract {
     /// The name of the authority's secret, and of the driver that makes its versions.
-    package static let authority = "conclave-authority"
+    package static let authority = DriverTraits.AuthorityRole.root.rawValue
     /// The secret with an intermediate that an administrator has given; the authority's only seed.
     package static let imported = "conclave-authority-import"
     /// The driver that has the authority sign a service's certificate.
-    package static let certificate = "conclave-certificate"
+    package static let certificate = DriverTraits.AuthorityRole.issuer.rawValue
     package static let acme = "acme"
 
     /// In `$CONCLAVE_VALID`, from which nothing is collected: the signing key, and then its chain up to the root.
@@ -15,9 +15,6 @@ package enum CertificateContract {
     package static let identity = "CONCLAVE_SPIFFE_ID"
     /// For the authority's own run: names in use, as OpenSSL writes them, which an intermediate must allow.
     package static let namesInUse = "CONCLAVE_NAMES_IN_USE"
-
-    /// Whether a driver gets the authority's key. It runs as a user of its own, and no folder of hooks replaces it.
-    package static func holdsKey(_ driver: String) -> Bool { driver == authority || driver == certificate }
 
     /// The names of an option, which commas or spaces separate.
     package static func names(in list: String) -> [String] {

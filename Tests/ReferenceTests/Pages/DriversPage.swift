@@ -38,7 +38,7 @@ enum DriversPage {
     }
 
     private static func requirement(of driver: ShippedDriver) -> String {
-        guard let client = ClientPackage.ofDrivers[driver.name] else { return "" }
+        guard let client = DriverTraits.of(driver.name).client else { return "" }
         let programs = client.programs.map(\.code).joined(separator: " or ")
         return "Every manager needs the program \(programs) (Debian's package \(client.name.code))."
     }

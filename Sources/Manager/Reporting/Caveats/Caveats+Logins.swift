@@ -35,7 +35,7 @@ extension Caveats {
     /// Names the managers that could not run a secret's driver or hooks.
     func programCaveat(_ secret: Secret, _ change: Change) -> String? {
         guard secret.hasPrograms, secret.meta?.specRevision == change.index else { return nil }
-        let program = secret.hook.isEmpty ? secret.driverName : secret.hook
+        let program = secret.programName
         let lacking = store.allNodes.filter { $0.role == .manager && $0.lacksProgram(program) }
         guard !lacking.isEmpty else { return nil }
         return

@@ -91,7 +91,7 @@ extension Node {
     }
 
     static func cure(forLackOf program: String) -> String {
-        ClientPackage.ofDrivers[program].map { "apt install \($0.name)" }
+        DriverTraits.of(program).client.map { "apt install \($0.name)" }
             ?? "copy the folder \(program) into its --hook-dir"
     }
 }

@@ -19,9 +19,9 @@ extension ProblemFinder {
 
     /// A certificate's key and bundle share its expiry, which is one problem.
     private func isBesideCertificate(_ object: some Versioned) -> Bool {
-        guard let head = (object as? Secret).map(store.head(of:)),
-            head.isCertificate || head.driverName == CertificateContract.acme
-        else { return false }
+        guard let head = (object as? Secret).map(store.head(of:)), head.driverTraits.givesCertificate else {
+            return false
+        }
         return head.rotationSpec.members["certificate"].map { $0.folded != object.name.folded } == true
     }
 
@@ -39,8 +39,7 @@ extension ProblemFinder {
     private func renewalCommand(for secret: Secret) -> String? {
         let head = store.head(of: secret)
         guard secret.authority == nil else { return "conclave authority rotate" }
-        return head.isCertificate || head.driverName == CertificateContract.acme
-            ? "conclave secret rotate \(head.name)" : nil
+        return head.driverTraits.givesCertificate ? "conclave secret rotate \(head.name)" : nil
     }
 
     // MARK: Rollouts

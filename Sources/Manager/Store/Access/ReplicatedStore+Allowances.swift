@@ -91,9 +91,9 @@ extension ReplicatedStore {
             try require(StackBounds.ports(given.value) != nil, "a port such as 443, or a range such as 8000-8099")
         case .driver:
             try require(Names.isHost(given.value), "the name of a driver or a hook, such as postgres")
-            try require(!CertificateContract.holdsKey(given.value), "--certificates")
+            try require(!DriverTraits.of(given.value).holdsKey, "--certificates")
             try require(
-                given.value != CertificateContract.acme,
+                !DriverTraits.of(given.value).isForAdministrators,
                 "create the secret as an administrator, and allow that to the stack")
         case .certificateName:
             allowance.value = given.value.lowercased()

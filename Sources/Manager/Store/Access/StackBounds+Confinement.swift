@@ -68,7 +68,7 @@ extension StackBounds {
     }
 
     func trespass(of spec: SecretSpec) -> Trespass? {
-        guard !has(.root), [CertificateContract.acme, CertificateContract.authority].contains(spec.driver?.name) else {
+        guard !has(.root), DriverTraits.of(spec.driver?.name).isForAdministrators else {
             return trespass("secret \(spec.name)", missing(for: spec))
         }
         let text =

@@ -57,7 +57,7 @@ package struct StackBounds {
     /// The same for a secret. Whoever sets a driver's address gets its seeds.
     func missing(for spec: SecretSpec) -> [Allowance] {
         guard spec.driver != nil || !spec.hook.isEmpty || spec.rotation != nil, !has(.root) else { return [] }
-        if let driver = spec.driver, driver.name == CertificateContract.certificate {
+        if let driver = spec.driver, DriverTraits.of(driver.name).authorityRole == .issuer {
             return (has(.certificates) ? [] : [Allowance(.certificates)]) + missingNames(in: driver.options)
         }
         let programs = [spec.driver?.name ?? "", spec.hook].filter { name in

@@ -14,16 +14,16 @@ enum CertificateRules {
     )
         throws(Failure)
     {
-        let driver = secret.driverName
+        let role = secret.driverTraits.authorityRole
         guard at.level >= FeatureLevel.certificates else {
-            guard CertificateContract.holdsKey(driver) else { return }
+            guard role != nil else { return }
             throw Failure(.unimplemented, "certificates need all managers to be upgraded", try: "conclave status")
         }
-        if isNew, driver == CertificateContract.authority || secret.name == CertificateContract.imported {
+        if isNew, role == .root || secret.name == CertificateContract.imported {
             secret.authority = AuthorityState()
         }
         if let state = secret.authority { return try checkKeys(secret, state, change) }
-        guard driver != CertificateContract.authority else { throw ownCommands(for: secret) }
+        guard role != .root else { throw ownCommands(for: secret) }
         if secret.isCertificate { try checkCertificate(secret, store) }
     }
 
@@ -33,8 +33,9 @@ enum CertificateRules {
             return
         }
         let rotation = secret.rotationSpec
-        guard secret.name == CertificateContract.authority, secret.driverName == secret.name, secret.keep == 0,
-            secret.spec?.templating == nil, rotation.members.isEmpty, rotation.schedule == RotationSpec.never,
+        guard secret.name == CertificateContract.authority, secret.driverTraits.authorityRole == .root,
+            secret.keep == 0, secret.spec?.templating == nil, rotation.members.isEmpty,
+            rotation.schedule == RotationSpec.never,
             rotation.seedNames.allSatisfy({ $0 == CertificateContract.imported }), change?.rollback != true
         else { throw ownCommands(for: secret) }
         guard state.stage == .unspecified else {

@@ -17,8 +17,10 @@ extension ReplicatedStore {
     }
 
     /// The secrets whose certificates the authority signs.
-    package var certificates: [Secret] {
-        indexes.secrets.byProgram[CertificateContract.certificate]?.compactMap { secrets[$0.key] } ?? []
+    package var certificates: [Secret] { secretIDs(with: .issuer)?.compactMap { secrets[$0.key] } ?? [] }
+
+    private func secretIDs(with role: DriverTraits.AuthorityRole) -> OrderedMap<SecretID, Present>? {
+        indexes.secrets.byProgram[role.rawValue]
     }
 
     /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; a placeholder
@@ -51,10 +53,7 @@ extension ReplicatedStore {
 
     /// Begins the next stage if it is due. Called after every command, since many kinds of them can release a version.
     mutating func advanceAuthority(_ at: ApplyContext) {
-        guard at.level >= FeatureLevel.certificates, indexes.secrets.byProgram[CertificateContract.authority] != nil
-        else {
-            return
-        }
+        guard at.level >= FeatureLevel.certificates, secretIDs(with: .root) != nil else { return }
         while var secret = secret(named: CertificateContract.authority), let old = secret.authority,
             var state = nextState(after: old, of: secret, at)
         {
@@ -117,7 +116,7 @@ extension ReplicatedStore {
 }
 
 extension Secret {
-    package var isCertificate: Bool { spec?.driver?.name == CertificateContract.certificate }
+    package var isCertificate: Bool { driverTraits.authorityRole == .issuer }
     package var certifiedService: String { spec?.driver?.options["service"] ?? "" }
 
     /// The SPIFFE ID of a certificate's service.

@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Wire
 
@@ -81,4 +82,13 @@ extension ReplicatedStore {
 extension Secret {
     /// Whether the secret has a driver or hooks.
     package var hasPrograms: Bool { spec?.driver != nil || !hook.isEmpty }
+    /// The name of its hook, or else of its driver.
+    package var programName: String { hook.isEmpty ? driverName : hook }
+    package var driverTraits: DriverTraits { .of(spec?.driver?.name) }
+
+    /// The member of the set that has the user's name, if that changes with the password.
+    package var changingUserName: String? {
+        // A source whose new value ends the old one gives all passwords to one user too.
+        driverTraits.keepsUserName || newest?.obtained?.sole == true ? nil : rotationSpec.members["username"]
+    }
 }

@@ -22,7 +22,7 @@ extension RotationRules {
         let hasOtherInputs = secret.hasOtherInputs(than: old)
         // Settings that are reverted after a failed order already have their certificate.
         let isTakenBack =
-            hasOtherInputs && secret.driverName == CertificateContract.acme && secret.hasInputsOfValue
+            hasOtherInputs && secret.driverTraits.placesOrders && secret.hasInputsOfValue
             && spec.members == old?.rotationSpec.members && status.asked == .zero
         if isTakenBack { status.settleDebt() } else if hasOtherInputs { status.restsUntil = .zero }
         guard !isAsked || change?.force == true || status.restsUntil <= at.time else {

@@ -81,7 +81,7 @@ struct SecretIndexes: Sendable {
     }
 
     fileprivate mutating func markPrograms(of secret: Secret, _ mark: Present?) {
-        let program = secret.hook.isEmpty ? secret.driverName : secret.hook
+        let program = secret.programName
         byProgram[program, default: OrderedMap()][secret.id] = mark
         if byProgram[program]?.isEmpty == true { byProgram[program] = nil }
         for name in secret.boundServices.map(\.service.folded) {

@@ -18,7 +18,7 @@ struct ClientProgram {
 
     /// Finds the client of a driver.
     init(of driver: String) throws(Failure) {
-        guard let client = ClientPackage.ofDrivers[driver] else { preconditionFailure("\(driver) has no client") }
+        guard let client = DriverTraits.of(driver).client else { preconditionFailure("\(driver) has no client") }
         try self.init(client)
     }
 

@@ -15,7 +15,7 @@ struct RotationWatch {
     /// - Throws: `failed` with the program's message, or `timedOut`.
     func awaitRun(of reference: String, failed: String) throws(Failure) -> Secret {
         var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
-        let isSlow = secret.driverName == CertificateContract.acme
+        let isSlow = DriverTraits.of(secret.driverName).placesOrders
         if isSlow { session.printNote("Ordering the certificate of \(secret.name); DNS may take some minutes") }
         let limit = session.parsed.isGiven("timeout") ? nil : isSlow ? .seconds(7300) : Self.patience
         let missing = try session.poll(for: limit, firstPause: .milliseconds(5)) { (ask) throws(Failure) in

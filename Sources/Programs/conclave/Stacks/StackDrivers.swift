@@ -116,7 +116,7 @@ struct StackDrivers {
 
     /// The new secrets that have got a public certificate, with their sets and seeds. An authority limits its orders.
     private var orderedSecrets: Set<String> {
-        let new = items.filter { $0.driver?.name == CertificateContract.acme && held[$0.name.lowercased()] == nil }
+        let new = items.filter { DriverTraits.of($0.driver?.name).placesOrders && held[$0.name.lowercased()] == nil }
         let secrets = new.compactMap { try? SecretCommands.findSecret($0.name, session).secret }
         return Set(
             secrets.filter { !$0.versions.isEmpty }.flatMap {

@@ -28,12 +28,6 @@ extension Secret {
         let names = options.hostNames
         return boundServices.filter { names.contains($0.host) }
     }
-
-    /// The member of the set that has the user's name, if that changes with the password.
-    package var changingUserName: String? {
-        // Redis gives all passwords to one user, and so does a source whose new value ends the old one.
-        driverName == "redis" || newest?.obtained?.sole == true ? nil : rotationSpec.members["username"]
-    }
 }
 
 extension CheckOutcome {

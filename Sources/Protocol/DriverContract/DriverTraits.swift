@@ -1,0 +1,50 @@
+/// How the managers and the command line treat a driver. A driver that is not shipped has the defaults.
+///
+/// Apply reads these, so a released driver's traits change only with a new feature level.
+package struct DriverTraits: Sendable {
+    /// A part in the cluster's certificate authority, with the name of the one driver that has it.
+    package enum AuthorityRole: String, Sendable {
+        /// Makes the authority's keys.
+        case root = "conclave-authority"
+        /// Has the authority sign a service's certificate.
+        case issuer = "conclave-certificate"
+    }
+
+    /// The program that a shipped driver runs.
+    package var client: ClientPackage?
+    package var authorityRole: AuthorityRole?
+    /// Its set is a key with a certificate, and `secret rotate` renews that.
+    package var givesCertificate = false
+    /// It orders from a public authority, which takes minutes and limits the orders. So no order is repeated needlessly.
+    package var placesOrders = false
+    /// No allowance lets a deployer choose its settings.
+    package var isForAdministrators = false
+    /// All its passwords belong to one user, so a service may log in with a fixed name.
+    package var keepsUserName = false
+    /// Whether the shipped program can `check` a credential.
+    package var hasCheck = true
+
+    /// Whether it gets the authority's key. It runs as a user of its own, and no folder of hooks replaces it.
+    package var holdsKey: Bool { authorityRole != nil }
+
+    /// By the driver's name.
+    package static let shipped: [String: DriverTraits] = [
+        CertificateContract.acme: DriverTraits(
+            client: ClientPackage(programs: ["lego"], name: "lego"), givesCertificate: true, placesOrders: true,
+            isForAdministrators: true, hasCheck: false),
+        CertificateContract.authority: DriverTraits(
+            client: .openssl, authorityRole: .root, isForAdministrators: true, hasCheck: false),
+        CertificateContract.certificate: DriverTraits(
+            client: .openssl, authorityRole: .issuer, givesCertificate: true, hasCheck: false),
+        "mariadb": DriverTraits(client: ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client")),
+        "mysql": DriverTraits(client: ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client")),
+        "openbao": DriverTraits(client: .curl),
+        "postgres": DriverTraits(client: ClientPackage(programs: ["psql"], name: "postgresql-client")),
+        "redis": DriverTraits(
+            client: ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"), keepsUserName: true),
+        "vault": DriverTraits(client: .curl),
+    ]
+
+    /// - Parameter driver: `nil`: the secret has none.
+    package static func of(_ driver: String?) -> DriverTraits { driver.flatMap { shipped[$0] } ?? DriverTraits() }
+}
