@@ -116,13 +116,32 @@ let targets: [Target] = [
     module("Sources/Agent/Gateways", "Model", "Wire"),
     module("Sources/Agent/NameService"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
+
+    module("Sources/Runners/HostAccess", "Bytes", "Platform", "Text"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Consumers", "Containers", "Cryptography", "DockerJSON", "DriverContract",
-        "Gateways", "HTTP",
-        "Model",
-        "NameService",
-        "Networking", "Platform", "Text", "Wire",
-        exclude: ["Helper"], plugins: ["EmbedHelper"]),
+        "Sources/Runners/TaskHelper", "HostAccess", "Model", "Platform", exclude: ["Helper"], plugins: ["EmbedHelper"]),
+    module("Sources/Runners/SecretFiles", "Bytes", "HostAccess", "Model", "Platform"),
+    module(
+        "Sources/Runners/Supervision", "Bytes", "Containers", "DockerJSON", "HostAccess", "Model", "Platform",
+        "SecretFiles", "TaskHelper", "Wire"),
+    module(
+        "Sources/Runners/ProcessRunning", "Bytes", "Containers", "HostAccess", "Model", "Platform", "SecretFiles",
+        "Supervision", "TaskHelper", "Text"),
+    module(
+        "Sources/Runners/ContainerRunning", "Bytes", "Containers", "Cryptography", "DockerJSON", "Gateways", "HTTP",
+        "HostAccess", "Model", "Networking", "Platform", "SecretFiles", "Supervision", "TaskHelper", "Text", "Wire"),
+    module(
+        "Sources/Runners/GatewayRunning", "Bytes", "ContainerRunning", "Containers", "DockerJSON", "Gateways", "HTTP",
+        "HostAccess", "Model", "Platform", "Supervision", "TaskHelper", "Text", "Wire"),
+    module(
+        "Sources/Runners/GrantRunning", "Bytes", "Consumers", "ContainerRunning", "Containers", "Cryptography",
+        "HTTP", "HostAccess", "Model", "Platform", "SecretFiles", "Supervision", "Text"),
+    module(
+        "Sources/Runners/HostNetworking", "Bytes", "ContainerRunning", "Cryptography", "DockerJSON", "HTTP",
+        "HostAccess", "Model", "NameService", "Networking", "Platform", "Supervision", "Text", "Wire"),
+    module(
+        "Sources/Runners/HookRunning", "Bytes", "DriverContract", "HostAccess", "HostNetworking", "Model", "Platform",
+        "TaskHelper", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model", "Wire"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
@@ -149,14 +168,14 @@ let targets: [Target] = [
     module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Text"),
 
     program(
-        "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DockerJSON",
-        "DriverContract", "HostChecks", "Identity", "Linux", "Model", "Platform", "Provisioning", "Registries",
-        "Runners", "Storage",
-        "Store", "Text",
-        "Wire"),
+        "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography",
+        "DockerJSON", "DriverContract", "HostAccess", "HostChecks", "Identity", "Linux", "Model", "Platform",
+        "Provisioning", "Registries", "SecretFiles", "Storage", "Store", "TaskHelper", "Text", "Wire"),
     program(
-        "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
-        "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
+        "Sources/Programs/conclaved", "Bytes", "CommandLine", "ContainerRunning", "Cryptography", "GatewayRunning",
+        "GrantRunning", "HookRunning", "HostAccess", "HostChecks", "HostNetworking", "Linux", "Logging", "Managing",
+        "Model", "Node", "NodeAgent", "Platform", "ProcessRunning", "RaftLog", "SecretFiles", "Storage",
+        "Supervision", "Text"),
     program(
         "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DriverContract",
         "Text",
@@ -184,9 +203,9 @@ let targets: [Target] = [
 
     module("Tools/Support/DaemonTools", "Linux", "Model", "Platform", "Wire"),
     program(
-        "Tools/Benchmarks/bench", "Bytes", "Client", "Containers", "Cryptography", "DaemonTools", "Dispatching", "HTTP",
-        "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model",
-        "Planning", "Platform", "Raft", "RaftLog", "Runners", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
+        "Tools/Benchmarks/bench", "Bytes", "Client", "ContainerRunning", "Containers", "Cryptography", "DaemonTools",
+        "Dispatching", "HTTP", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership",
+        "Model", "Planning", "Platform", "Raft", "RaftLog", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
     program("Tools/Checks/arrows"),
     module("Tools/Checks/expectations/Library", named: "Expectations"),
     program("Tools/Checks/expectations/Program", "Expectations", named: "expectations"),
@@ -230,14 +249,10 @@ let targets: [Target] = [
     tests("Expectations", "Expectations"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
-        "Conformance", "Consumers", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON", "DockerSpecs",
-        "HostChecks", "Identity", "Link",
-        "Model",
-        "NameService", "Noise",
-        "Planning",
-        "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
-        "TestSupport",
-        "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
+        "Conformance", "Consumers", "ContainerRunning", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON",
+        "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise", "Planning",
+        "Provisioning", "Raft", "RaftLog", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
+        "Supervision", "TestSupport", "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
@@ -270,8 +285,8 @@ let targets: [Target] = [
     tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Text", "Wire"),
     tests("NameService", "Bytes", "NameService"),
     tests(
-        "NodeAgent", "Bytes", "Linux", "Model", "Node", "NodeAgent", "Platform", "Runners", "TestSupport", "Transport",
-        "Wire", "Worker"),
+        "NodeAgent", "Bytes", "HostAccess", "Linux", "Model", "Node", "NodeAgent", "Platform", "ProcessRunning",
+        "SecretFiles", "TestSupport", "Transport", "Wire", "Worker"),
     tests(
         "Node", "Bytes", "Cryptography", "KeyManagement", "Linux", "Logging", "Managing", "Membership", "Model", "Node",
         "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "Transport",
@@ -289,8 +304,9 @@ let targets: [Target] = [
         "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests(
-        "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Networking",
-        "Platform", "Runners", "TestSupport", "Text", "Wire"),
+        "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
+        "HostNetworking", "Linux", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles", "Supervision",
+        "TaskHelper", "TestSupport", "Text", "Wire"),
     tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),

@@ -1,9 +1,11 @@
 import Bytes
 import Glibc
+import HostAccess
 import Linux
 import Model
 import Platform
-import Runners
+import ProcessRunning
+import SecretFiles
 import TestSupport
 import Testing
 import Wire

@@ -6,7 +6,9 @@ import Synchronization
 import Testing
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import HostAccess
+@testable import SecretFiles
 
 /// Hosts unlike the one that runs the tests, with stand-ins for their kernels.
 @Suite struct KernelDifferencesTests {

@@ -6,7 +6,9 @@ import Model
 import Platform
 import Testing
 
-@testable import Runners
+@testable import HostAccess
+@testable import ProcessRunning
+@testable import TaskHelper
 
 /// Minimal cgroups v1 support for memory and process limits, just enough for these tests.
 private final class TestCgroups: Cgroups {

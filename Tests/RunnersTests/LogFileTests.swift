@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Runners
+@testable import Supervision
 
 /// A task's log and the times of its lines.
 @Suite struct LogFileTests {

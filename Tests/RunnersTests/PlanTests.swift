@@ -2,7 +2,9 @@ import Containers
 import Glibc
 import Testing
 
-@testable import Runners
+@testable import HostAccess
+@testable import ProcessRunning
+@testable import TaskHelper
 
 struct PlanTests {
     private let table = MountTable(

@@ -6,7 +6,8 @@ import Platform
 import TestSupport
 import Testing
 
-@testable import Runners
+@testable import HostAccess
+@testable import ProcessRunning
 
 /// Real sandboxes, files and processes of this host.
 @Suite(.enabled(if: canSandbox, "sandboxes need user 0 and /usr/bin/bwrap"), .serialized)

@@ -4,7 +4,8 @@ import Model
 import Platform
 import TestSupport
 
-@testable import Runners
+@testable import HostAccess
+@testable import SecretFiles
 
 /// One daemon's worth of folders, with a runner whose agent can die and come back.
 ///

@@ -3,7 +3,7 @@ import Platform
 import TestSupport
 import Testing
 
-@testable import Runners
+@testable import HostAccess
 
 /// Trials of the real sandbox, through a `bwrap` that is a script around the real one.
 @Suite(.enabled(if: canSandbox, "sandboxes need user 0 and /usr/bin/bwrap"), .serialized)

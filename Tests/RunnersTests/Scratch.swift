@@ -5,7 +5,7 @@ import Model
 import Platform
 import TestSupport
 
-@testable import Runners
+@testable import HostAccess
 
 /// The test's own folder below `/var/tmp`: `/tmp` is private in a sandbox, which would hide files that tests look for.
 final class Scratch {

@@ -4,7 +4,8 @@ import Model
 import Platform
 import Testing
 
-@testable import Runners
+@testable import HostAccess
+@testable import SecretFiles
 
 /// These tests mount real file systems, which only user 0 may do.
 @Suite(.enabled(if: geteuid() == 0, "mounting needs user 0"))

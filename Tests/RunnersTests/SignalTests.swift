@@ -4,7 +4,7 @@ import Platform
 import TestSupport
 import Testing
 
-@testable import Runners
+@testable import Supervision
 
 extension RunnerNode {
     /// What a signal does to the task once it has settled: `received`, `unhandled`, or why it is lost. Waits for

@@ -4,7 +4,8 @@ import Platform
 import Testing
 import Wire
 
-@testable import Runners
+@testable import ProcessRunning
+@testable import TaskHelper
 
 /// The settings that a host program can and can't have besides its files.
 @Suite(.enabled(if: canSandbox, "sandboxes need root and bubblewrap")) struct SurroundingsTests {

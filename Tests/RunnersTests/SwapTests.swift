@@ -5,7 +5,8 @@ import Platform
 import Synchronization
 import Testing
 
-@testable import Runners
+@testable import HostAccess
+@testable import SecretFiles
 
 /// `CONCLAVE_SWAPS=1000000` makes the long run.
 @Suite(.enabled(if: geteuid() == 0, "mounting needs user 0"))

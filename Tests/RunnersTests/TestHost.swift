@@ -4,8 +4,6 @@ import Linux
 import Model
 import Platform
 
-@testable import Runners
-
 /// Whether sandboxes can be made here: user 0 and bubblewrap.
 let canSandbox = geteuid() == 0 && exists("/usr/bin/bwrap")
 

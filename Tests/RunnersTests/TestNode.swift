@@ -1,7 +1,8 @@
 import Model
 import Platform
 
-@testable import Runners
+@testable import HostAccess
+@testable import ProcessRunning
 
 /// A node that runs programs of the host.
 final class TestNode: RunnerNode<ProcessRunner> {

@@ -4,7 +4,7 @@ import Model
 import Platform
 import Testing
 
-@testable import Runners
+@testable import HostAccess
 
 extension RunnerNode {
     /// All that decides what process `pid` may do, as the host sees it.

@@ -1,3 +1,5 @@
+import Model
+
 /// Facts about the host's container engine, derived from the names of its nftables chains.
 package struct EngineChains: Sendable {
     /// Whether Docker's own rules are there, in iptables or in its nftables back end.

@@ -1,3 +1,4 @@
+import Model
 import Text
 
 /// Puts our links into a zone of firewalld that accepts everything, as Docker does; our own table still decides.

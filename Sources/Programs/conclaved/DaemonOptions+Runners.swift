@@ -1,6 +1,8 @@
+import ContainerRunning
+import GrantRunning
 import Model
 import NodeAgent
-import Runners
+import ProcessRunning
 
 /// The runners' options, which the daemon and `diagnose` share.
 extension DaemonOptions {

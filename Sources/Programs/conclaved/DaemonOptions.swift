@@ -1,8 +1,8 @@
 import CommandLine
+import HookRunning
 import Logging
 import Managing
 import NodeAgent
-import Runners
 import Storage
 import Text
 

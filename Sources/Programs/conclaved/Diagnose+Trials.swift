@@ -1,9 +1,12 @@
+import ContainerRunning
 import Glibc
+import HostAccess
 import HostChecks
 import Linux
 import NodeAgent
 import Platform
-import Runners
+import ProcessRunning
+import Supervision
 
 import enum Model.SocketAddress
 

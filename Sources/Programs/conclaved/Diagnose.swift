@@ -1,9 +1,9 @@
 import CommandLine
 import Glibc
 import HostChecks
+import HostNetworking
 import Linux
 import Platform
-import Runners
 import Text
 
 import struct Model.Failure

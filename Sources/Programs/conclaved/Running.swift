@@ -1,14 +1,21 @@
 import Bytes
 import CommandLine
+import ContainerRunning
 import Cryptography
+import GatewayRunning
 import Glibc
+import GrantRunning
+import HookRunning
+import HostAccess
+import HostNetworking
 import Linux
 import Logging
 import Model
 import Node
 import NodeAgent
 import Platform
-import Runners
+import ProcessRunning
+import SecretFiles
 
 /// The daemon in its real Linux environment.
 final class Running {

@@ -1,6 +1,8 @@
 import Bytes
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import HostAccess
+@testable import Supervision
 
 extension FuzzTarget {
     /// The kernel's texts about a task's process, in which the task chooses its name and may choose its groups' names.

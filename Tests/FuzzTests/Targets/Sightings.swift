@@ -1,8 +1,8 @@
 import Bytes
 import Consumers
+import ContainerRunning
 import DockerJSON
 import Model
-import Runners
 import Text
 import Wire
 

@@ -6,7 +6,7 @@ import Platform
 import Text
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
 
 /// A node that runs containers.
 final class ContainerNode: RunnerNode<ContainerRunner> {

@@ -3,7 +3,8 @@ import Model
 import Testing
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import Supervision
 
 /// A container's output, as engines send it.
 @Suite struct ContainerOutputTests {

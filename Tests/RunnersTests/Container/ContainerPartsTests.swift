@@ -10,7 +10,8 @@ import Testing
 import Text
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import HostAccess
 
 @Suite struct ContainerPartsTests {
     @Test func `the last message of a pull decides its outcome however the bytes are split`() {

@@ -5,7 +5,8 @@ import Platform
 import Testing
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import Supervision
 
 /// The container runner with engines that misbehave.
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct EngineFailureTests {

@@ -5,7 +5,7 @@ import Platform
 import TestSupport
 import Testing
 
-@testable import Runners
+@testable import ContainerRunning
 
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct EngineFinderTests {
     private func search(_ sockets: [String], _ scratch: Scratch, _ host: TestHost) -> EngineFinder {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runners
+@testable import ContainerRunning
 
 struct EngineLogDefaultsTests {
     private func areChosen(_ driver: String, _ arguments: [String] = [], _ files: [String: String] = [:]) -> Bool {

@@ -5,7 +5,8 @@ import Platform
 import TestSupport
 import Testing
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import HostNetworking
 
 @Suite struct EngineNetworkEventsTests {
     @Test func `a network's event is reported at once, and a stream that has ended is opened again`() throws {

@@ -5,8 +5,6 @@ import Platform
 import Testing
 import Wire
 
-@testable import Runners
-
 extension EngineTests {
     @Test(arguments: RealEngines.kinds)
     func `processes are unlimited, submounts read-only where possible, and a memory kill named`(_ kind: String) throws {

@@ -4,7 +4,7 @@ import Platform
 import Testing
 import Wire
 
-@testable import Runners
+@testable import HostAccess
 
 extension ContainerNode {
     static let target = "/etc/deep/app.conf"

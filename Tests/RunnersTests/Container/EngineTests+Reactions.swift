@@ -4,7 +4,7 @@ import Platform
 import Testing
 import Wire
 
-@testable import Runners
+@testable import HostAccess
 
 extension ContainerNode {
     /// Stages the secret `key` and the config `new`.

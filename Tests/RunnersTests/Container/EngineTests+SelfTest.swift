@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Text
 
-@testable import Runners
+@testable import ContainerRunning
 
 extension EngineTests {
     @Test(arguments: RealEngines.kinds)

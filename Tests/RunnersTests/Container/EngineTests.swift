@@ -11,7 +11,9 @@ import Testing
 import Text
 import Wire
 
-@testable import Runners
+@testable import ContainerRunning
+@testable import HostAccess
+@testable import Supervision
 
 /// The container runner with a real Docker and a real Podman.
 @Suite(

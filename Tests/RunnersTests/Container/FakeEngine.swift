@@ -4,8 +4,6 @@ import Model
 import Platform
 import Testing
 
-@testable import Runners
-
 /// A stand-in for an engine, whose answers the test chooses. One request per connection, as the runner sends them.
 final class FakeEngine {
     enum Answer {

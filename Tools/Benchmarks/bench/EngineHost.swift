@@ -1,10 +1,10 @@
 import Bytes
+import ContainerRunning
 import Containers
 import DaemonTools
 import HTTP
 import Linux
 import Model
-import Runners
 import Text
 
 /// This benchmark's own container engine, which is also a swarm of one manager; ended and removed by `tearDown`.

@@ -67,7 +67,7 @@ extension Service {
     }
 
     mutating func swapSpecs() {
-        swap(&spec, &previousSpec)
+        (spec, previousSpec) = (previousSpec, spec)
         swap(&imageDigest, &previousImageDigest)
         swap(&isUnproven, &previousIsUnproven)
     }

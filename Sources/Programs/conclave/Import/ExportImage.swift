@@ -1,4 +1,4 @@
-import Runners
+import TaskHelper
 
 /// The image of the task that reads a Swarm's secrets. It is made here, so that no registry is needed and nobody else's
 /// program sees the values.

@@ -3,7 +3,7 @@ import Glibc
 import Linux
 import Model
 import Platform
-import Runners
+import SecretFiles
 
 /// `conclave run`: a task's files for one program, without a cluster.
 enum RunCommand {

@@ -1,8 +1,8 @@
 import Glibc
+import HostAccess
 import Linux
 import Model
 import Platform
-import Runners
 
 /// The other programs of the package.
 enum Companion {

@@ -1,0 +1,342 @@
+import Bytes
+import ContainerRunning
+import DockerJSON
+import Glibc
+import HostAccess
+import Model
+import NameService
+import Networking
+import Platform
+import Wire
+
+/// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
+package final class LinuxNetworks: TaskNetworks {
+    package private(set) var description: NodeNetwork
+    package var faults: [Fault] { passFaults + paths.faults + engineRules.faults }
+
+    let host: any Host
+    let containers: ContainerRunner
+    let folder: String
+    let driverUser: UInt32
+    let names: NetworkHelper
+    let ports: NetworkHelper
+    let prober: NetworkHelper
+    var reconciler: HostReconciler
+    /// The names and ports that were last written for the helpers; these ports are known to be ours.
+    var writtenNames: NameTable?
+    var writtenPorts: PortRequest?
+    var heldPorts: Set<HeldPort> = []
+
+    let paths: PathProber
+    let engineRules: EngineRulesWatch
+    private let engineEvents = EngineNetworkEvents()
+    private let support: NetworkSupport
+    private(set) var passFaults: [Fault] = []
+    /// Since when the steps for the tasks' links have failed in every pass.
+    private var failingSince: Moment?
+    private var savedRecord = HostRecord()
+    /// The checks that wait for a pass, and the nodes that checks have named of late.
+    var checks: [Check] = []
+    var checked: (peers: [NodeID: NetworkPeer], at: Moment)?
+    private var node = NodeID.none
+    private(set) var view = NetworkView()
+    private var tasks: [NetworkedTask] = []
+    /// `nil`: the view or the tasks have changed since it was made.
+    private var plan: NetworkPlan?
+    private var changes = 0
+    /// The tasks that drivers can connect to, by the last pass.
+    package private(set) var reached: Set<IPv4Address> = []
+    private var changed: () -> Void = {}
+    private var waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)] = []
+    private var awaitingRows: [() -> Void] = []
+    private var isPassing = false
+    private var isPassDue = false
+    private(set) var isShut = false
+    private(set) var left: (() -> Void)?
+    /// When the host last needed anything of ours.
+    private var neededAt: Moment
+
+    private static let pause = Duration.seconds(5)
+    /// How long links and rules stay without a use, since a task that has failed is soon replaced.
+    static let linger = Duration.seconds(30)
+
+    /// The helpers' folder. While it exists, the host may have links and rules of ours.
+    var sharedFolder: String { "\(folder)/shared" }
+    private var viewPath: String { "\(folder)/view-\(node)" }
+    private var recordPath: String { "\(folder)/record" }
+    var helpers: [NetworkHelper] { [names, ports, prober] }
+    var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
+
+    package init(
+        _ support: NetworkSupport, containers: ContainerRunner, driverUser: UInt32, version: String, host: any Host
+    ) {
+        self.driverUser = driverUser
+        self.host = host
+        self.containers = containers
+        self.support = support
+        description = support.description
+        folder = support.folder
+        neededAt = host.time.now
+        reconciler = HostReconciler(privateKey: support.privateKey, port: support.description.port)
+        names = NetworkHelper("names", in: folder, version: version, host: host)
+        ports = NetworkHelper("ports", in: folder, version: version, host: host)
+        prober = NetworkHelper("probes", in: folder, version: version, host: host)
+        paths = PathProber(host: host, folder: "\(folder)/shared", port: description.port)
+        engineRules = EngineRulesWatch(host: host)
+        if description.unavailable.isEmpty { Self.observe(host, into: &description) }
+    }
+
+    private static func observe(_ host: any Host, into description: inout NodeNetwork) {
+        description.routes = ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "")
+        // A node's description is bounded.
+        description.addresses = Array(host.sockets.addresses().map(\.address).filter { !$0.contains(":") }.prefix(32))
+    }
+
+    // MARK: - TaskNetworks
+
+    package func startNetworks(of node: NodeID, tasks: [NetworkedTask], changed: @escaping () -> Void) {
+        self.node = node
+        self.tasks = tasks
+        self.changed = changed
+        if description.unavailable.isEmpty { takeOverHost() } else { awaitSupport() }
+    }
+
+    private func awaitSupport() {
+        host.time.after(Self.pause) { [weak self] in
+            guard let self, !isShut else { return }
+            support.lookAgain(host)
+            describe { $0 = support.description }
+            guard description.unavailable.isEmpty else { return awaitSupport() }
+            reconciler = HostReconciler(privateKey: support.privateKey, port: description.port)
+            takeOverHost()
+        }
+    }
+
+    private func takeOverHost() {
+        savedRecord = HostRecord(SmallFile.text(recordPath) ?? "")
+        reconciler.record = savedRecord
+        if names.isOfEarlierRelease { reconciler.record.earlierTasks = Set(tasks.map(\.id)) }
+        engineRules.owners = savedRecord.rulesOwners
+        saveRecord()
+        if !view.isKnown, let saved = try? host.files.read(viewPath, limit: 1 << 28) {
+            view = (try? NetworkView(encoded: saved)) ?? NetworkView()
+        }
+        writtenPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
+        ports.isIdle = { [weak self] in self?.relaysConnections == false }
+        paths.changed = { [weak self] in self?.describeFaults() }
+        paths.proberHangs = { [prober] in prober.replaceProcess() }
+        paths.responderHangs = { [names] in names.replaceProcess() }
+        engineRules.changed = { [weak self] in
+            guard let self, !isShut else { return }
+            reconciler.record.rulesOwners = engineRules.owners
+            saveRecord()
+            describeFaults()
+        }
+        containers.networks.willFence = { [weak self] in self?.engineRules.fence.raise() }
+        containers.networks.rulesAreMissed = { [weak self] in self?.engineRules.expectRules() }
+        for helper in helpers {
+            // The pause keeps a helper that can't run from taking the processor.
+            helper.ended = { [weak self] in self?.host.time.after(.milliseconds(200)) { self?.requestPass() } }
+        }
+        containers.whenKnown { [weak self] in self?.listEngineNetworks() }
+        tick()
+    }
+
+    /// While the run directory is full, this is tried again in each pass.
+    func saveRecord() {
+        guard reconciler.record != savedRecord,
+            (try? SmallFile.replace(recordPath, Array(reconciler.record.text.utf8))) != nil
+        else { return }
+        savedRecord = reconciler.record
+    }
+
+    /// Whether an IPv6 client has a connection with a published port. It would end with the helper that relays it.
+    private var relaysConnections: Bool {
+        let held = (writtenPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
+        return (SmallFile.text("/proc/net/tcp6") ?? "").split(separator: "\n").contains { line in
+            let words = line.split(separator: " ")
+            return words.count > 3 && words[3] == "01"
+                && UInt16(words[1].suffix(4), radix: 16).map(held.contains) == true
+        }
+    }
+
+    package func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {
+        view.takeRows(rows, beginsSession: beginsSession)
+        noteChange()
+    }
+
+    package func awaitRows(done: @escaping () -> Void) {
+        guard description.unavailable.isEmpty else { return }
+        awaitingRows.append(done)
+        requestPass()
+    }
+
+    package func followTasks(_ tasks: [NetworkedTask]) {
+        guard tasks != self.tasks else { return }
+        self.tasks = tasks
+        noteChange()
+    }
+
+    package func connectTask(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        guard description.unavailable.isEmpty else {
+            let error = SystemError("connect a task", detail: description.unavailable)
+            return host.time.atEndOfTurn { done(.failure(error)) }
+        }
+        waiting.append((task, done))
+        requestPass()
+    }
+
+    package func namespace(of task: TaskID) -> String {
+        "\(HostNames.namespaceFolder)/\(HostNames.namespace(of: task, on: node))"
+    }
+
+    package func leaveNetworks(done: @escaping () -> Void) {
+        guard description.unavailable.isEmpty else {
+            isShut = true
+            return done()
+        }
+        left = { [engineRules] in engineRules.fence.remove(done: done) }
+        checked = nil
+        view = NetworkView()
+        tasks = []
+        noteChange()
+    }
+
+    package func shutDown() {
+        isShut = true
+        engineEvents.stopFollowing()
+    }
+
+    // MARK: - Passes
+
+    private func tick() {
+        guard !isShut else { return engineEvents.stopFollowing() }
+        describe { Self.observe(host, into: &$0) }
+        forgetCheckIfOver()
+        listEngineNetworks()
+        requestPass()
+        host.time.after(Self.pause) { [weak self] in self?.tick() }
+    }
+
+    private func listEngineNetworks() {
+        containers.listNetworks { [weak self] networks in
+            guard let self, !isShut else { return }
+            let names = networks.filter { !$0.isOurs }.map(\.name)
+            let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
+            // A node's description is bounded.
+            describe { $0.engineNetworks = Array(Set(usable).sorted().prefix(96)) }
+            if let engine = containers.engine {
+                engineEvents.followEvents(of: engine) { [weak self] in self?.listEngineNetworks() }
+            }
+            engineRules.hasBridgedTask = containers.usesDefaultBridge
+            engineRules.lookIfDue(networks, isPodman: containers.engine?.isPodman == true)
+        }
+    }
+
+    /// The sentences are for the log, and for a leader of an earlier release.
+    private func describeFaults() {
+        let sentences = faults.map {
+            [$0.text, $0.advice].filter { !$0.isEmpty }.joined(separator: ": on that host, ")
+        }
+        // A node's description is bounded.
+        var room = StoreLimits.descriptionBytes / 4
+        describe {
+            $0.problems = sentences.prefix { sentence in
+                room -= sentence.utf8.count
+                return room >= 0
+            }
+        }
+    }
+
+    private func describe(_ change: (inout NodeNetwork) -> Void) {
+        let before = description
+        change(&description)
+        guard description != before, !isShut else { return }
+        if description.routes != before.routes { noteChange() }
+        changed()
+    }
+
+    func noteChange() {
+        plan = nil
+        changes += 1
+        requestPass()
+    }
+
+    func requestPass() {
+        guard description.unavailable.isEmpty, node != .none, !isPassDue else { return }
+        isPassDue = true
+        if !isPassing { host.time.atEndOfTurn { [self] in beginPass() } }
+    }
+
+    /// Without a view, the host keeps what an earlier daemon has made.
+    private func beginPass() {
+        isPassDue = false
+        guard !isShut, view.isKnown || left != nil else { return }
+        isPassing = true
+        let (waiting, checks, isLeaving) = (exchange(&waiting, with: []), exchange(&checks, with: []), left != nil)
+        let awaitingRows = exchange(&awaitingRows, with: [])
+        makePlan { [self] plan in
+            if plan.isNeeded { neededAt = host.time.now }
+            let isUnused = plan.isEmpty && (isLeaving || !isMade || host.time.now > neededAt + Self.linger)
+            let pass = NetworkPass(plan, for: self) { [self] in
+                finishPass($0, waiting, isLeaving: isLeaving)
+                tryPaths(after: $0, checks)
+                if $0.followsRows, !isShut { for done in awaitingRows { done() } }
+            }
+            if !isUnused { pass.applyPlan() } else if isMade { pass.removeAll() } else { pass.finishPass() }
+        }
+    }
+
+    /// Off the loop: a view may have tens of thousands of rows.
+    private func makePlan(done: @escaping (NetworkPlan) -> Void) {
+        if let plan { return done(plan) }
+        let (view, tasks, node, own, path, changes) = (view, tasks, node, description, viewPath, changes)
+        reconciler.record.earlierTasks.formIntersection(tasks.map(\.id))
+        var circumstances = NetworkPlan.Circumstances()
+        circumstances.earlierTasks = reconciler.record.earlierTasks
+        circumstances.checked = checked?.peers.values.sorted { $0.number < $1.number }
+        host.work.job { [circumstances] in
+            if view.rows.isEmpty { _ = unsafe unlink(path) } else { try? SmallFile.replace(path, view.encoded.array) }
+            return NetworkPlan(view, tasks, node: node, own: own, circumstances)
+        } done: { [self] made in
+            if changes == self.changes { plan = made }
+            done(made)
+        }
+    }
+
+    /// Known before a write fails, so that an update stops no task whose successor could not be connected.
+    private var lackOfSpace: Fault? {
+        guard host.files.space(of: folder)?.free == 0 else { return nil }
+        return Fault(.networkFailed, text: "tasks can't be connected to networks: no space is left for \(folder)")
+    }
+
+    private func finishPass(
+        _ pass: NetworkPass, _ waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)], isLeaving: Bool
+    ) {
+        isPassing = false
+        guard !isShut else { return }
+        failingSince = pass.hasPassingFailure ? failingSince ?? host.time.now : nil
+        passFaults = pass.faults(isLasting: failingSince.map { host.time.now > $0 + Self.pause * 2 } == true)
+        reached = pass.reached
+        if !passFaults.contains(where: { $0.reason == .networkFailed }), let full = lackOfSpace {
+            passFaults.append(full)
+        }
+        if let fault = containers.resolverFault { passFaults.append(fault) }
+        if pass.plan.isNeeded, let overlap = NetworkPlan.overlapFault(of: pass.plan.pool, description) {
+            passFaults.append(overlap)
+        }
+        describeFaults()
+        for (task, done) in waiting {
+            let obstacle = tasks.first { $0.id == task }.flatMap(pass.obstacle)
+            done(
+                obstacle.map { .failure(SystemError("connect a task", reason: $0.reason, detail: $0.text)) }
+                    ?? .success(()))
+        }
+        if isLeaving {
+            isShut = true
+            left.take()?()
+        } else if isPassDue {
+            host.time.atEndOfTurn { [self] in beginPass() }
+        }
+    }
+}

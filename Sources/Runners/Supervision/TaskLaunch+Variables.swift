@@ -1,0 +1,16 @@
+import Model
+import Platform
+
+extension TaskLaunch {
+    /// The options of `Helper/variables.h` for the task's program, or for `exec`, whose own variables win.
+    ///
+    /// - Parameter secrets: where the task sees the tree of secrets.
+    /// - Returns: none, if there is no variable to set.
+    package func variableOptions(in secrets: String = FileTree.secrets.folder, for exec: ExecLaunch? = nil) -> [String] {
+        let given = Set((exec?.environment ?? []).map(\.variableName))
+        let names = (spec.program?.hiddenVariables ?? []).filter { !given.contains($0) }
+        guard !names.isEmpty else { return [] }
+        let generation = exec?.stagedVariables.map { "\(secrets)/\($0)" } ?? secrets
+        return ["variables=\(generation)/\(FileTarget.variablesFolder)"] + names.map { "variable=\($0)" }
+    }
+}
