@@ -10,8 +10,16 @@ extension ServiceReader {
         program.devices = section.items("devices").enumerated().compactMap { index, item in
             device(item, section.name("devices[\(index)]"))
         }
-        program.shmBytes = section.bytes("shm_size") ?? 0
-        program.oomScoreAdjustment = section.number("oom_score_adj", in: -1000...1000) ?? 0
+        for option in PlainOption.all {
+            let key = option.stackKey
+            switch option.field {
+            case .text(let path): program[keyPath: path] = section.text(key) ?? ""
+            case .onOff(let path): program[keyPath: path] = section.boolean(key) ?? false
+            case .optionalOnOff(let path): program[keyPath: path] = section.boolean(key)
+            case .size(let path): program[keyPath: path] = section.bytes(key) ?? 0
+            case .number(let path, let range): program[keyPath: path] = section.number(key, in: range) ?? 0
+            }
+        }
     }
 
     mutating func readLogging() -> LogDriver? {

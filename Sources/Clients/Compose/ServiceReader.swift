@@ -116,15 +116,7 @@ struct ServiceReader {
 
     private mutating func readProgram(_ program: inout ProgramSpec) {
         program.environment = readEnvironment()
-        program.directory = section.text("working_dir") ?? ""
-        program.user = section.text("user") ?? ""
         program.groups = section.texts("group_add")
-        program.hostname = section.text("hostname") ?? ""
-        program.terminal = section.boolean("tty") ?? false
-        program.openInput = section.boolean("stdin_open") ?? false
-        program.readOnly = section.boolean("read_only") ?? false
-        program.usesInit = section.boolean("init")
-        program.stopSignal = section.text("stop_signal") ?? ""
         program.stopGraceMilliseconds = section.milliseconds("stop_grace_period")
         program.capabilitiesAdded = section.texts("cap_add").map { $0.uppercased() }
         program.capabilitiesDropped = section.texts("cap_drop").map { $0.uppercased() }

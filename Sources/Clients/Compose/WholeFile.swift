@@ -1,14 +1,17 @@
+import Model
+
 /// Rewrites merged files as one file that means the same wherever it is read: its paths are absolute, no `$` begins a
 /// variable, and no variable takes its value from the environment.
 struct WholeFile {
     let context: StackContext
 
     /// The keys for which Docker accepts only a number or a Boolean, not a string that spells one.
-    private static let typedKeys: Set<String> = [
-        "replicas", "parallelism", "max_failure_ratio", "max_attempts", "max_replicas_per_node", "pids", "retries",
-        "target", "published", "soft", "hard", "mode", "size", "oom_score_adj", "privileged", "read_only", "stdin_open",
-        "tty", "init", "external", "internal", "attachable", "disable", "nocopy",
-    ]
+    private static let typedKeys = Set(
+        [
+            "replicas", "parallelism", "max_failure_ratio", "max_attempts", "max_replicas_per_node", "pids", "retries",
+            "target", "published", "soft", "hard", "mode", "size", "privileged", "external", "internal", "attachable",
+            "disable", "nocopy",
+        ] + PlainOption.all.filter { !$0.isWrittenAsText }.map(\.stackKey))
     /// The mappings whose keys are the user's, and whose values are strings.
     private static let freeMappings: Set<String> = [
         "environment", "labels", "options", "driver_opts", "sysctls", "args", "extra_hosts", "x-seeds",

@@ -116,12 +116,11 @@ struct TaskContainer {
 
     private var config: JSON {
         var object: JSONObject = [
-            "Hostname": .string(hostname), "Domainname": "", "User": .string(program.user),
-            "Tty": .bool(program.terminal),
-            "OpenStdin": .bool(program.openInput), "Env": program.plainEnvironment.dockerJSON,
-            "Cmd": program.arguments.dockerJSON, "Image": .string(image), "WorkingDir": .string(program.directory),
+            "Hostname": .string(hostname), "Domainname": "", "Env": program.plainEnvironment.dockerJSON,
+            "Cmd": program.arguments.dockerJSON, "Image": .string(image),
             "Entrypoint": program.command.isEmpty ? .null : program.command.dockerJSON, "Labels": labels.dockerJSON,
         ]
+        object.addOptions(of: program, as: \.inConfig, showsUnset: true)
         object.fill("AttachStdin AttachStdout AttachStderr StdinOnce", with: false)
         object.fill("Volumes OnBuild", with: .null)
         return .object(object)
@@ -136,11 +135,10 @@ struct TaskContainer {
             "LogConfig": ["Type": .string(logging.name), "Config": logging.options.dockerJSON],
             "CapAdd": program.capabilitiesAdded.dockerJSON, "CapDrop": program.capabilitiesDropped.dockerJSON,
             "GroupAdd": program.groups.dockerJSON, "ExtraHosts": program.engineHostsJSON, "Dns": dns.servers.dockerJSON,
-            "ReadonlyRootfs": .bool(program.readOnly), "ShmSize": JSON(program.shmBytes),
             "Memory": JSON(limits.memoryBytes), "NanoCpus": JSON(limits.cpuNano), "PidsLimit": JSON(limits.pids),
-            "Ulimits": .array(program.ulimits.map(\.dockerJSON)), "Init": .bool(program.usesInit == true),
-            "OomScoreAdj": JSON(program.oomScoreAdjustment), "Isolation": "default",
+            "Ulimits": .array(program.ulimits.map(\.dockerJSON)), "Isolation": "default",
         ]
+        object.addOptions(of: program, as: \.inHostConfig, showsUnset: true)
         object.fill("AutoRemove Privileged PublishAllPorts OomKillDisable", with: false)
         return .object(object)
     }

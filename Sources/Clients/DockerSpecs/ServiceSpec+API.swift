@@ -45,7 +45,7 @@ extension ServiceSpec {
     private func known(at minor: Int) -> ServiceSpec {
         var task = task ?? TaskSpec()
         var program = task.program ?? ProgramSpec()
-        if minor < 46 { program.oomScoreAdjustment = 0 }
+        for option in PlainOption.all where minor < option.apiMinor ?? 0 { option.copy(from: ProgramSpec(), to: &program) }
         if minor < 44 { program.health?.startIntervalMilliseconds = 0 }
         if minor < 41 {
             (program.ulimits, program.capabilitiesAdded, program.capabilitiesDropped) = ([], [], [])
@@ -55,7 +55,6 @@ extension ServiceSpec {
             program.sysctls = StringMap()
             task.placement?.maxReplicas = 0
         }
-        if minor < 37 { program.usesInit = nil }
         task.program = program
         var spec = self
         spec.task = task

@@ -32,9 +32,6 @@ extension ContainerPlan {
         if !(launch.usesEngineLogs && hasChosenLogs) { host["LogConfig"] = logConfig }
         if !program.sysctls.pairs.isEmpty { host["Sysctls"] = program.sysctls.dockerJSON }
         if !program.devices.isEmpty { host["Devices"] = .array(program.devices.map(\.dockerJSON)) }
-        if program.shmBytes > 0 { host["ShmSize"] = JSON(program.shmBytes) }
-        if program.oomScoreAdjustment != 0 { host["OomScoreAdj"] = JSON(program.oomScoreAdjustment) }
-
     }
 
     /// An engine's `json-file` has no bound of its own, so it gets ours unless the service sets one: two files, so that a

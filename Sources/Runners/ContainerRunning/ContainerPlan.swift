@@ -56,16 +56,14 @@ struct ContainerPlan {
     func body() -> JSON {
         var body: JSONObject = [
             "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": program.plainEnvironment.dockerJSON,
-            "Labels": labels, "Tty": JSON(program.terminal), "OpenStdin": JSON(program.openInput),
+            "Labels": labels,
             // The agent runs health checks itself, in the same way for all runners.
             "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(hostConfig()),
         ]
         if !program.command.isEmpty { body["Entrypoint"] = program.command.dockerJSON }
         if !program.arguments.isEmpty { body["Cmd"] = program.arguments.dockerJSON }
-        if !program.user.isEmpty { body["User"] = JSON(program.user) }
-        if !program.directory.isEmpty { body["WorkingDir"] = JSON(program.directory) }
         if mode != "host" { body["Hostname"] = JSON(launch.hostname) }
-        if !program.stopSignal.isEmpty { body["StopSignal"] = JSON(program.stopSignal) }
+        body.addOptions(of: program, as: \.inConfig, showsUnset: false)
         if let first = networks.first, first.network == mode {
             body["NetworkingConfig"] = [
                 "EndpointsConfig": .object([mode: first.engineEndpoint(address: addresses[mode])])
@@ -87,7 +85,6 @@ struct ContainerPlan {
         var host: JSONObject = [
             "NetworkMode": JSON(mode), "Mounts": .array(mounts), "RestartPolicy": ["Name": "no"],
             "Ulimits": .array(limits.ulimits(of: program.ulimits).map(\.dockerJSON)),
-            "ReadonlyRootfs": JSON(program.readOnly),
         ]
         if isForPodman { host["Binds"] = program.mounts.compactMap(PodmanMounts.bind).dockerJSON }
         // Docker refuses less than 6 MiB or a hundredth of a processor, and more processors than the host has.
@@ -101,7 +98,7 @@ struct ContainerPlan {
         // Podman has a limit of 2048 unless it is told otherwise.
         if isForPodman { host["PidsLimit"] = -1 }
         if let processes = launch.limits.processes { host["PidsLimit"] = JSON(processes) }
-        if let usesInit = program.usesInit { host["Init"] = JSON(usesInit) }
+        host.addOptions(of: program, as: \.inHostConfig, showsUnset: false)
         if !program.groups.isEmpty { host["GroupAdd"] = program.groups.dockerJSON }
         if !program.capabilitiesAdded.isEmpty { host["CapAdd"] = program.capabilitiesAdded.dockerJSON }
         if !program.capabilitiesDropped.isEmpty { host["CapDrop"] = program.capabilitiesDropped.dockerJSON }

@@ -15,13 +15,14 @@ enum SettingLabels {
             """)
         let prefix = SettingLabel.prefix
         let ofService = SettingLabel.OfService.allCases.map { [(prefix + $0.rawValue).code] + cells(of: $0) }
+        let ofOptions = SettingLabel.options.map { [(prefix + $0.name).code, examples(of: $0.option), "--\($0.name)".code] }
         let ofFile = SettingLabel.OfFile.allCases.map { setting in
             [["secret", "config"].map { "\(prefix)\($0).NAME.\(setting.rawValue)" }.codeList] + cells(of: setting)
         }
         let ofPort = [
             "\(prefix)port.NUMBER.address".code, "`127.0.0.1`", "`address=` of `--publish`, for that published port",
         ]
-        page.addTable(["Label", "Examples", "Sets"], ofService + ofFile + [ofPort])
+        page.addTable(["Label", "Examples", "Sets"], ofService + ofOptions + ofFile + [ofPort])
         page.addParagraph(
             """
             - `NAME` is the secret's or config's name, with or without the stack's prefix, or else its target.
@@ -39,6 +40,15 @@ enum SettingLabels {
             """)
     }
 
+    private static func examples(of option: PlainOption) -> String {
+        switch option.field {
+        case .text: ""
+        case .onOff, .optionalOnOff: "`true`"
+        case .size: "`256m`"
+        case .number(_, let range): "`\(range.upperBound)`"
+        }
+    }
+
     private static func cells(of setting: SettingLabel.OfService) -> [String] {
         let option = "--\(setting.rawValue)".code
         return switch setting {
@@ -48,7 +58,6 @@ enum SettingLabels {
         case .dockerAPI: ["`discover`, `engine`", option]
         case .onPartition: ["`keep`, `stop`", option]
         case .secretMemory: ["`required`, `preferred`", option]
-        case .shmSize: ["`256m`", option]
         case .device: ["`/dev/fuse,/dev/sdb:/dev/xvda:r`", option]
         case .schedule: ["`30 3 * * *`", "\(option); the service's mode must be that of a job"]
         case .timeZone: ["`Europe/Berlin`", option]

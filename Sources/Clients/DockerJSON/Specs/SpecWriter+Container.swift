@@ -16,22 +16,17 @@ extension SpecWriter {
     /// - Parameter container: `nil`: the program runs on the host.
     func containerJSON(_ program: ProgramSpec, in container: ContainerSpec?, isFromStackFile: Bool) -> JSON {
         object { members in
+            var options = PlainOption.all[...]
             addImage(of: container, to: &members)
             members.add("Command", program.command)
             members.add("Args", program.arguments)
-            members.add("Hostname", program.hostname)
+            members.add(&options, of: program, through: "Hostname")
             members.add("Env", spellings.list("Env").map { $0 + program.environment } ?? program.environment)
-            members.add("Dir", program.directory)
-            members.add("User", program.user)
+            members.add(&options, of: program, through: "User")
             members.add("Groups", program.groups)
             // `docker stack deploy` always sends this, and Swarm gives it back.
             if dialect == .api, isFromStackFile { members.add("Privileges", Self.noPrivileges) }
-            if let usesInit = program.usesInit { members.add("Init", usesInit, whenEmpty: .shown) }
-            members.add(
-                "StopSignal", dialect == .inspect && program.stopSignal.isEmpty ? "SIGTERM" : program.stopSignal)
-            members.add("TTY", program.terminal)
-            members.add("OpenStdin", program.openInput)
-            members.add("ReadOnly", program.readOnly)
+            members.add(&options, of: program, through: "ReadOnly")
             members.add("Mounts", list: program.mounts.map(mountJSON))
             if insertsDefaults || program.stopGraceMilliseconds != nil {
                 members.add(
@@ -48,10 +43,9 @@ extension SpecWriter {
             members.add(
                 "CapabilityDrop", written(program.capabilitiesDropped, "CapabilityDrop", Spellings.capabilities))
             members.add("Ulimits", list: program.ulimits.map(\.dockerJSON))
-            members.add("OomScoreAdj", program.oomScoreAdjustment, whenEmpty: .omitted)
+            members.add(&options, of: program, through: nil)
             if dialect == .inspect {
                 members.add("Devices", list: program.devices.map(\.dockerJSON), whenEmpty: .omitted)
-                members.add("ShmSize", program.shmBytes, whenEmpty: .omitted)
                 if let reaction = program.reaction { members.add("Reaction") { addReaction(reaction, to: &$0) } }
                 members.moveToFront(Self.inspectOrder)
             }

@@ -34,19 +34,11 @@ extension SpecReader {
         var program = ProgramSpec()
         program.command = try fields.strings("Command")
         program.arguments = try fields.strings("Args")
-        program.hostname = try fields.string("Hostname")
         // A stack file's variable that has no value anywhere arrives as a bare name, and sets nothing.
         let environment = try fields.strings("Env")
         program.environment = environment.filter { $0 != $0.variableName }
         spellings.recordList("Env", environment.filter(FileTarget.isVariableName), shown: [])
-        program.directory = try fields.string("Dir")
-        program.user = try fields.string("User")
         program.groups = try fields.strings("Groups")
-        program.usesInit = try fields.optionalBool("Init")
-        program.stopSignal = try fields.string("StopSignal")
-        program.terminal = try fields.bool("TTY")
-        program.openInput = try fields.bool("OpenStdin")
-        program.readOnly = try fields.bool("ReadOnly")
         program.mounts = try fields.objects("Mounts").map(Self.readMount)
         if let grace = try fields.number("StopGracePeriod") {
             program.stopGraceMilliseconds = milliseconds(grace, "StopGracePeriod")
@@ -58,7 +50,16 @@ extension SpecReader {
         program.capabilitiesAdded = try readCapabilities("CapabilityAdd", in: &fields)
         program.capabilitiesDropped = try readCapabilities("CapabilityDrop", in: &fields)
         program.ulimits = try fields.objects("Ulimits").map(Self.readUlimit)
-        program.oomScoreAdjustment = try fields.integer("OomScoreAdj")
+        for option in PlainOption.all where option.apiMinor != nil {
+            let name = option.dockerName
+            switch option.field {
+            case .text(let path): program[keyPath: path] = try fields.string(name)
+            case .onOff(let path): program[keyPath: path] = try fields.bool(name)
+            case .optionalOnOff(let path): program[keyPath: path] = try fields.optionalBool(name)
+            case .size(let path): program[keyPath: path] = try fields.integer(name)
+            case .number(let path, _): program[keyPath: path] = try fields.integer(name)
+            }
+        }
         return program
     }
 

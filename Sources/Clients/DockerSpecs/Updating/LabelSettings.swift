@@ -89,7 +89,10 @@ struct LabelSettings {
         case .file(.configs, let name, let setting):
             try perform(action, label, setting, of: name, in: &program.configs, held: held.program?.configs ?? [])
         case .portAddress(let number): try perform(action, label, ofPort: number, in: &task.ports)
-        case .service where action == .extend: return
+        case .service where action == .extend, .option where action == .extend: return
+        case .option(let option):
+            option.copy(from: ProgramSpec(), to: &program)
+            if let text, let wanted = option.set(text, in: &program) { throw label.invalid(try: wanted) }
         case .service(.onChange), .service(.verify), .service(.timeout):
             try Self.perform(action, label, on: &program.reaction)
         case .service(.dockerAPI):
@@ -100,11 +103,6 @@ struct LabelSettings {
             task.onPartition = try choice(["keep": OnPartition.keep, "stop": .stop]) ?? .unspecified
         case .service(.secretMemory):
             task.memory = try choice(["required": MemoryDemand.required, "preferred": .preferred]) ?? .unspecified
-        case .service(.shmSize):
-            guard let bytes = try? Quantities.read(bytes: text ?? "0") else {
-                throw label.invalid(try: "a size such as 256m")
-            }
-            program.shmBytes = UInt64(clamping: bytes)
         case .service(.drain):
             guard (try? Moments.read(duration: label.text)) != nil else {
                 throw label.invalid(try: "a duration such as 30s, or 0")

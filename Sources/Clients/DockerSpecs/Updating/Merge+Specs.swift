@@ -100,12 +100,9 @@ extension Merge<ContainerSpec> {
 extension Merge<ProgramSpec> {
     fileprivate mutating func mergeProgram() {
         take(\.command, \.arguments)
-        take(\.directory, \.user, \.hostname, \.stopSignal)
-        take(\.terminal, \.openInput, \.readOnly)
-        take(\.usesInit)
+        for option in PlainOption.all where option.differs(in: given, from: shown) { option.copy(from: given, to: &result) }
         take(\.stopGraceMilliseconds)
         take(\.sysctls)
-        take(\.oomScoreAdjustment)
         takeSets(\.groups, \.hosts, \.capabilitiesAdded, \.capabilitiesDropped)
         if given.environmentByName != shown.environmentByName { take(\.environment) }
         take(\.ulimits, comparing: { limits in Dictionary(limits.map { ($0.name, $0) }) { $1 } })

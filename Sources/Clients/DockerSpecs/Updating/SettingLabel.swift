@@ -11,7 +11,6 @@ struct SettingLabel {
         case dockerAPI = "docker-api"
         case onPartition = "on-partition"
         case secretMemory = "secret-memory"
-        case shmSize = "shm-size"
         case device, schedule
         case timeZone = "time-zone"
         case skipRunning = "skip-running"
@@ -28,11 +27,16 @@ struct SettingLabel {
 
     enum Subject {
         case service(OfService)
+        case option(PlainOption)
         case file(FileTree, name: String, OfFile)
         case portAddress(UInt32)
     }
 
     static let prefix = "conclave."
+    /// The plain options that Swarm lacks, by their flags' names.
+    static let options = PlainOption.all.filter { $0.apiMinor == nil }.compactMap { option in
+        option.flag.map { (name: $0.name, option: option) }
+    }
 
     let key: String
     let subject: Subject
@@ -44,6 +48,8 @@ struct SettingLabel {
         let (first, name, last) = Self.parts(of: key)
         if let setting = OfService(rawValue: String(key.dropFirst(Self.prefix.count))) {
             subject = .service(setting)
+        } else if let found = Self.options.first(where: { Self.prefix + $0.name == key }) {
+            subject = .option(found.option)
         } else if let tree = FileTree(rawValue: first + "s"), !name.isEmpty, let setting = OfFile(rawValue: last) {
             subject = .file(tree, name: name, setting)
         } else if first == "port", last == "address", let port = UInt32(name) {
@@ -75,7 +81,7 @@ struct SettingLabel {
     /// The refusal of a key that names no setting, with the nearest that does.
     static func unknown(_ key: String) -> Failure {
         let (first, name, last) = parts(of: key.excerpt)
-        var (stem, names, typed) = (prefix, OfService.allCases.map(\.rawValue), first)
+        var (stem, names, typed) = (prefix, OfService.allCases.map(\.rawValue) + options.map(\.name), first)
         if first != last, let kind = NearestName.find(first, in: ["secret", "config", "port"]) {
             let isNamed = kind == "port" ? UInt32(name) != nil : !name.isEmpty
             stem += "\(kind).\(isNamed ? name : kind == "port" ? "NUMBER" : "NAME")."

@@ -190,12 +190,14 @@ package struct StackBounds {
             return "the engine's socket"
         }
         if !program.devices.isEmpty { return "devices" }
-        if program.oomScoreAdjustment < 0 { return "a negative oom_score_adj" }
+        for option in PlainOption.all {
+            if case .root(let words, let matches) = option.allowance, matches(task) { return words }
+        }
         for limit in program.ulimits
         where limit.name == "rtprio" && limit.hard != 0 || limit.name == "nice" && !(0...20).contains(limit.hard) {
             return "the ulimit \(limit.name)"
         }
-        if isOnHost, !program.user.isEmpty || !program.groups.isEmpty { return "a user or group of the host" }
+        if isOnHost, !program.groups.isEmpty { return "a user or group of the host" }
         // A host program sees the host's files, so the engines' usual capabilities would open them.
         let usual = isOnHost ? ["NET_BIND_SERVICE"] : Self.usualCapabilities
         for name in program.capabilitiesAdded.map({ $0.uppercased() })

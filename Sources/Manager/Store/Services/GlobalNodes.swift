@@ -31,7 +31,10 @@ extension ReplicatedStore {
     /// The level that a node must have to run a task of `spec`; 0: any node can.
     package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
         let gateway = spec?.dockerAPI == .discover ? FeatureLevel.gateway : 0
-        return max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
+        let level = max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
+        // Earlier nodes report no level, and tasks with earlier options run on them.
+        let options = spec?.program?.optionLevel ?? 0
+        return options < FeatureLevel.consumers ? level : max(level, options)
     }
 }
 

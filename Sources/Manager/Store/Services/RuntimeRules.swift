@@ -26,10 +26,17 @@ enum RuntimeRules {
         for (name, value) in program.sysctls { try checkSysctl(name, value) }
         try checkDNS(dns)
         try checkDevices(program.devices)
-        guard program.shmBytes <= Int64.max else { throw Failure(.invalid, "invalid shm size: it is too large") }
-        guard (-1000...1000).contains(program.oomScoreAdjustment) else {
-            throw Failure(
-                .invalid, "invalid value \(program.oomScoreAdjustment), range for oom score adj is [-1000, 1000]")
+        for option in PlainOption.all { try checkRange(of: option, in: program) }
+    }
+
+    private static func checkRange(of option: PlainOption, in program: ProgramSpec) throws(Failure) {
+        var name: String { option.stackKey.replacing("_", with: " ") }
+        if case .size(let path) = option.field, program[keyPath: path] > Int64.max {
+            throw Failure(.invalid, "invalid \(name): it is too large")
+        }
+        if case .number(let path, let range) = option.field, !range.contains(program[keyPath: path]) {
+            let bounds = "[\(range.lowerBound), \(range.upperBound)]"
+            throw Failure(.invalid, "invalid value \(program[keyPath: path]), range for \(name) is \(bounds)")
         }
     }
 
@@ -38,9 +45,11 @@ enum RuntimeRules {
             ("a log driver", task.logging != nil, "its node keeps its output for conclave service logs"),
             ("a sysctl", !program.sysctls.pairs.isEmpty, "it has the kernel settings of its host"),
             ("a device", !program.devices.isEmpty, "its sandbox has a /dev of its own"),
-            ("an OOM score adjustment", program.oomScoreAdjustment != 0, "only containers can"),
         ]
-        for (what, isAsked, why) in asked where isAsked {
+        let options = PlainOption.all.compactMap { option in
+            option.onlyInContainers.map { ($0, option.isSet(in: program), "only containers can") }
+        }
+        for (what, isAsked, why) in asked + options where isAsked {
             throw Failure(
                 .unimplemented, "a host program can't have \(what)", why: why, try: "leave it out, or run an image")
         }

@@ -5,7 +5,7 @@ import Model
 import Text
 import Wire
 
-/// The options for a task's name servers, log driver, kernel settings, devices and memory.
+/// The options for a task's name servers, log driver, kernel settings and devices, and the plain options.
 enum RuntimeFlags {
     static let create: [Flag] =
         [
@@ -16,7 +16,7 @@ enum RuntimeFlags {
             .list("device", nil, "list", "Host device to add to the containers, as PATH[:TARGET][:rwm]").offering([
                 .absolutePaths
             ]),
-        ] + shared
+        ] + shared + PlainOption.all.compactMap(\.commandLineFlag)
 
     static let update: [Flag] =
         [
@@ -31,14 +31,12 @@ enum RuntimeFlags {
             .list("device-add", nil, "list", "Add or change a device, as PATH[:TARGET][:rwm]")
                 .offering([.absolutePaths]),
             .list("device-rm", nil, "list", "Remove a device by its path"),
-        ] + shared
+        ] + shared + PlainOption.all.compactMap(\.commandLineFlag)
 
     private static let shared: [Flag] = [
         .text("log-driver", nil, "string", "Log driver of the containers (default: that of the node's engine)")
             .offering([.words(["json-file", "local", "journald", "syslog", "fluentd", "gelf", "none"])]),
         .list("log-opt", nil, "list", "Option of the log driver, as key=value"),
-        .text("shm-size", nil, "bytes", "Size of /dev/shm, such as 256m"),
-        .text("oom-score-adj", nil, "int", "Tune the host's OOM preferences for the containers, from -1000 to 1000"),
     ]
 
     /// Applies the given options to a task's spec; the rest is unchanged.
@@ -48,12 +46,10 @@ enum RuntimeFlags {
         for text in session.parsed.list("sysctl-rm") { program.sysctls[String(text.prefix { $0 != "=" })] = nil }
         for flag in ["sysctl", "sysctl-add"] { try addPairs(to: &program.sysctls, flag, session) }
         changeDevices(&program, session)
-        if let bytes = try SpecFlags.bytes("shm-size", session) { program.shmBytes = bytes }
-        if let text = session.parsed.text("oom-score-adj") {
-            guard let score = Int32(text), (-1000...1000).contains(score) else {
-                throw session.invalid(text, "oom-score-adj", "give a whole number from -1000 to 1000")
-            }
-            program.oomScoreAdjustment = score
+        for option in PlainOption.all {
+            guard let flag = option.commandLineFlag, session.parsed.isGiven(flag.name) else { continue }
+            let text = flag.value != .boolean ? session.parsed.text(flag.name) ?? "" : "\(session.parsed.has(flag.name))"
+            if let wanted = option.set(text, in: &program) { throw session.invalid(text, flag.name, "give \(wanted)") }
         }
         task.program = program
         try changeLogging(&task, session)
@@ -94,5 +90,19 @@ enum RuntimeFlags {
         let words = session.parsed.list(flag)
         for word in words where !word.contains("=") { throw session.invalid(word, flag, "write it as NAME=value") }
         for pair in session.labels(words).pairs { map[pair.key] = pair.value }
+    }
+}
+
+extension PlainOption {
+    fileprivate var commandLineFlag: Flag? {
+        guard let flag else { return nil }
+        switch field {
+        case .onOff, .optionalOnOff: return .boolean(flag.name, flag.short, flag.help)
+        case .size: return .text(flag.name, flag.short, "bytes", flag.help)
+        case .number: return .text(flag.name, flag.short, "int", flag.help)
+        case .text:
+            let offers: [Offer] = flag.suggestions.isEmpty ? [] : [.words(flag.suggestions)]
+            return Flag.text(flag.name, flag.short, "string", flag.help).offering(offers)
+        }
     }
 }

@@ -147,16 +147,20 @@ struct ServicePage {
         if program["StopGracePeriod"] != usual["StopGracePeriod"] {
             line(" Stop grace period: \(Self.duration(program["StopGracePeriod"]))")
         }
-        for (head, key) in [(" TTY:\t\t", "TTY"), (" Open stdin:\t", "OpenStdin"), (" Read only:\t", "ReadOnly")]
-        where program[key]?.bool == true { line(head, program[key]) }
+        for option in PlainOption.all where program[option.dockerName] == true {
+            if let title = option.title { line(" \(title)true") }
+        }
     }
 
     private mutating func runtime(_ program: JSON) {
         words(" DNS:\t\t", program["DNSConfig"]?["Nameservers"])
         words(" DNS search:\t", program["DNSConfig"]?["Search"])
         words(" DNS options:\t", program["DNSConfig"]?["Options"])
-        if let bytes = program["ShmSize"]?.integer { line(" Shm size:\t\(Quantities.bytes(bytes))") }
-        if let score = program["OomScoreAdj"] { line(" OOM score adj:\t", score) }
+        for option in PlainOption.all {
+            guard let title = option.title, let value = program[option.dockerName], value.bool == nil else { continue }
+            let shown = if case .size = option.field { JSON.string(Quantities.bytes(value.integer ?? 0)) } else { value }
+            if shown != "" { line(" \(title)", shown) }
+        }
         for device in program["Devices"]?.array ?? [] {
             let parts = ["PathOnHost", "PathInContainer", "CgroupPermissions"].compactMap { device[$0]?.string }
             line(" Device:\t" + parts.joined(separator: ":"))

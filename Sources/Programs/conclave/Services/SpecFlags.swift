@@ -8,13 +8,7 @@ import Wire
 enum SpecFlags {
     static let all: [Flag] =
         [
-            .text("user", "u", "string", "User to run the tasks as: USER or USER:GROUP, by name or number"),
-            .text("workdir", "w", "string", "Working directory of the tasks"),
-            .text("hostname", nil, "string", "Host name that the tasks see"),
             .text("entrypoint", nil, "command", "Override the image's entry point"),
-            .boolean("tty", "t", "Allocate a pseudo-terminal for each task"),
-            .boolean("init", nil, "Run a small init as process 1, which forwards signals"),
-            .boolean("read-only", nil, "Mount the root file system read-only"),
             .list("cap-add", nil, "list", "Add a Linux capability, such as NET_BIND_SERVICE, or ALL"),
             .list("cap-drop", nil, "list", "Drop a Linux capability, such as NET_RAW, or ALL"),
             .text("limit-cpu", nil, "decimal", "CPU cores that a task may use, such as 0.5"),
@@ -32,9 +26,6 @@ enum SpecFlags {
             .number("restart-max-attempts", nil, "Number of restarts before giving up"),
             .text("restart-window", nil, "duration", "How long a task must run before its restart count is reset"),
             .text("stop-grace-period", nil, "duration", "How long a task may take to stop before it is killed"),
-            .text("stop-signal", nil, "string", "Signal that stops a task, such as SIGTERM").offering([
-                .words(["SIGHUP", "SIGINT", "SIGKILL", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2"])
-            ]),
             .choice(
                 "on-partition", nil, ["keep", "stop"],
                 "Whether tasks keep running when their node loses contact with the managers"),
@@ -101,19 +92,12 @@ enum SpecFlags {
 
     private static func apply(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
-        if let user = parsed.text("user") { program.user = user }
-        if let directory = parsed.text("workdir") { program.directory = directory }
-        if let hostname = parsed.text("hostname") { program.hostname = hostname }
         if let words = parsed.text("entrypoint") { program.command = try ShellWords.split(words, of: "entrypoint") }
-        if parsed.isGiven("tty") { program.terminal = parsed.has("tty") }
-        if parsed.isGiven("init") { program.usesInit = parsed.has("init") }
-        if parsed.isGiven("read-only") { program.readOnly = parsed.has("read-only") }
         let added = parsed.list("cap-add").map(ProgramInputs.capability)
         let dropped = parsed.list("cap-drop").map(ProgramInputs.capability)
         // Adding a capability cancels an earlier drop, and vice versa.
         program.capabilitiesAdded = program.capabilitiesAdded.without(dropped).joined(with: added)
         program.capabilitiesDropped = program.capabilitiesDropped.without(added).joined(with: dropped)
-        if let signal = parsed.text("stop-signal") { program.stopSignal = signal }
         if let grace = try session.milliseconds("stop-grace-period") { program.stopGraceMilliseconds = grace }
         try ReactionFlags.applyReactionFlags(&program, session)
         try HealthFlags.applyHealthFlags(&program, session)
@@ -147,7 +131,7 @@ enum SpecFlags {
         if policy != RestartPolicy() || task.restart != nil { task.restart = policy }
     }
 
-    static func bytes(_ flag: String, _ session: Session) throws(Failure) -> UInt64? {
+    private static func bytes(_ flag: String, _ session: Session) throws(Failure) -> UInt64? {
         guard let text = session.parsed.text(flag) else { return nil }
         guard let count = try? Quantities.read(bytes: text) else {
             throw session.invalid(text, flag, "give a number of bytes, or one with a unit, such as 512m")

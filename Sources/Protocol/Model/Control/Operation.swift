@@ -325,6 +325,11 @@ extension VersionChange {
 
 extension ServiceSpec {
     fileprivate var level: UInt32? {
+        let level = max(levelOfParts ?? 0, task?.program?.optionLevel ?? 0)
+        return level == 0 ? nil : level
+    }
+
+    private var levelOfParts: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
         if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
         if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
@@ -333,7 +338,7 @@ extension ServiceSpec {
         let isPlain =
             job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil
             && (task.container != nil || task.networks.isEmpty) && program.sysctls.pairs.isEmpty && program.dns == nil
-            && program.devices.isEmpty && program.shmBytes == 0 && program.oomScoreAdjustment == 0
+            && program.devices.isEmpty
         return !isPlain ? FeatureLevel.networks : program.reaction == nil ? nil : FeatureLevel.sets
     }
 }
