@@ -114,7 +114,7 @@ let targets: [Target] = [
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
     module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/Gateways", "Model", "Wire"),
-    module("Sources/Agent/NameService"),
+    module("Sources/Agent/NameService", "Bytes"),
     module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
 
     module("Sources/Runners/HostAccess", "Bytes", "Platform", "Text"),
@@ -158,7 +158,7 @@ let targets: [Target] = [
     module(
         "Sources/Clients/Client", "Bytes", "Cryptography", "Identity", "Link", "Linux", "Model", "Platform", "Wire",
         exclude: ["README.md"]),
-    module("Sources/Clients/Compose", "CYAML", "DriverContract", "Model", "Text", "Wire"),
+    module("Sources/Clients/Compose", "Bytes", "CYAML", "DriverContract", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
     module("Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "Model", "Registries", "Text", "Wire"),

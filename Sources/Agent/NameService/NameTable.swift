@@ -1,3 +1,5 @@
+import Bytes
+
 /// All that a node's responder knows: the names of each network, and who may ask for them.
 ///
 /// The daemon writes it to the file `names`, which `conclave-net names` follows. Addresses are IPv4, in the host's byte

@@ -1,3 +1,5 @@
+import Bytes
+
 /// One UDP datagram that tries a path, and is sent back from its end.
 ///
 /// It has the form of a DNS query, so that the name responder answers it too.

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Decides what becomes of a task's query: an answer from the `NameTable`, a refusal, or a question to other servers.
 package struct Responder: Sendable {
     package enum Decision: Equatable {
@@ -77,7 +79,7 @@ package struct Responder: Sendable {
     }
 
     private static func address(reversedIn name: String) -> UInt32? {
-        part(of: name, before: "in-addr.arpa").flatMap { DottedQuad.address(of: $0.utf8) }?.byteSwapped
+        part(of: name, before: "in-addr.arpa").flatMap { DottedQuad.address(ofCanonical: $0.utf8) }?.byteSwapped
     }
 
     /// The `PART` of `PART.DOMAIN`.

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Why a file that the daemon and `conclave-net` exchange can't be read.
 package struct TableError: Error, Equatable, CustomStringConvertible {
     /// Counted from 1.
@@ -44,12 +46,7 @@ struct TableLine {
 
     /// A user's text as one word.
     static func word(for text: String) -> String {
-        if text.isEmpty { return "%" }
-        let isPlain = { (byte: UInt8) in byte > space && byte < 0x7F && byte != percent }
-        if text.utf8.allSatisfy(isPlain) { return text }
-        let digits = Array("0123456789ABCDEF".utf8)
-        let bytes = text.utf8.flatMap { isPlain($0) ? [$0] : [percent, digits[Int($0 >> 4)], digits[Int($0 & 15)]] }
-        return String(decoding: bytes, as: UTF8.self)
+        text.isEmpty ? "%" : Percent.encoded(text) { $0 > space && $0 < 0x7F && $0 != percent }
     }
 
     var hasWord: Bool { !rest.isEmpty }
@@ -83,7 +80,7 @@ struct TableLine {
     }
 
     mutating func takeAddress() throws(TableError) -> UInt32 {
-        guard let address = DottedQuad.address(of: try takeWord()) else { throw error("an IPv4 address is malformed") }
+        guard let address = DottedQuad.address(ofCanonical: try takeWord()) else { throw error("an IPv4 address is malformed") }
         return address
     }
 

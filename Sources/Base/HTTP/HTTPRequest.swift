@@ -21,7 +21,7 @@ package struct HTTPRequest {
     package init(_ method: Method, _ parts: String..., query: [(name: String, value: String)] = [], body: Bytes? = nil)
     {
         self.method = method
-        target = parts.map { "/" + Self.encoded($0) }.joined()
+        target = parts.map { "/" + Percent.encoded($0) }.joined()
         self.query = query
         self.body = body
     }
@@ -34,7 +34,7 @@ package struct HTTPRequest {
     package func pieces(host: String, prefix: String) -> (head: Bytes, rest: Bytes) {
         var line = "\(method.rawValue) \(prefix)\(target)"
         for (index, pair) in query.enumerated() {
-            line += "\(index == 0 ? "?" : "&")\(pair.name)=\(Self.encoded(pair.value))"
+            line += "\(index == 0 ? "?" : "&")\(pair.name)=\(Percent.encoded(pair.value))"
         }
         line += " HTTP/1.1\r\nHost: \(host)\r\nUser-Agent: conclave\r\n"
         line += wantsUpgrade ? "Connection: Upgrade\r\nUpgrade: tcp\r\n" : "Connection: close\r\n"
@@ -46,20 +46,5 @@ package struct HTTPRequest {
         var rest = Array("\r\n".utf8)
         if let body { rest += body }
         return (Bytes(utf8: line), Bytes(rest))
-    }
-
-    /// Percent-encodes everything except the unreserved characters of RFC 3986.
-    static func encoded(_ text: String) -> String {
-        var result = ""
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                UInt8(ascii: "~"):
-                result.unicodeScalars.append(Unicode.Scalar(byte))
-            default: result += "%" + Hex.text([byte]).uppercased()
-            }
-        }
-        return result
     }
 }

@@ -52,11 +52,8 @@ enum PayloadQuoting: String, CaseIterable {
     }
 
     private func writeInURL(_ byte: UInt8, to put: (UInt8) -> Void) {
-        switch Unicode.Scalar(byte) {
-        case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": put(byte)
-        case " " where self == .urlquery: put(UInt8(ascii: "+"))
-        default: Self.writeHex("%", UInt32(byte), digits: 2, to: put)
-        }
+        if byte == UInt8(ascii: " "), self == .urlquery { return put(UInt8(ascii: "+")) }
+        if Percent.isUnreserved(byte) { put(byte) } else { Percent.escape(byte, to: put) }
     }
 
     private static func writeInHTML(_ byte: UInt8, to put: (UInt8) -> Void) {
@@ -91,13 +88,9 @@ enum PayloadQuoting: String, CaseIterable {
         // Beyond JSON's needs: YAML forbids or folds these.
         case ("\0"..."\u{1f}", _), ("\u{7f}"..."\u{9f}", _), ("\u{2028}"..."\u{2029}", _), ("\u{feff}", _),
             ("\u{fffe}"..."\u{ffff}", _), ("<"...">", true), ("&", true):
-            Self.writeHex(#"\u"#, scalar.value, digits: 4, to: put)
+            #"\u"#.utf8.forEach(put)
+            for place in (0..<4).reversed() { put(Self.hexDigits[Int(scalar.value) >> (4 * place) & 15]) }
         default: UTF8.encode(scalar, into: put)
         }
-    }
-
-    private static func writeHex(_ prefix: String, _ number: UInt32, digits: Int, to put: (UInt8) -> Void) {
-        prefix.utf8.forEach(put)
-        for place in (0..<digits).reversed() { put(hexDigits[Int(number) >> (4 * place) & 15]) }
     }
 }

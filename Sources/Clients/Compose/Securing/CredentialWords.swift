@@ -1,3 +1,5 @@
+import Bytes
+
 /// Guesses which names stand for credentials, and which parts of a text are credentials. All places are offsets in
 /// UTF-8.
 enum CredentialWords {
@@ -152,15 +154,7 @@ enum CredentialWords {
 // MARK: - Passwords in URLs
 
 extension CredentialWords {
-    /// As the template function `url` encodes.
-    static func encoded(_ value: String) -> String {
-        value.utf8.map { byte in
-            Section.isAlphanumeric(byte) || "-._~".utf8.contains(byte)
-                ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
-
-    /// The value of which `text` is exactly that encoding; `nil`: there is none.
+    /// The value that the template function `url` encodes as exactly `text`; `nil`: there is none.
     static func decoded(_ text: String) -> String? {
         var (bytes, rest) = ([UInt8](), Array(text.utf8)[...])
         while let byte = rest.popFirst() {
@@ -174,6 +168,6 @@ extension CredentialWords {
             bytes.append(code)
             rest = rest.dropFirst(2)
         }
-        return String(validating: bytes, as: UTF8.self).flatMap { encoded($0) == text ? $0 : nil }
+        return String(validating: bytes, as: UTF8.self).flatMap { Percent.encoded($0) == text ? $0 : nil }
     }
 }

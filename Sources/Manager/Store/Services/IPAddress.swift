@@ -1,3 +1,5 @@
+import Bytes
+
 /// An IPv4 or IPv6 address, as bytes.
 package struct IPAddress: Equatable, Sendable {
     /// 4 or 16.
@@ -20,10 +22,11 @@ package struct IPAddress: Equatable, Sendable {
         }
     }
 
+    /// Apply has always accepted any number of leading zeros here, and such entries must replay.
     private static func version4(_ text: some StringProtocol) -> [UInt8]? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        let bytes = parts.compactMap { $0.utf8.allSatisfy { (0x30...0x39).contains($0) } ? UInt8($0) : nil }
-        return parts.count == 4 && bytes.count == 4 ? bytes : nil
+        DottedQuad.address(of: text.utf8, digits: .max).map { address in
+            [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: address >> $0) }
+        }
     }
 
     /// Eight groups, of which one run of zeros may be left out as `::`.

@@ -38,7 +38,8 @@ struct VaultClient {
 
     /// Sends a POST if there is a body, and else a GET. No redirect is followed: it would take the token elsewhere.
     func request(_ path: String, query: String = "", body: JSON? = nil) throws(Failure) -> VaultAnswer {
-        var options = options + [("url", "\(address)/v1/\(Self.encoded(path))\(query)")]
+        let encoded = Percent.encoded(path) { Percent.isUnreserved($0) || $0 == UInt8(ascii: "/") }
+        var options = options + [("url", "\(address)/v1/\(encoded)\(query)")]
         if !token.isEmpty { options.append(("header", "X-Vault-Token: \(token)")) }
         if let body { options += [("header", "Content-Type: application/json"), ("data-raw", body.text)] }
         let result = try program.runClient(
@@ -56,13 +57,5 @@ struct VaultClient {
                 "\(address) can't be reached", why: why, try: "check address; every manager must reach it", exit: .away)
         }
         return VaultAnswer(path: path, status: status, body: try? JSON.read(Array(result.output.utf8.dropLast(3))))
-    }
-
-    private static func encoded(_ path: String) -> String {
-        path.utf8.map { byte in
-            let character = Character(Unicode.Scalar(byte))
-            let isPlain = character.isASCII && (character.isLetter || character.isNumber || "/-_.".contains(character))
-            return isPlain ? String(character) : "%" + Hex.text([byte])
-        }.joined()
     }
 }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// An IPv4 address.
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible {
     package var rawValue: UInt32
@@ -6,23 +8,14 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
     /// Reads four decimal numbers with dots between them.
     package init?(_ text: some StringProtocol) {
-        let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
-        rawValue = 0
-        for part in parts {
-            guard (1...3).contains(part.count), part.allSatisfy({ (0x30...0x39).contains($0) }) else { return nil }
-            let number = part.reduce(UInt32(0)) { $0 * 10 + UInt32($1 - 0x30) }
-            guard number < 256 else { return nil }
-            rawValue = rawValue << 8 | number
-        }
+        guard let address = DottedQuad.address(of: text.utf8) else { return nil }
+        rawValue = address
     }
 
     /// Reads an address with or without a port.
     package init?(endpoint: String) { self.init(endpoint.prefix { $0 != ":" }) }
 
-    package var description: String {
-        "\(rawValue >> 24).\(rawValue >> 16 & 255).\(rawValue >> 8 & 255).\(rawValue & 255)"
-    }
+    package var description: String { DottedQuad.text(of: rawValue) }
 
     package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }
