@@ -165,7 +165,7 @@ let targets: [Target] = [
     module("Sources/Clients/Registries", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
     module("Sources/Clients/Metrics", "DockerJSON", "Model"),
     module("Sources/Clients/HostChecks", "Text"),
-    module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Text"),
+    module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Model", "Text"),
 
     program(
         "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography",

@@ -38,9 +38,10 @@ private struct World {
         let own = self[name]
         var facts = "package=\(own.package.isEmpty ? "" : "installed \(own.package)")\nuptime=9\n"
         guard own.isRunning else { return HostState(HostFacts(facts)) }
-        let session = own.cluster.isEmpty ? "" : "active, lease held, \(own.isDrained ? 0 : 10) tasks"
+        let session = own.cluster.isEmpty ? "" : "any words"
+        let counts = #""HasSession":\#(!own.cluster.isEmpty),"OwnTasks":\#(own.isDrained ? 0 : 10)"#
         facts +=
-            #"status={"Name":"\#(name)","Node":"id-\#(name)","Cluster":"\#(own.cluster)","Role":"\#(own.role)","State":"\#(session)"}"#
+            #"status={"Name":"\#(name)","Node":"id-\#(name)","Cluster":"\#(own.cluster)","Role":"\#(own.role)","State":"\#(session)",\#(counts)}"#
         guard own.role == "manager" else { return HostState(HostFacts(facts + "\n" + (name == "w1" ? lie : ""))) }
         let managers = rows.filter { self[$0].role == "manager" }.sorted()
         let members = managers.map {

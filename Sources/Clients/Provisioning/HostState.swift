@@ -1,4 +1,5 @@
 import HostChecks
+import Model
 import Text
 
 /// What is installed and running on a host, as far as `HostState.script` has found.
@@ -60,7 +61,7 @@ package struct HostState: Equatable, Sendable {
     var isManager: Bool { text("Role") == "manager" }
     var isLocked: Bool { status?["Locked"]?.bool == true }
     var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
-    var hasSession: Bool { text("State").hasPrefix("active") }
-    var hasTasks: Bool { !text("State").split(separator: ";").prefix(1).joined().hasSuffix(" 0 tasks") }
+    var hasSession: Bool { status?["HasSession"]?.bool ?? EarlierTexts.hasSession(state: text("State")) }
+    var hasTasks: Bool { status?["OwnTasks"]?.integer.map { $0 > 0 } ?? EarlierTexts.hasTasks(state: text("State")) }
     var members: [JSON] { leaderStatus?["Members"]?.array ?? [] }
 }

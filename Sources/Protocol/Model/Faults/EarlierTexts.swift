@@ -127,6 +127,9 @@ package enum EarlierTexts {
         return status.careful.map { Problem(.safeMode, .cluster, Fault(text: $0)) } + warnings + status.managerProblems
     }
 
-    /// Whether a worker that reports no counts has a session.
-    static func hasSession(_ status: ClusterStatus) -> Bool { status.state.hasPrefix("active") }
+    /// Whether a node that reports no counts has a session.
+    package static func hasSession(state: String) -> Bool { state.hasPrefix("active") }
+
+    /// Whether a node that reports no counts has tasks.
+    package static func hasTasks(state: String) -> Bool { !state.prefix { $0 != ";" }.hasSuffix(" 0 tasks") }
 }

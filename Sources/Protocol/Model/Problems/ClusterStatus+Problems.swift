@@ -48,7 +48,7 @@ extension ClusterStatus {
 
 extension ClusterStatus {
     /// Whether a worker has a session with the leader.
-    package var hasSession: Bool { counts?.hasSession ?? EarlierTexts.hasSession(self) }
+    package var hasSession: Bool { counts?.hasSession ?? EarlierTexts.hasSession(state: state) }
 
     /// Why the daemon that was asked can't serve.
     package var stateProblems: [Problem] {
