@@ -6,6 +6,7 @@ import Platform
 import TestSupport
 
 @testable import HostAccess
+@testable import SecretFiles
 
 /// The test's own folder below `/var/tmp`: `/tmp` is private in a sandbox, which would hide files that tests look for.
 final class Scratch {
@@ -45,4 +46,14 @@ func opened(_ path: String, _ flags: Int32) -> Int32 {
     let file = unsafe open(path, flags, 0o600)
     precondition(file >= 0, "cannot open \(path)")
     return file
+}
+
+extension SecretsFileSystem {
+    /// `stage` and `flip` in one.
+    @discardableResult
+    func replace(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
+        let number = try stage(files, in: tree, now: now)
+        try flip(to: number, in: tree, now: now)
+        return number
+    }
 }

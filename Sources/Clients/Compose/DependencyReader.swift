@@ -71,8 +71,7 @@ struct DependencyReader {
         if other.job?.schedule.isEmpty == false { return "that job runs only on its schedule" }
         if other.replicated?.replicas == 0 { return "that service has no replicas" }
         guard !dependency.awaitsCompletion else {
-            let ends =
-                other.job != nil || [.none, .onFailure].contains((other.task?.restart ?? RestartPolicy()).condition)
+            let ends = other.job != nil || other.task.isMeantToEnd
             return ends ? nil : "that service is restarted when it exits; give it restart: \"no\""
         }
         if other.job != nil { return "a job exits, so it never becomes healthy; write service_completed_successfully" }

@@ -26,3 +26,16 @@ package protocol Timer: AnyObject {
     /// Prevents the handler from running. Has no effect if it has already run.
     func cancel()
 }
+
+extension Time {
+    /// Looks at once, and then after each of at most `count` pauses, until `look` finds something.
+    ///
+    /// - Parameter done: gets what was found; `nil`: the pauses are used up.
+    package func poll<Found>(
+        _ count: Int, every pause: Duration, _ look: @escaping () -> Found?, done: @escaping (Found?) -> Void
+    ) {
+        let found = look()
+        guard found == nil, count > 0 else { return done(found) }
+        after(pause) { [self] in poll(count - 1, every: pause, look, done: done) }
+    }
+}

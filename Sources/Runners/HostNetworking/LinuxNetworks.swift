@@ -7,6 +7,7 @@ import Model
 import NameService
 import Networking
 import Platform
+import Text
 import Wire
 
 /// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
@@ -153,11 +154,8 @@ package final class LinuxNetworks: TaskNetworks {
     /// Whether an IPv6 client has a connection with a published port. It would end with the helper that relays it.
     private var relaysConnections: Bool {
         let held = (writtenPorts?.ports ?? []).filter { !$0.isUDP }.map(\.port)
-        return (SmallFile.text("/proc/net/tcp6") ?? "").split(separator: "\n").contains { line in
-            let words = line.split(separator: " ")
-            return words.count > 3 && words[3] == "01"
-                && UInt16(words[1].suffix(4), radix: 16).map(held.contains) == true
-        }
+        let lines = SocketLine.all(in: SmallFile.text("/proc/net/tcp6") ?? "")
+        return lines.contains { $0.state == SocketLine.established && held.contains($0.port) }
     }
 
     package func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {

@@ -189,7 +189,7 @@ final class NetworkPass {
             if plan.forwards { try networks.prober.ensureRunning() }
             if !wanted.isEmpty || !networks.heldPorts.isEmpty { try networks.ports.ensureRunning() }
         }
-        awaitPorts(tries: Self.polls.count, done)
+        awaitPorts(done)
     }
 
     private func attempt(_ step: () throws(SystemError) -> Void) {
@@ -203,24 +203,23 @@ final class NetworkPass {
     }
 
     /// A port is published only once the helper holds it, or we would take it from a host program.
-    private func awaitPorts(tries: Int, _ done: @escaping () -> Void) {
+    private func awaitPorts(_ done: @escaping () -> Void) {
         guard let request = networks.writtenPorts, !request.ports.isEmpty else {
             networks.heldPorts = []
             return done()
         }
-        let status = SmallFile.bytes("\(networks.sharedFolder)/status/held").flatMap { try? PortStatus(parsing: $0) }
-        if let status, status.serial == request.serial {
-            refused = status.refused
-            networks.heldPorts = Set(request.ports).subtracting(refused.keys)
-            return done()
-        }
-        guard tries > 0 else {
-            failures.append((Self.helperSubject, "conclave-net does not answer"))
-            return done()
-        }
-        host.time.after(Self.polls.pause) { [self] in
+        host.time.poll(Self.polls.count, every: Self.polls.pause) { [self] () -> PortStatus? in
             try? networks.ports.ensureRunning()
-            awaitPorts(tries: tries - 1, done)
+            let status = SmallFile.bytes("\(networks.sharedFolder)/status/held").flatMap { try? PortStatus(parsing: $0) }
+            return status?.serial == request.serial ? status : nil
+        } done: { [self] status in
+            if let status {
+                refused = status.refused
+                networks.heldPorts = Set(request.ports).subtracting(refused.keys)
+            } else {
+                failures.append((Self.helperSubject, "conclave-net does not answer"))
+            }
+            done()
         }
     }
 

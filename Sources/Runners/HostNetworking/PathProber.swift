@@ -185,19 +185,11 @@ private final class SurveyRun {
         let request = ProbeList(serial: host.time.random() >> 1, probes: survey.openProbes)
         guard !request.probes.isEmpty, !isHelperSilent else { return host.time.atEndOfTurn(next) }
         let isWritten = (try? SmallFile.replace("\(folder)/probes", Array(request.text.utf8), mode: 0o644)) != nil
-        awaitAnswers(to: request.serial, tries: isWritten ? Self.polls.count : 0, next)
-    }
-
-    private func awaitAnswers(to serial: UInt64, tries: Int, _ next: @escaping () -> Void) {
-        host.time.after(Self.polls.pause) { [self] in
+        host.time.poll(isWritten ? Self.polls.count : 1, every: Self.polls.pause) { [self] () -> ProbeList? in
             let status = SmallFile.bytes("\(folder)/status/probed").flatMap { try? ProbeList(parsing: $0) }
-            if let status, status.serial == serial {
-                survey.takeAnswers(status.probes)
-            } else if tries > 0 {
-                return awaitAnswers(to: serial, tries: tries - 1, next)
-            } else {
-                isHelperSilent = true
-            }
+            return status?.serial == request.serial ? status : nil
+        } done: { [self] status in
+            if let status { survey.takeAnswers(status.probes) } else { isHelperSilent = true }
             next()
         }
     }

@@ -151,14 +151,6 @@ package final class SecretsFileSystem {
         collect(now: now)
     }
 
-    /// `stage` and `flip` in one.
-    @discardableResult
-    package func replace(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
-        let number = try stage(files, in: tree, now: now)
-        try flip(to: number, in: tree, now: now)
-        return number
-    }
-
     /// Removes the generations that were replaced `retention` ago or earlier.
     ///
     /// - Returns: the time at which the next generation may be removed; `nil`: none is waiting.

@@ -33,11 +33,3 @@ extension ServiceSpec {
             && ((job == nil) == (old?.job == nil) || (job ?? old?.job)?.isFromLabels == true)
     }
 }
-
-extension TaskSpec? {
-    /// Whether the restart condition makes a clean end a task's last.
-    package var isMeantToEnd: Bool {
-        let condition = (self?.restart ?? RestartPolicy()).condition
-        return condition == .none || condition == .onFailure
-    }
-}

@@ -1,5 +1,4 @@
 import CommandLine
-import Glibc
 import Model
 import Wire
 
@@ -46,10 +45,7 @@ enum NetworkPrune {
         guard !session.parsed.has("force") else { return }
         session.printNote(
             "WARNING! This will remove these unused networks: \(networks.map(\.name).joined(separator: ", "))")
-        Output.writeText("Are you sure you want to continue? [y/N] ", to: STDERR_FILENO)
-        let answer = readLine()
-        if answer == nil { session.printNote("") }
-        guard ["y", "yes"].contains(answer?.lowercased()) else {
+        guard session.askWithoutTerminal("Are you sure you want to continue?") else {
             throw Failure(.unspecified, "network prune has been cancelled", try: "answer y, or add --force")
         }
     }

@@ -50,7 +50,8 @@ extension Session {
             printNote("Nothing would change")
             return 0
         }
-        for object in Self.inOrder(preview.objects) {
+        let objects = preview.objects.ordered(key: \.name) { $0.after.map { String($0.prefix { $0 != " " }) } }
+        for object in objects {
             print(
                 "\(object.kind) \(object.name): \(object.action)"
                     + (object.after.isEmpty ? "" : ", once " + object.after.joined(separator: " and ")))
@@ -66,21 +67,6 @@ extension Session {
         if unlisted > 0 { print("and \(unlisted) more tasks") }
         printNote("Nothing was changed (--dry-run)")
         return Self.changesPending
-    }
-
-    /// The objects of a preview, each after those that it waits for.
-    static func inOrder(_ objects: [PlannedObject]) -> [PlannedObject] {
-        var (order, left) = ([PlannedObject](), objects)
-        while !left.isEmpty {
-            let names = Set(left.map { Substring($0.name) })
-            func isFree(_ object: PlannedObject) -> Bool {
-                !object.after.contains { names.contains($0.prefix { $0 != " " }) }
-            }
-            guard left.contains(where: isFree) else { break }
-            order += left.filter(isFree)
-            left.removeAll(where: isFree)
-        }
-        return order + left
     }
 
     /// The limit of a wait that has none unless `--timeout` is given.

@@ -177,7 +177,14 @@ extension Session {
     /// Asks a question whose answer is no by default; `nil`: there is no terminal to ask on.
     func ask(_ question: String) -> Bool? {
         guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO) else { return nil }
+        return askWithoutTerminal(question)
+    }
+
+    /// The same where the answer may come from a pipe, as Docker's `prune` takes it.
+    func askWithoutTerminal(_ question: String) -> Bool {
         Output.writeText(question.printable + " [y/N] ", to: STDERR_FILENO)
-        return ["y", "yes"].contains(readLine()?.lowercased() ?? "")
+        let answer = readLine()
+        if answer == nil { printNote("") }
+        return ["y", "yes"].contains(answer?.lowercased())
     }
 }

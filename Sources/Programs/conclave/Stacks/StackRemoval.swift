@@ -138,14 +138,9 @@ struct StackRemoval {
         left += configs.map {
             Removable(kind: "config", name: $0.name, operation: .deleteConfig(.named($0.id.description)))
         }
-        var users: [String: Int] = [:]
-        for key in left.flatMap(\.needs) { users[key, default: 0] += 1 }
-        var order: [Removable] = []
-        while !left.isEmpty {
-            order.append(left.remove(at: left.firstIndex { users[$0.key, default: 0] == 0 } ?? 0))
-            for key in order[order.count - 1].needs { users[key, default: 0] -= 1 }
-        }
-        return order
+        var users: [String: [String]] = [:]
+        for object in left { for key in object.needs { users[key, default: []].append(object.key) } }
+        return left.ordered(key: \.key) { users[$0.key] ?? [] }
     }
 
     /// Waits for the tasks of removed services, so that they end while their dependencies still run.

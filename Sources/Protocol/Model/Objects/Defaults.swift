@@ -59,3 +59,11 @@ extension BinaryInteger {
     /// A field that is not `optional` is zero when it was left out.
     fileprivate func orDefault(_ value: Self) -> Self { self == 0 ? value : self }
 }
+
+extension TaskSpec? {
+    /// Whether the restart condition makes a clean end a task's last.
+    package var isMeantToEnd: Bool {
+        let condition = (self?.restart ?? RestartPolicy()).condition
+        return condition == .none || condition == .onFailure
+    }
+}
