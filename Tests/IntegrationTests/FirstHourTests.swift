@@ -101,7 +101,8 @@ struct FirstHourTests {
             #expect(refused.output.contains(/is not supported: .*conclave [a-z]+/), "\(refused.all)")
         }
         let login = try hosts.run(1, "conclave login -u me")
-        #expect(login.code == 2 && login.lines.first?.contains("use docker login") == true, "\(login.all)")
+        #expect(login.code == 2 && login.lines.count == 1, "\(login.all)")
+        #expect(login.output.contains(/is not supported: .*use docker login.*conclave [a-z]+/), "\(login.all)")
         for task in ["web", "web.7"] {
             #expect(
                 try hosts.run(1, "conclave exec \(task) ls").output.contains(

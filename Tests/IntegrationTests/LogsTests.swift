@@ -108,6 +108,8 @@ struct LogsTests {
         for node in ["m1", "m2", "m3"] { try cluster.must("m1", "node", "update", "--availability", "drain", node) }
         try begin(cluster, "count", "2", "i=0; while :; do i=$((i+1)); echo line $i; sleep 0.01; done")
         try cluster.waitRunning("m1", "count", 2)
+        // No other node has room, so a slot keeps its task however long its daemon takes to restart.
+        try cluster.must("m1", "service", "update", "--quiet", "--replicas-max-per-node", "1", "count")
         let leader = try #require(try cluster.leader("m1"))
         let asked = try #require(try cluster.follower())
         let follower = try follow(cluster, asked, "count")
@@ -136,11 +138,9 @@ struct LogsTests {
         try cluster.start(node)
         #expect(isTold && goesOn([1, 2]), "\(follower.errors)")
         #expect(follower.errors.contains("can be read again"), "\(follower.errors)")
-        // By task: on a slow machine the node is away for long enough that its slot gets another.
-        let lines = follower.output.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
-        for (task, own) in Dictionary(grouping: lines, by: { $0.prefix { $0 != "@" } }) {
-            let seen = own.compactMap { $0.split(separator: " ").last.flatMap { Int($0) } }
-            #expect(seen == Array((seen.first ?? 0)..<(seen.first ?? 0) + seen.count), "of \(task)")
+        for slot in [1, 2] {
+            let seen = numbers(slot)
+            #expect(seen == Array((seen.first ?? 0)..<(seen.first ?? 0) + seen.count), "of slot \(slot)")
         }
         // A daemon is gone for good: the other node's task is still followed.
         cluster.kill(node)

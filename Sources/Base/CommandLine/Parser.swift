@@ -158,7 +158,7 @@ struct Parser<Action> {
 
     /// The error for an option that is declared as unsupported.
     private func refusal(of name: String, as givenValues: String) -> UsageError? {
-        command.refused[name].map { failure("\(givenValues) is not supported: \($0)") }
+        command.refused[name].map { UsageError("\(givenValues) is not supported: \($0)") }
     }
 
     private mutating func parseShortOptions(_ word: String) throws(UsageError) {

@@ -93,17 +93,32 @@ extension FuzzTarget {
         run: { (input) throws(Broken) in
             let bytes = unsafe Bytes(input)
             _ = (CertificateEnd.find(in: bytes), CertificateEnd.findFirst(in: bytes))
-            // The labels of a PEM file are no secret, and stay.
-            let hasLabel = bytes.split(separator: 0x0a).contains {
-                $0.starts(with: "-----BEGIN ".utf8) || $0.starts(with: "-----END ".utf8)
-            }
-            guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512, !hasLabel else { return }
+            guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512 else { return }
             var tail = OutputTail()
             tail.appendOutput(bytes)
             let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])
             // Blanks at the value's end are no part of it, and may split the mark in two.
-            try Broken.unless(text.split(separator: " ").allSatisfy { $0 == "***" }, "a quoted value is shown")
+            let isHidden = text.split(separator: " ").allSatisfy { $0 == "***" }
+            var allowed = visibleParts(of: Array(bytes)).map { min($0, 0x80) }[...]
+            let isWithin = text.unicodeScalars.filter { $0 != "*" && $0 != " " }.allSatisfy { shown in
+                allowed = allowed.drop { UInt32($0) != min(shown.value, 0x80) }
+                return allowed.popFirst() != nil
+            }
+            try Broken.unless(isHidden || isWithin && !visibleParts(of: Array(bytes)).isEmpty, "a quoted value is shown")
         })
+
+    /// The PEM labels of a value, which are no secret, and the pieces between them that are too short to be recognised.
+    private static func visibleParts(of value: [UInt8]) -> [UInt8] {
+        let value = value.dropLast(value.reversed().prefix { $0 <= 0x20 }.count)
+        var (visible, start) = ([UInt8](), 0)
+        for line in value.split(separator: 0x0a) {
+            let label = line.prefix(64).prefix { "- ABCDEFGHIJKLMNOPQRSTUVWXYZ".utf8.contains($0) }
+            guard String(decoding: label, as: UTF8.self).wholeMatch(of: /-----(BEGIN|END) .*-----/) != nil else { continue }
+            visible += label.startIndex - start < 6 ? value[start..<label.endIndex] : label
+            start = label.endIndex
+        }
+        return start > 0 && value.count - start < 6 ? visible + value[start...] : visible
+    }
 }
 
 extension FuzzTarget {
