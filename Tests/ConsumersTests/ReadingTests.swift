@@ -16,7 +16,7 @@ import Text
             ["Source": "/run/conclave/grants/db/../x", "Destination": "/e"],
         ]
         let reader = ContainerReader(runDirectory: "/run/conclave", known: [volume])
-        #expect(reader.sighting(of: "c", inspected: ["Mounts": mounts]).folders == [db: ["/a"], volume: ["/b"]])
+        #expect(reader.state(of: "c", inspected: ["Mounts": mounts]).folders == [db: ["/a"], volume: ["/b"]])
     }
 
     @Test(arguments: [
@@ -30,7 +30,7 @@ import Text
             "State": ["Error": JSON(error)], "HostConfig": ["RestartPolicy": ["Name": JSON(policy)]],
             "Config": ["Labels": [label: "web.1.x"]], "Mounts": [["Driver": "conclave", "Name": "v"]],
         ]
-        let seen = ContainerReader(runDirectory: "/r", known: []).sighting(of: "c", inspected: answer)
+        let seen = ContainerReader(runDirectory: "/r", known: []).state(of: "c", inspected: answer)
         #expect(seen.awaited == (waits ? volume : nil))
     }
 
@@ -53,7 +53,7 @@ import Text
         let units =
             #"MainPID=7|Result=success|Id=a.service|ActiveState=active|Job=||"#
             + #"MainPID=8|Result=signal|Id=b@x\x2dy.service|ActiveState=activating|Job=9|"#
-        let seen = UnitListing(parsing: units.replacing("|", with: "\n")).sightings(of: dependents)
+        let seen = UnitListing(parsing: units.replacing("|", with: "\n")).states(of: dependents)
         #expect(seen.map(\.pid) == [7, 0] && seen.map(\.isPassing) == [false, true])
         #expect(seen.map(\.crash) == [nil, "failed with the result signal"])
     }

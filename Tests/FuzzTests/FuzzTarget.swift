@@ -47,7 +47,7 @@ struct FuzzTarget: Sendable {
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
             .payload,
             .quantities, .values, .socketTables, .keyMaterial, .compose, .settings, .hosts, .audit, .processes,
-            .sightings,
+            .consumerStates,
             .registries,
             .reactions,
             .schedule, .rotationSchedule, .driverOutput, .checkOutput, .zone, .ports,

@@ -25,7 +25,7 @@ import Testing
 
     @Test(arguments: ["0.0.0.0", "0.0.0.0:7377", "::", "[::]:1", ":7377", "10.0.0.1:0", "/run/x", "a:b"])
     func `an address that can't be dialled is refused`(wish: String) {
-        #expect(throws: Failure.self) { try host("10.0.0.1").chooseAddress(wish) }
+        #expect(throws: Failure.self) { try host("10.0.0.1").chooseAddress(requested) }
     }
 
     @Test func `a requested address is used, with a warning if the daemon does not listen on it`() throws {
@@ -34,11 +34,11 @@ import Testing
         #expect(try two.chooseAddress("db.example.org") == .init(address: "db.example.org:7377"))
         #expect(try two.chooseAddress("eth9").warning.contains("eth9 is not a network interface"))
         #expect(try two.chooseAddress("fd00::1").warning.contains("--listen [::]:7377"))
-        for (advertising, wish) in [
+        for (advertising, requested) in [
             (two, "10.0.0.3"), (two, "10.0.0.1:1"), (host("10.0.0.1", listen: "127.0.0.1"), "10.0.0.1"),
             (host("10.0.0.1", listen: "127.0.0.1"), "db.example.org"),
         ] {
-            #expect(try advertising.chooseAddress(wish).warning.contains("does not listen on \(wish)"))
+            #expect(try advertising.chooseAddress(requested).warning.contains("does not listen on \(requested)"))
         }
     }
 

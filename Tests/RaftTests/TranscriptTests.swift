@@ -82,11 +82,11 @@ private struct Script {
         case "transfer":
             try watch(numbers[0]) { $0.step(numbers[0], .transfer(to: members[1], context: 0)) }
         case "change":
-            let wishes = try changes(halves[1])
-            for case .addLearner(let member) in wishes where cluster.members[member] == nil {
+            let requests = try changes(halves[1])
+            for case .addLearner(let member) in requests where cluster.members[member] == nil {
                 cluster.add(member, Configuration())
             }
-            try watch(numbers[0]) { $0.step(numbers[0], .change(wishes, note: [], context: 0)) }
+            try watch(numbers[0]) { $0.step(numbers[0], .change(requests, note: [], context: 0)) }
         case "restart": cluster.restart(numbers[0])
         case "compact":
             let member = cluster[numbers[0]]

@@ -7,7 +7,7 @@ import Model
 /// An ended consumer stays on the roll until the verdict, so that no rollout takes a crash for a folder that is unused.
 package struct ConsumerRoll {
     package enum Event: Equatable {
-        case seen(Sighting)
+        case seen(ConsumerState)
         /// The consumer's end has been asked for, and will be no failure.
         case stopping(ConsumerID, Timestamp)
         case processEnded(ConsumerID, pid: Int32)
@@ -16,14 +16,14 @@ package struct ConsumerRoll {
     }
 
     package enum Effect: Equatable {
-        case joined(Sighting)
-        case left(Sighting)
+        case joined(ConsumerState)
+        case left(ConsumerState)
         /// Comes before `left`.
-        case failed(Sighting, reason: String)
+        case failed(ConsumerState, reason: String)
     }
 
     private struct Entry {
-        var seen: Sighting
+        var seen: ConsumerState
         let since: Moment
         /// Until then an end has been asked for. A program may outlive the signal, as a JVM does SIGQUIT.
         var stopEnd = Moment.zero
@@ -51,18 +51,18 @@ package struct ConsumerRoll {
 
     package init() {}
 
-    package subscript(id: ConsumerID) -> Sighting? { entries[id]?.seen }
+    package subscript(id: ConsumerID) -> ConsumerState? { entries[id]?.seen }
     package var usedFolders: Set<GrantPosition> { Set(byFolder.keys) }
     package var processes: Set<Int32> { Set(entries.values.map(\.seen.pid)) }
     package var nextWake: Moment? { entries.values.compactMap(\.verdictDue).min() }
 
-    package func consumers(of folder: GrantPosition) -> [Sighting] {
+    package func consumers(of folder: GrantPosition) -> [ConsumerState] {
         (byFolder[folder] ?? []).sorted().compactMap { self[$0] }
     }
 
     /// Whether the consumer's process has ended, and its engine did not know how yet. It must be asked again, since its
     /// event may never come.
-    package func awaitsExitCode(after seen: Sighting) -> Bool {
+    package func awaitsExitCode(after seen: ConsumerState) -> Bool {
         entries[seen.id]?.verdictDue != nil && (seen.pid != 0 || seen.isPassing)
     }
 
@@ -96,7 +96,7 @@ package struct ConsumerRoll {
         self[id].map { $0.started <= time } ?? false
     }
 
-    private mutating func notePresence(_ seen: Sighting, at now: Moment) -> [Effect] {
+    private mutating func notePresence(_ seen: ConsumerState, at now: Moment) -> [Effect] {
         var effects: [Effect] = []
         if let old = entries[seen.id] {
             if old.seen.pid == seen.pid, old.seen.folders == seen.folders {
@@ -114,7 +114,7 @@ package struct ConsumerRoll {
         return effects + [.joined(seen)]
     }
 
-    private mutating func noteAbsence(_ seen: Sighting, at now: Moment) -> [Effect] {
+    private mutating func noteAbsence(_ seen: ConsumerState, at now: Moment) -> [Effect] {
         if case .unit = seen.id { return strike(seen.id, crash: seen.crash, at: now) }
         // Only the engine's events tell whether the end was asked for.
         if let crash = seen.crash { entries[seen.id]?.crash = crash }

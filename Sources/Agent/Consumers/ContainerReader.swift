@@ -28,10 +28,10 @@ package struct ContainerReader {
         }
     }
 
-    package func sighting(of id: String, inspected answer: JSON) -> Sighting {
+    package func state(of id: String, inspected answer: JSON) -> ConsumerState {
         let (state, mounts) = (ContainerState(dockerJSON: answer), answer["Mounts"]?.array ?? [])
         let name = String((answer["Name"]?.string ?? id).drop { $0 == "/" }.prefix(100)).asReason
-        var seen = Sighting(.container(id), name: "container \(name)")
+        var seen = ConsumerState(.container(id), name: "container \(name)")
         seen.container = state
         seen.pid = state.isRunning || state.status == "paused" ? max(0, state.pid) : 0
         for mount in mounts {

@@ -11,7 +11,7 @@ package struct UnitListing {
         command(dependencies.joined(separator: ","), of: folders.map { GrantedFolder.gateUnit(of: $0.grant) })
     }
 
-    /// The command whose output `sightings` reads.
+    /// The command whose output `states` reads.
     package static func command(units: [String]) -> [String] {
         command("MainPID,ActiveState,Result,NRestarts,Job,RefreshOnReload,Type,ControlGroup", of: units)
     }
@@ -38,10 +38,10 @@ package struct UnitListing {
         return found
     }
 
-    package func sightings(of dependents: [String: [GrantPosition]]) -> [Sighting] {
+    package func states(of dependents: [String: [GrantPosition]]) -> [ConsumerState] {
         units.compactMap { unit in
             guard let name = unit["Id"].map(Self.unquoted), let folders = dependents[name] else { return nil }
-            var seen = Sighting(.unit(name), name: "unit \(name.prefix(100))")
+            var seen = ConsumerState(.unit(name), name: "unit \(name.prefix(100))")
             let state = unit["ActiveState"] ?? ""
             for folder in folders { seen.folders[folder] = [] }
             seen.isJob = state == "activating" && unit["Type"] == "oneshot"

@@ -13,7 +13,7 @@ package struct MessageStream {
         return framed + message
     }
 
-    /// What the length, or else the message, still lacks; never 0.
+    /// The bytes that are still missing from the length prefix, or else from the message; never 0.
     package var missingBytes: Int { (bytes.count < 2 ? 2 : 2 + bytes.number(at: 0)) - bytes.count }
 
     /// Takes at most `missingBytes`, and returns the message that they complete.

@@ -2,7 +2,7 @@
 package struct Query: Equatable, Sendable {
     /// Why a message is not served.
     package enum Fault: Error, Equatable {
-        /// It is a reply, or has no header. An answer could begin an endless exchange.
+        /// The packet is a reply, or has no header. Answering it could begin an endless exchange.
         case noQuery
         /// It gets this reply.
         case rejected([UInt8])
@@ -10,7 +10,7 @@ package struct Query: Equatable, Sendable {
 
     package enum Code: UInt8, Sendable {
         case noError, formatError, serverFailure, noSuchName, notImplemented, refused
-        /// Of EDNS, which carries the upper bits (RFC 6891, section 6.1.3).
+        /// An extended code: EDNS carries its upper bits (RFC 6891, section 6.1.3).
         case badVersion = 16
     }
 

@@ -26,7 +26,7 @@ package enum HostNames {
     package static let localPrefix = "cnp"
     package static let internalPrefix = localPrefix + "i"
 
-    /// What WireGuard leaves of 1500 bytes, over IPv6 too.
+    /// An MTU of 1500 bytes, less WireGuard's overhead over IPv6.
     package static let taskMTU = 1420
 
     /// wireguard-go names its socket after the link, in a folder that all network namespaces of a machine share.

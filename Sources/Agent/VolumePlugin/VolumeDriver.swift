@@ -7,7 +7,7 @@ import Text
 /// is denied once, so everything else is answered from memory. Mounts are not counted: engines repeat them and lose
 /// unmounts, so the daemon looks at the containers itself.
 package struct VolumeDriver {
-    /// What a call needs.
+    /// The work that an engine's call needs.
     package enum Effect: Equatable {
         case answer(PluginAnswer)
         /// Write the volume's grant to the disk, or with `nil` remove it; then `volumeStored` gives the answer.

@@ -142,7 +142,7 @@ extension Agent {
         guard var held = tasks[id], var change = held.change else { return }
         if let fault = result.failure, fault.reason.isOfNode {
             postponeChange(of: held, because: fault, &effects)
-            // What has arrived meanwhile, such as a rollback, may not need the node's engine, which a retry waits for.
+            // A retry waits for the node's engine, which a newer change, such as a rollback, may not need.
             if held.isStale { advanceTask(id, at: now, &effects) }
             return
         }

@@ -103,7 +103,7 @@ package struct TaskLedger: Sendable {
             if line.isTemplate { showing[line.source]?.templates = [line.version] }
         }
         oweNotice(of: unnotified)
-        // What the templates name is known only with the first assignment.
+        // The sources that templates name are unknown until the first assignment.
         if lines.contains(where: \.isTemplate) { owed.formUnion(unnotified) }
     }
 

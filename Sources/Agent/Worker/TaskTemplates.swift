@@ -2,8 +2,8 @@ import Bytes
 import Model
 import Text
 
-/// The results of one task's templates. A result is kept until a content that it was made from changes, so a change of
-/// another file neither costs its time nor alters it unannounced.
+/// The filled templates of one task. Each is cached until one of its inputs changes, so a change of another file does
+/// not fill it again, and can't alter it without a notification.
 package struct TaskTemplates: Sendable {
     enum Key: Hashable {
         case file(Source)
@@ -27,7 +27,7 @@ package struct TaskTemplates: Sendable {
     /// Why the task can't have its first files.
     var failure: String?
     private var entries: [Key: Entry] = [:]
-    /// The references that the entries were made with; those of a grant change in place.
+    /// The files that the task had when the entries were filled. A grant's files can change while its task lives.
     private var layout: [[String]] = []
     private var formerForms: [SecretBox] = []
 
@@ -35,7 +35,7 @@ package struct TaskTemplates: Sendable {
 
     subscript(key: Key) -> SecretBox? { entries[key]?.filled.text }
 
-    /// The values as the results have them, which a program may quote.
+    /// The values as they appear in the filled templates, for hiding them in a program's output.
     package var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms }
 
     /// Fills in all templates of a generation, or changes nothing.

@@ -8,7 +8,7 @@ package struct KeyMaterial {
     private(set) var hasBlocks = false
     /// The fault of the first block that can't be read; it quotes nothing of the value.
     private(set) var damage: String?
-    /// What a value without certificates and keys seems to be instead.
+    /// The likely format of a value in which no certificate or key was found.
     private(set) var unreadForm: UnreadForm?
 
     private enum Kind {

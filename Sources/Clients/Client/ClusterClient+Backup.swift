@@ -28,8 +28,8 @@ extension ClusterClient {
     }
 
     /// Restores a cluster from the backup that `next` reads, chunk by chunk.
-    package func restoreCluster(_ wish: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure) -> Reply {
-        let stream = openRequestStream(try makeRequest(.restoreCluster(wish), stale: false), flags: [])
+    package func restoreCluster(_ requested: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure) -> Reply {
+        let stream = openRequestStream(try makeRequest(.restoreCluster(requested), stale: false), flags: [])
         while let portion = try next(), !hasMessage(on: stream) {
             connection.sendFrame(.backupChunk, stream: stream, BackupChunk(portion).encoded())
             while connection.heldBytes(of: stream) > 0, !hasMessage(on: stream) {

@@ -5,7 +5,7 @@ import Wire
 /// Reads `depends_on`. Only two conditions of its long form affect the order of a deploy. Swarm refuses that form, so
 /// no Swarm file changes its meaning.
 struct DependencyReader {
-    private struct Wish {
+    private struct Entry {
         var service: String
         var dependency: Dependency
         var mark: Mark
@@ -13,7 +13,7 @@ struct DependencyReader {
         var path: String
     }
 
-    private var wishes: [Wish] = []
+    private var entries: [Entry] = []
 
     mutating func readKey(of service: String, _ section: inout Section, stack: String) {
         guard let node = section.node("depends_on"), !node.asksNothing else { return }
@@ -38,31 +38,31 @@ struct DependencyReader {
                 continue
             }
             let dependency = Dependency { ($0.service, $0.awaitsCompletion) = ("\(stack)_\(name)", awaitsCompletion) }
-            wishes.append(Wish(service: service, dependency: dependency, mark: mark, path: inner.path))
+            entries.append(Entry(service: service, dependency: dependency, mark: mark, path: inner.path))
         }
     }
 
     /// Gives the services their dependencies, except those that could never be met.
     func link(_ services: inout [ServiceSpec], _ report: Report) {
-        guard !wishes.isEmpty else { return }
+        guard !entries.isEmpty else { return }
         let places = Dictionary(zip(services.map(\.name), services.indices)) { first, _ in first }
-        for wish in wishes {
-            guard let own = places[wish.service] else { continue }
-            guard let other = places[wish.dependency.service] else {
-                report.warning(wish.mark, "\(wish.path) is ignored: the stack has no such service")
+        for entry in entries {
+            guard let own = places[entry.service] else { continue }
+            guard let other = places[entry.dependency.service] else {
+                report.warning(entry.mark, "\(entry.path) is ignored: the stack has no such service")
                 continue
             }
             // Compose restarts a service only on request, so a migration in its files may have no restart policy.
-            if wish.dependency.awaitsCompletion, services[other].job == nil, services[other].task?.restart == nil {
+            if entry.dependency.awaitsCompletion, services[other].job == nil, services[other].task?.restart == nil {
                 services[other].task?.restart = RestartPolicy { $0.condition = .none }
             }
             let isCycle = Self.leads(from: other, to: own, services, places)
             if let why = isCycle
-                ? "the services would wait for each other" : Self.obstacle(to: wish.dependency, services[other])
+                ? "the services would wait for each other" : Self.obstacle(to: entry.dependency, services[other])
             {
-                report.warning(wish.mark, "\(wish.path) is ignored: \(why)")
+                report.warning(entry.mark, "\(entry.path) is ignored: \(why)")
             } else {
-                services[own].dependencies.append(wish.dependency)
+                services[own].dependencies.append(entry.dependency)
             }
         }
     }

@@ -38,7 +38,7 @@ extension Loop: Processes {
             // A child that is not watched must not run. Its ID can't be reused until it is reaped.
             Glibc.kill(-pid, SIGKILL)
             Glibc.kill(pid, SIGKILL)
-            // It is gone in a moment, unless it waits for a disk.
+            // The process ends at once, unless it is waiting for a disk.
             _ = cl_wait(child.number, false, -1, 1000)
             reapAbandoned(child)
             throw error

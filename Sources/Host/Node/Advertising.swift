@@ -24,10 +24,10 @@ struct Advertising {
     /// This host's address on the route to the cluster, or on the default route; `nil`: there is no route.
     var routed: String?
 
-    /// - Parameter wish: `host`, `host:port`, an interface's name in the place of `host`, or empty.
+    /// - Parameter requested: `host`, `host:port`, an interface's name in the place of `host`, or empty.
     /// - Throws: `invalid` for an address that can't be dialled, or when there is none to choose.
-    func chooseAddress(_ wish: String) throws(Failure) -> Choice {
-        if !wish.isEmpty { return try checkWish(wish) }
+    func chooseAddress(_ requested: String) throws(Failure) -> Choice {
+        if !requested.isEmpty { return try checkWish(requested) }
         guard SocketAddress.isWildcard(listenHost) else { return Choice(address: endpoint(listenHost)) }
         let hosts = usable.map(\.address)
         if hosts.count == 1 { return Choice(address: endpoint(hosts[0])) }
@@ -49,12 +49,12 @@ struct Advertising {
                 + "--advertise-addr chooses another")
     }
 
-    private func checkWish(_ wish: String) throws(Failure) -> Choice {
-        guard case .tcp(var host, let port)? = SocketAddress(wish, defaultPort: listenPort), !host.isEmpty, port != 0,
+    private func checkWish(_ requested: String) throws(Failure) -> Choice {
+        guard case .tcp(var host, let port)? = SocketAddress(requested, defaultPort: listenPort), !host.isEmpty, port != 0,
             !SocketAddress.isWildcard(host)
         else {
             throw Failure(
-                .invalid, "\(wish) is not an address that other hosts can connect to",
+                .invalid, "\(requested) is not an address that other hosts can connect to",
                 try: "advertise this host's IP address, host name or network interface")
         }
         if let named = usable.first(where: { $0.interface == host }) { host = named.address }

@@ -77,16 +77,16 @@ extension Daemon {
         case _ where request.isDiscovery:
             guard let node, node.hasSession else { return answer(.failure(.discoveryHasNoLeader)) }
             node.discovery.relayRequest(request, on: stream, from: channelEnd)
-        case .unlockNode(let wish): unlockNode(wish, answer)
+        case .unlockNode(let requested): unlockNode(requested, answer)
         case .claimFolder(let claim): claimFolder(claim, answer)
         case .getStatus(let get) where get.local || servingManager == nil:
             answer(.success(Reply { $0.result = .status(localStatus()) }))
-        case .leaveCluster(let wish) where isLocked: leaveWhileLocked(wish, answer)
+        case .leaveCluster(let requested) where isLocked: leaveWhileLocked(requested, answer)
         case _ where isLocked: answer(.failure(notManager))
-        case .initCluster(let wish): createCluster(wish, answer)
-        case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
-        case .leaveCluster(let wish): leaveCluster(wish, answer)
-        case .restoreCluster(let wish): restoreCluster(wish, from: channelEnd, stream: stream, answer)
+        case .initCluster(let requested): createCluster(requested, answer)
+        case .joinCluster(let requested): joinCluster(requested, within: request.effectiveTimeout, answer)
+        case .leaveCluster(let requested): leaveCluster(requested, answer)
+        case .restoreCluster(let requested): restoreCluster(requested, from: channelEnd, stream: stream, answer)
         default:
             guard let manager = servingManager else { return answer(.failure(notManager)) }
             manager.receiveRequest(request, on: stream, from: channelEnd)

@@ -36,8 +36,8 @@ extension Daemon {
         }
     }
 
-    func unlockNode(_ wish: UnlockNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
-        if wish.addsCommand { return addUnlockCommand(done) }
+    func unlockNode(_ requested: UnlockNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        if requested.addsCommand { return addUnlockCommand(done) }
         guard case .locked(let locked) = phase else {
             return done(
                 .failure(
@@ -45,7 +45,7 @@ extension Daemon {
                         ? Failure(.denied, "this node is not part of a swarm")
                         : Failure(.conflict, "swarm is not locked")))
         }
-        guard let text = wish.key else { return done(.failure(Failure(.invalid, "a key is needed"))) }
+        guard let text = requested.key else { return done(.failure(Failure(.invalid, "a key is needed"))) }
         guard !locked.isTrying else {
             return done(.failure(Failure(.unavailable, "another key is being tried", try: "again in a second")))
         }
@@ -107,8 +107,8 @@ extension Daemon {
     }
 
     /// A locked manager can't resign, so it leaves only by force.
-    func leaveWhileLocked(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
-        guard wish.force, case .locked(let locked) = phase else {
+    func leaveWhileLocked(_ requested: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard requested.force, case .locked(let locked) = phase else {
             var failure = Failure.locked
             failure.advice += "; without the key, \"conclave swarm leave --force\" erases this manager's state"
             return done(.failure(failure))
@@ -141,7 +141,7 @@ extension Daemon {
         }
     }
 
-    /// The key that the unlock file stands for; `nil`: there is no usable file.
+    /// The key that the unlock file holds or derives; `nil`: there is no usable file.
     func readUnlockFile() -> AgreementKey? {
         guard let content = readUnlockContent() else { return nil }
         let key = KeySlot.fileKey(of: content)

@@ -44,8 +44,8 @@ extension Daemon {
     }
 
     /// This node's name: from the request, or else from the daemon's flag.
-    private func nodeName(_ wish: String) throws(Failure) -> String {
-        let name = wish.isEmpty ? settings.name : wish
+    private func nodeName(_ requested: String) throws(Failure) -> String {
+        let name = requested.isEmpty ? settings.name : requested
         try Admission.checkNodeName(name: name)
         return name
     }
@@ -54,7 +54,7 @@ extension Daemon {
     /// `Advertising`.
     ///
     /// - Parameter manager: the address that the node joins at; its route decides between several addresses.
-    func advertised(_ wish: String, toward manager: String? = nil) throws(Failure) -> Advertising.Choice {
+    func advertised(_ requested: String, toward manager: String? = nil) throws(Failure) -> Advertising.Choice {
         guard case .tcp(let listenHost, let listenPort)? = tcpListener?.address else {
             throw Failure(.unspecified, "this daemon has no TCP port")
         }
@@ -64,7 +64,7 @@ extension Daemon {
         let advertising = Advertising(
             listenHost: listenHost, listenPort: listenPort, own: environment.sockets.addresses(),
             routed: destinations.compactMap(environment.sockets.source).first)
-        var choice = try advertising.chooseAddress(wish.isEmpty ? settings.advertise : wish)
+        var choice = try advertising.chooseAddress(requested.isEmpty ? settings.advertise : requested)
         if !settings.advertise.isEmpty, (try? advertising.chooseAddress(settings.advertise))?.address != choice.address
         {
             choice.warning =
@@ -117,21 +117,21 @@ extension Daemon {
         return moved
     }
 
-    func createCluster(_ wish: InitCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func createCluster(_ requested: InitCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         guard case .outside = phase else { return done(.failure(obstacle)) }
         do throws(Failure) {
-            let choice = try advertised(wish.advertise)
+            let choice = try advertised(requested.advertise)
             var generator = environment.makeGenerator()
             var (spec, lock) = (ClusterSpec(), LockPolicy())
-            try spec.applyChange(wish.settings ?? ChangeCluster())
+            try spec.applyChange(requested.settings ?? ChangeCluster())
             try spec.checkPools(beside: environment.sockets.addresses().map(\.address))
-            try lock.applyChange(wish.settings ?? ChangeCluster())
+            try lock.applyChange(requested.settings ?? ChangeCluster())
             let (identity, keyring) = ClusterBootstrap.createCluster(
-                name: try nodeName(wish.name), address: choice.address, spec: spec,
+                name: try nodeName(requested.name), address: choice.address, spec: spec,
                 lock: lock == LockPolicy() ? nil : lock, at: environment.time.wallClock,
                 from: &generator)
             try createNode(identity, keyring)
-            currentManager?.bootstrapAvailability = wish.availability.effective
+            currentManager?.bootstrapAvailability = requested.availability.effective
             currentManager?.bootstrapSpec = spec
             // With autolock the answer holds the only key, so a slow disk must not make it a timeout.
             awaitCluster(within: .seconds(25), Self.addingWarning(choice.warning, to: done))
@@ -188,7 +188,7 @@ extension Daemon {
 
     /// Restores a cluster from the backup that follows on the same stream.
     func restoreCluster(
-        _ wish: RestoreCluster, from channel: ChannelEnd, stream: UInt32,
+        _ requested: RestoreCluster, from channel: ChannelEnd, stream: UInt32,
         _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
         guard case .outside = phase else {
@@ -204,11 +204,11 @@ extension Daemon {
             return done(.failure(failure))
         }
         do throws(Failure) {
-            guard let key = wish.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
-            let choice = try advertised(wish.advertise)
+            guard let key = requested.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
+            let choice = try advertised(requested.advertise)
             let newNode = Restoring.NewNode(
-                name: try nodeName(wish.name), address: choice.address,
-                availability: wish.availability.effective, state: state.path)
+                name: try nodeName(requested.name), address: choice.address,
+                availability: requested.availability.effective, state: state.path)
             phase = .entering
             restoring = Restoring(key, newNode, from: channel, stream: stream, environment: environment) {
                 [weak self] outcome in self?.restoreEnded(outcome, Self.addingWarning(choice.warning, to: done))
@@ -237,25 +237,25 @@ extension Daemon {
         done(.failure(failure))
     }
 
-    func joinCluster(_ wish: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void)
+    func joinCluster(_ requested: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void)
     {
         guard case .outside = phase else { return done(.failure(obstacle)) }
         do throws(Failure) {
-            guard let text = wish.token else { throw Failure(.invalid, "a join token is needed", try: "--token") }
+            guard let text = requested.token else { throw Failure(.invalid, "a join token is needed", try: "--token") }
             let token: JoinSecret
             do throws(IdentityError) {
                 token = try text.lend { (text) throws(IdentityError) in try JoinSecret(parsing: text) }
             } catch {
                 throw Failure(.invalid, "invalid join token", why: "\(error)").because(.invalidToken)
             }
-            guard !wish.managers.isEmpty else {
+            guard !requested.managers.isEmpty else {
                 throw Failure(
                     .invalid, "the address of a manager is needed", try: "conclave swarm join --token … HOST:PORT")
             }
-            let choice = try advertised(wish.advertise, toward: wish.managers[0])
+            let choice = try advertised(requested.advertise, toward: requested.managers[0])
             // No node dials a worker, so its address can't be wrong.
             let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
-            let name = try nodeName(wish.name)
+            let name = try nodeName(requested.name)
             let parts = makeParts()
             // If the join failed for lack of space, its unused record would block this name for the next attempt.
             try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
@@ -264,7 +264,7 @@ extension Daemon {
             var enrol = Enrol {
                 $0.name = name
                 $0.address = choice.address
-                $0.availability = wish.availability
+                $0.availability = requested.availability
             }
             enrol.description = NodeFacts.describe(
                 files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
@@ -272,7 +272,7 @@ extension Daemon {
             let joiner = Joiner(enrol, token: token, seed: seed, from: &generator)
             // The user of a node that waits for approval is answered early; then only the log shows the outcome.
             var answer = done
-            let joining = Joining(joiner, managers: wish.managers, environment: environment) { [weak self] outcome in
+            let joining = Joining(joiner, managers: requested.managers, environment: environment) { [weak self] outcome in
                 self?.joinEnded(outcome, within: timeout, answer)
             }
             joining.onPending = { [logger] node in
@@ -324,7 +324,7 @@ extension Daemon {
         }
     }
 
-    func leaveCluster(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func leaveCluster(_ requested: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
         if let joining, joining.awaitedRow != .none {
             joining.cancelJoining()
@@ -335,7 +335,7 @@ extension Daemon {
             return done(.failure(Failure(.denied, "This node is not part of a swarm").because(.notInCluster)))
         }
         let role: Leave.NodeRole = servingManager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
-        stepLeave(.asked(role, force: wish.force), done)
+        stepLeave(.asked(role, force: requested.force), done)
     }
 
     private func stepLeave(_ event: Leave.Event, _ done: @escaping (Result<Reply, Failure>) -> Void) {

@@ -102,7 +102,7 @@ final class LockedNode {
     private func greetManager(
         _ manager: ManagerAddress, at text: String, over connection: any Connection, _ slot: KeySlot
     ) {
-        let hello = LinkHello(purpose: .unlock, epoch: slot.epoch, handle: Handle(standingFor: identity.nodeID))
+        let hello = LinkHello(purpose: .unlock, epoch: slot.epoch, handle: Handle(reusing: identity.nodeID))
         let proof = SecretBox(SecretBytes(copying: slot.proof))
         let peer = Peer(dial: connection, hello: hello, key: proof, environment: environment, authority: self)
         peers[manager.nodeID] = peer

@@ -55,7 +55,7 @@ package final class AddressProof {
     }
 
     private static func makeQuestion(for node: NodeID) -> Bytes {
-        LinkHello(purpose: .locate, epoch: 0, handle: Handle(standingFor: node)).encoded()
+        LinkHello(purpose: .locate, epoch: 0, handle: Handle(reusing: node)).encoded()
     }
 }
 

@@ -47,7 +47,7 @@ extension Links {
             guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
         case .unlock:
-            guard let proof = events.unlockProof(of: NodeID(standingFor: hello.handle), epoch: hello.epoch) else {
+            guard let proof = events.unlockProof(of: NodeID(reusing: hello.handle), epoch: hello.epoch) else {
                 return nil
             }
             key = proof

@@ -247,7 +247,7 @@ package final class Links: LinkAuthority {
             } else if hello.purpose == .readmit {
                 events?.readmissionAsked(with: hello.handle, peer: peer)
             } else {
-                events?.unlockAsked(by: NodeID(standingFor: hello.handle), epoch: hello.epoch, peer: peer)
+                events?.unlockAsked(by: NodeID(reusing: hello.handle), epoch: hello.epoch, peer: peer)
             }
             // One request, one answer: a guest's channel lives no longer than this.
             environment.time.after(.seconds(60)) { [weak peer] in peer?.closeChannel() }

@@ -17,7 +17,7 @@ extension ClusterEvent {
         switch change.object {
         case .task: stack = store.stack(of: change.service)
         case .rollout(let id):
-            // Its name is that of its first step.
+            // A rollout is named after its first step.
             stack = store.rollouts[id]?.steps.first.flatMap { store.versioned($0.source) }?.stack ?? ""
         default: stack = change.stack
         }

@@ -35,7 +35,7 @@ package struct EventWatchers {
         var isOver = false
     }
 
-    /// Of administrators at the sockets, and as many again of users.
+    /// The most watchers that administrators at the sockets may have. Users may have as many again.
     static let maxWatchers = 256
     /// Events that are sent together, plus the rest of the last one's entry.
     private static let batchEvents = 128

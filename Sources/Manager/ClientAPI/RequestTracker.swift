@@ -38,7 +38,7 @@ package struct RequestTracker {
     package enum Sealed: Equatable, Sendable {
         /// Empty: the secret has this value already.
         case envelope(Bytes)
-        /// The value is that of an older version.
+        /// The value equals an older version.
         case outdated(version: UInt64)
         /// The value is not a valid template.
         case refused(Failure)

@@ -13,7 +13,7 @@ package struct Sealer: Sendable {
     let epoch: UInt32
     let key: SecretBox
 
-    /// What an envelope or a delivery draws at most: IDs, keys and nonces.
+    /// The most random bytes that an envelope or a delivery needs, for IDs, keys and nonces.
     package static let randomBytes = 96
 
     /// `nil`: `keys` have no payload key of `epoch`.

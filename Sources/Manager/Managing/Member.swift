@@ -234,11 +234,11 @@ extension Member {
         step(.read(context: context))
     }
 
-    package func changeMembers(_ wish: [MemberChange], done: @escaping (Result<Index, Failure>) -> Void) {
+    package func changeMembers(_ requested: [MemberChange], done: @escaping (Result<Index, Failure>) -> Void) {
         let context = nextContext
         nextContext += 1
         changes[context] = done
-        step(.change(wish, note: Bytes(), context: context))
+        step(.change(requested, note: Bytes(), context: context))
     }
 
     package func receiveRaftMessage(_ message: RaftMessage) { step(.received(message)) }

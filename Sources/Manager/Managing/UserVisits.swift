@@ -36,7 +36,7 @@ package final class UserVisits {
     private var byUser: [UserID: [Peer]] = [:]
     private var checked = (changes: 0, at: Moment.zero)
 
-    /// Of one user at one manager: its connections, and its requests and streams on all of them together.
+    /// The limits for one user at one manager: connections, and requests and streams on all of them together.
     private static let mostEach = 32
     private static let mostQueuedBytes = 64 << 20
     /// A login with a token, and no more.

@@ -13,17 +13,17 @@ package struct Joiner {
     private let logKey: SecretBox
 
     /// - Parameters:
-    ///   - wish: the node's name, address, availability and description.
-    ///   - seed: the same seed and the same wish give the same key, by which the leader finds an earlier attempt's row.
-    package init(_ wish: Enrol, token: JoinSecret, seed: SecretBox? = nil, from generator: inout SecureGenerator) {
+    ///   - requested: the node's name, address, availability and description.
+    ///   - seed: the same seed and the same request give the same key, by which the leader finds an earlier attempt's row.
+    package init(_ requested: Enrol, token: JoinSecret, seed: SecretBox? = nil, from generator: inout SecureGenerator) {
         self.token = token
         let seed = seed ?? SecretBox(Random.secret(32, from: &generator))
         let input = Bytes(
-            utf8: "\(token.role.rawValue) \(wish.availability.effective.rawValue) \(wish.name) \(wish.address)")
+            utf8: "\(token.role.rawValue) \(requested.availability.effective.rawValue) \(requested.name) \(requested.address)")
         nodeKey = AgreementKey(
             secret: SecretBox(seed.lend { BLAKE2b.derive(from: $0, input: input, personal: "cncl-join-key") }))
         logKey = SecretBox(Random.secret(32, from: &generator))
-        var enrol = wish
+        var enrol = requested
         enrol.key = nodeKey.publicKey.bytes
         let digest = seed.lend { BLAKE2b.digest(input, key: $0, personal: "cncl-join-life") }.bytes
         enrol.incarnation = unsafe digest.slice(0..<Incarnation.byteCount).withUnsafeBytes {

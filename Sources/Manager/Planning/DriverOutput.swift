@@ -13,7 +13,7 @@ package struct DriverOutput: Sendable {
     package private(set) var obtained = Obtained()
     package private(set) var warning = ""
 
-    /// Of the certificate authority's root.
+    /// The most bytes that the certificate authority's root may have.
     private static let rootBytes = 16 << 10
 
     /// The files to collect from the run's folder; the first is standard output.

@@ -7,22 +7,22 @@ import Store
 struct RolloutSlot {
     let position: RolloutPosition
     /// The tasks that follow the rollout's secrets and configs.
-    private(set) var followers: [Shared<StoredTask>] = []
+    private(set) var affected: [Shared<StoredTask>] = []
     /// The tasks of other specs, which follow none of them.
     private var others: [Shared<StoredTask>] = []
-    /// Whether a follower has ended by itself.
+    /// Whether an affected task has ended by itself.
     private(set) var hasOwnEnd = false
-    /// Whether a follower is meant to run, and has a node.
+    /// Whether an affected task is meant to run, and has a node.
     private(set) var hasPlaced = false
-    /// Whether a follower is orphaned, or its node is down or removed.
+    /// Whether an affected task is orphaned, or its node is down or removed.
     private(set) var hasLoss = false
 
-    /// Copies of the followers.
-    var tasks: [StoredTask] { followers.map(\.value) }
+    /// Copies of the affected tasks.
+    var tasks: [StoredTask] { affected.map(\.value) }
     /// All tasks, oldest first.
-    var history: [StoredTask] { (others + followers).map(\.value).byAge }
+    var history: [StoredTask] { (others + affected).map(\.value).byAge }
 
-    /// A service's positions that have a follower, in order.
+    /// A service's positions that have an affected task, in order.
     ///
     /// - Parameter created: the tasks that the same plan creates.
     static func all(of service: ServiceID, following sources: Set<Source>, _ view: PlanView, created: [StoredTask])
@@ -39,20 +39,20 @@ struct RolloutSlot {
                 slots.append(RolloutSlot(position: RolloutPosition(positions[place], of: service)))
             }
             last = positions[place]
-            let isFollower = follows[revision] ?? !row.value.spec.references(following: sources).isEmpty
-            follows[revision] = isFollower
-            if isFollower {
-                slots[slots.count - 1].addFollower(row, view)
+            let isAffected = follows[revision] ?? !row.value.spec.references(following: sources).isEmpty
+            follows[revision] = isAffected
+            if isAffected {
+                slots[slots.count - 1].addAffected(row, view)
             } else {
                 slots[slots.count - 1].others.append(row)
             }
         }
-        slots.removeAll { $0.followers.isEmpty }
+        slots.removeAll { $0.affected.isEmpty }
         return slots
     }
 
-    private mutating func addFollower(_ row: Shared<StoredTask>, _ view: PlanView) {
-        followers.append(row)
+    private mutating func addAffected(_ row: Shared<StoredTask>, _ view: PlanView) {
+        affected.append(row)
         if RestartSupervisor.endedByItself(row.value) { hasOwnEnd = true }
         if row.value.isPlaced { hasPlaced = true }
         if row.value.state == .orphaned || view.loss(row.value) == .gone { hasLoss = true }

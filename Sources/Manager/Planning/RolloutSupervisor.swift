@@ -94,7 +94,7 @@ struct RolloutSupervisor {
                 ailing.append(slot)
                 continue
             }
-            guard let task = slot.followers.first(where: { $0.value.isPlaced && isSound($0.value) })?.value else {
+            guard let task = slot.affected.first(where: { $0.value.isPlaced && isSound($0.value) })?.value else {
                 if slot.hasPlaced { starting.append(slot) }
                 continue
             }
@@ -112,13 +112,13 @@ struct RolloutSupervisor {
     }
 
     private func isOnSickNode(_ slot: RolloutSlot) -> Bool {
-        slot.followers.contains { $0.value.isPlaced && view.isOnSickNode($0.value, for: $0.value.spec) }
+        slot.affected.contains { $0.value.isPlaced && view.isOnSickNode($0.value, for: $0.value.spec) }
     }
 
     /// A job keeps starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
     /// begin during the rollout get the versions when it completes.
     private func hasOnlyLateJobTasks(_ slot: RolloutSlot) -> Bool {
-        slot.followers.allSatisfy {
+        slot.affected.allSatisfy {
             !$0.value.isPlaced || $0.value.kind == .job && $0.value.creation > rollout.attempt
         }
     }
@@ -169,7 +169,7 @@ struct RolloutSupervisor {
             return
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
-            let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
+            let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isAffected)
             if needsTrial, canary > 0 {
                 progress.state = .paused
                 let hasGrant = services.contains { [view] in view.store.service($0)?.kind == .grant }
@@ -201,7 +201,7 @@ struct RolloutSupervisor {
         var trials: [ServiceID: [TaskVerdict]] = [:]
         let reached = slots.filter { rollout.batch(of: $0.position) != nil }
         for (slot, verdict) in zip(reached, verdicts) where verdict.hasLiveTask && verdict.failure == nil {
-            guard let task = slot.followers.last(where: { $0.value.isPlaced })?.value else { continue }
+            guard let task = slot.affected.last(where: { $0.value.isPlaced })?.value else { continue }
             if view.isSilent(task.nodeID) { hasSilentNode = true }
             let trial = judge.verdict(
                 on: task, since: verdict.monitorStart, isNewProgram: task.creation >= verdict.batch.index)
@@ -234,7 +234,7 @@ struct RolloutSupervisor {
 
     /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks. A job
     /// is not waited for, since its next task may be months away.
-    private func isFollower(_ id: ServiceID) -> Bool {
+    private func isAffected(_ id: ServiceID) -> Bool {
         guard let spec = view.store.service(id)?.spec, spec.kind != .job else { return false }
         return !spec.task.references(following: sources).isEmpty
     }
@@ -288,9 +288,9 @@ struct RolloutSupervisor {
         }
         verdict.batch = (batch.index, batch.settled != .zero)
         verdict.monitorStart = settleTime(of: batch)
-        for row in slot.followers where !verdict.isBehind { monitorIfPlaced(row.value, in: batch, &verdict) }
+        for row in slot.affected where !verdict.isBehind { monitorIfPlaced(row.value, in: batch, &verdict) }
         guard !rollout.troubles.isEmpty else { return verdict }
-        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.followers[0].value.name }
+        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.affected[0].value.name }
         return verdict
     }
 
@@ -321,7 +321,7 @@ struct RolloutSupervisor {
         let firstTry = (slot.hasOwnEnd ? index : nil).flatMap { index in
             slot.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
         }
-        for row in slot.followers { judgeIfLive(row.value, in: slot, firstTry: firstTry, &verdict) }
+        for row in slot.affected { judgeIfLive(row.value, in: slot, firstTry: firstTry, &verdict) }
         return verdict
     }
 

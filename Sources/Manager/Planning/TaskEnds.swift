@@ -24,13 +24,13 @@ struct TaskEnds {
     private enum Habit {
         /// They ended cleanly, the quickest after this time.
         case ends(after: UInt64)
-        /// None ended cleanly, and the last one ran for this time.
+        /// No task ended cleanly, and the last one ran for this time.
         case runs(atLeast: UInt64)
         case fails
 
         /// A difference between two short lives that is only the time that reports take.
         static let slack: UInt64 = 250
-        /// A shorter life is that of a program which quits at its start.
+        /// A program that runs for less than this has quit at its start.
         static let briefest: UInt64 = 500
 
         func explains(life: UInt64) -> Bool {

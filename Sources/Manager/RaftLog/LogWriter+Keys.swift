@@ -3,7 +3,7 @@
 import Model
 
 extension LogWriter {
-    /// What still ties the log's folder to an older key.
+    /// The reason why the log's folder still needs an older key.
     package enum KeyProgress: Equatable, Sendable {
         /// Older segments are needed until the log names a snapshot of this index, or of a later one.
         case needsSnapshot(Index)

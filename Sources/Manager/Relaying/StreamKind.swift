@@ -17,7 +17,7 @@ package enum StreamKind: Sendable {
         }
     }
 
-    /// What is at the stream's other end.
+    /// The noun for the stream's other end.
     var target: String { self == .paths ? "node" : "task" }
 
     /// - Throws: `unimplemented` if the leader may be of a version that would never answer.

@@ -176,7 +176,7 @@ package struct Readers {
 
     private func isConfined(_ stack: String) -> Bool {
         if let known = confinement.byStack[stack] { return known }
-        let found = stack.isEmpty || StackBounds(of: stack, in: store).trespass == nil
+        let found = stack.isEmpty || StackBounds(of: stack, in: store).violation == nil
         confinement.byStack[stack] = found
         return found
     }

@@ -7,7 +7,7 @@ import Wire
 /// The connection to the daemon, which may restart at any time.
 final class DaemonLink {
     let loop: Loop
-    /// None in a host's gateway.
+    /// A host's gateway has no task.
     let task: TaskID
     private let host: ControlHost
     /// For all requests that have one answer.

@@ -28,7 +28,7 @@ final class DatagramRelay {
         loop.every(milliseconds: 10_000) { [self] in endSessions { loop.now - $0.lastUse > Self.idleMilliseconds } }
     }
 
-    /// Passes on what waits at `listener`, whose port is that of `target`.
+    /// Forwards the datagrams that wait at `listener` to `target`, which has the same port.
     func relayDatagrams(of listener: Socket, to target: Endpoint) {
         for _ in 0..<Self.datagramsPerTurn {
             guard let (count, arrival) = listener.receiveDatagram() else { return }

@@ -21,7 +21,7 @@ struct Accounts {
         if gatewayUser == nil, !options.gatewayUser.isEmpty {
             throw Failure(.invalid, "there is no user \(gateway)", try: "--gateway-user")
         }
-        // The gateway joins the socket's group, so the socket needs one: that of the gateway's own name has no other member.
+        // The gateway joins the socket's group, so the socket needs one. The group named after the gateway has no other member.
         let own = account == nil ? nil : try? Self.groupID(gateway, of: "gateway-user")
         let chosen = try Self.groupID(options.socketGroup, of: "socket-group")
         socketGroup = chosen ?? own

@@ -137,12 +137,15 @@ public typealias DeploymentID = ID<DeploymentKind>
 public typealias PageID = ID<PageKind>
 
 extension ID {
+    /// The same 16 bytes as an ID of another kind, where one ID stands in for another.
+    package init<Other>(reusing other: ID<Other>) { self.init(high: other.high, low: other.low) }
+
     /// The ID's 16 bytes, for a field that holds IDs of several kinds.
     package var bytes: Bytes { unsafe withUnsafeBytes { unsafe Bytes($0) } }
 }
 
 extension Bytes {
-    /// The text of the ID that these bytes are; empty unless they are 16.
+    /// These bytes, printed as an ID; empty unless there are 16 of them.
     package var shownID: String {
         count == SecretID.byteCount ? unsafe withUnsafeBytes { unsafe SecretID(bytes: $0) }.description : ""
     }

@@ -7,7 +7,7 @@ extension TaskLaunch {
     /// container a map that is not known when the files are written.
     func wrongOwnerReason(userMap: String) -> String? {
         let ranges = userMap.split(separator: "\n").map { $0.split(separator: " ").compactMap { UInt32($0) } }
-        // A map of one ID is that of a sandbox which the program has made for itself.
+        // A map with a single ID belongs to a sandbox that the program has made for itself.
         guard let root = ranges.first(where: { $0.count == 3 && $0[0] == 0 && $0[2] > 1 }), root[1] != uid,
             userMap != SmallFile.text("/proc/self/uid_map"), let program = spec.program
         else { return nil }

@@ -5,13 +5,13 @@ import Model
 import Platform
 import Supervision
 
-/// The ways into one consumer of a folder: those of a task, and without an engine the helper's `join`.
+/// Signals one consumer of a folder, and runs commands in it: through its engine, or else with the helper's `join`.
 struct ConsumerAccess {
-    let seen: Sighting
+    let seen: ConsumerState
     let position: GrantPosition
     let runner: GrantRunner
 
-    /// Stands for the folder in a command, since each consumer has it at a path of its own. No argument can hold it.
+    /// A placeholder for the folder, whose path differs between consumers. No real argument has a zero byte.
     static let folderMark = "\0folder"
     /// The variables that systemd means only for a unit's main process.
     private static let mainVariables = ["NOTIFY_SOCKET=", "LISTEN_", "WATCHDOG_", "JOURNAL_STREAM=", "MAINPID="]

@@ -41,7 +41,7 @@ final class ConsumerVisit {
 
     private var runner: GrantRunner { access.runner }
     private var time: any Time { runner.host.time }
-    private var seen: Sighting { access.seen }
+    private var seen: ConsumerState { access.seen }
 
     func begin(_ action: ConsumerAction, done: @escaping (Failure?) -> Void) {
         self.done = done

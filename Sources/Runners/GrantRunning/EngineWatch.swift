@@ -132,10 +132,10 @@ final class EngineWatch {
         inspecting.remove(id)
         switch answer {
         case .success(let found):
-            let seen = runner.reader.sighting(of: id, inspected: found)
-            runner.noteSighting(seen)
+            let seen = runner.reader.state(of: id, inspected: found)
+            runner.noteState(seen)
             if runner.roll.awaitsExitCode(after: seen) { inspectLater(id) }
-        case .failure(let error) where error.status == 404: runner.noteSighting(Sighting(.container(id), name: id))
+        case .failure(let error) where error.status == 404: runner.noteState(ConsumerState(.container(id), name: id))
         case .failure: survey(within: Self.shortestPause * 5)
         }
         inspect([])
@@ -153,7 +153,7 @@ final class EngineWatch {
     func startRefused(_ id: String) {
         engine?.send(.inspectContainer(id)) { [weak self] answer in
             guard let self else { return }
-            let seen = runner.reader.sighting(of: id, inspected: (try? answer.get()) ?? .null)
+            let seen = runner.reader.state(of: id, inspected: (try? answer.get()) ?? .null)
             guard seen.awaited != nil else { return inspect([id]) }
             runner.events?.inform("starting \(seen.name), whose granted folder is now available")
             engine?.send(.startContainer(id)) { [weak self] answer in

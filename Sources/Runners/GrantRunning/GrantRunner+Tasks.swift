@@ -116,7 +116,7 @@ extension GrantRunner {
     }
 
     /// Gives a consumer, one by one, the notices that went out before it was known.
-    func catchUp(_ consumer: Sighting, on missed: [ConsumerAction], at position: GrantPosition) {
+    func catchUp(_ consumer: ConsumerState, on missed: [ConsumerAction], at position: GrantPosition) {
         guard let action = missed.first else { return }
         let visit = ConsumerVisit(ConsumerAccess(seen: consumer, position: position, runner: self))
         let timer = host.time.after(Reaction().effectiveTimeout) { visit.abandon() }

@@ -166,7 +166,7 @@ package final class GrantRunner: GrantHolder {
         processes[id].flatMap { (try? $0.signal(0)) == true ? $0 : nil }
     }
 
-    func noteSighting(_ seen: Sighting) {
+    func noteState(_ seen: ConsumerState) {
         guard isHolding else { return }
         var seen = seen
         if seen.pid != 0, let known = roll[seen.id], known.pid == seen.pid {
@@ -183,7 +183,7 @@ package final class GrantRunner: GrantHolder {
         }
     }
 
-    private func watchProcess(of seen: Sighting) -> (any ProcessHandle)? {
+    private func watchProcess(of seen: ConsumerState) -> (any ProcessHandle)? {
         guard let process = try? host.processes.adoptProcess(pid: seen.pid, startTime: nil) else { return nil }
         processes[seen.id] = process
         process.onExit { [weak self, id = seen.id, pid = seen.pid] _ in
@@ -220,7 +220,7 @@ package final class GrantRunner: GrantHolder {
         if effects.isEmpty { rearmTimer() } else { stepDemand(.used(roll.usedFolders)) }
     }
 
-    func reportFailure(of consumer: Sighting, at position: GrantPosition, _ reason: String) {
+    func reportFailure(of consumer: ConsumerState, at position: GrantPosition, _ reason: String) {
         guard let task = folders[position]?.task else { return }
         folders[position]?.notices.noteFailure(of: consumer, at: host.time.wallClock)
         events?.consumerFailed(in: task, reason: reason.abridged)

@@ -44,10 +44,10 @@ final class KernelWatch {
     }
 
     private func noteHolders(_ holders: MountHolders) {
-        var found: [Int32: Sighting] = [:]
+        var found: [Int32: ConsumerState] = [:]
         for position in runner.folders.keys {
             for pid in holders.processes(with: runner.files.path(of: position)) where MountHolders.leadsContainer(pid) {
-                let new = Sighting(.process(pid), name: "container of process \(pid)")
+                let new = ConsumerState(.process(pid), name: "container of process \(pid)")
                 found[pid, default: new].folders[position] = []
             }
         }
@@ -55,7 +55,7 @@ final class KernelWatch {
             guard var seen = found[pid], let process = try? runner.host.processes.adoptProcess(pid: pid, startTime: nil)
             else { continue }
             seen.pid = pid
-            if process.age < Self.headStart { search(within: Self.headStart) } else { runner.noteSighting(seen) }
+            if process.age < Self.headStart { search(within: Self.headStart) } else { runner.noteState(seen) }
         }
         runner.noteContainersKnown()
         search(within: pause)

@@ -73,7 +73,7 @@ final class UnitWatch {
 
     private func finishSurvey(of folders: [GrantPosition], _ units: UnitListing) {
         var isPassing = false
-        for var seen in units.sightings(of: dependents) {
+        for var seen in units.states(of: dependents) {
             if let group = seen.group { seen.pid = oldestProcess(in: group) }
             if detached.contains(seen.id), runner.roll[seen.id]?.pid != seen.pid { seen.pid = 0 }
             if seen.pid != 0, !Self.runsProgram(seen.pid) {
@@ -83,7 +83,7 @@ final class UnitWatch {
                 seen.pid = 0
             }
             isPassing = isPassing || seen.isPassing
-            runner.noteSighting(seen)
+            runner.noteState(seen)
         }
         if exchange(&surveyed, with: Set(folders)) != Set(folders) { runner.reportAllConsumers() }
         isAsking = false

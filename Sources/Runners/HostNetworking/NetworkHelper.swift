@@ -40,7 +40,7 @@ final class NetworkHelper {
         if process == nil, let (found, signature) = findRecorded() { watch(found, signature) }
         guard let (running, startedAs) = process else { return try startProcess() }
         let hasOtherAddress = startedAs.contains(",") && !startedAs.hasSuffix(",\(address)")
-        // Its exit frees its sockets, and causes the right process to be started.
+        // The old process's exit frees its sockets, and causes the right process to be started.
         if startedAs != signature, hasOtherAddress || isIdle() { try running.signal(SIGKILL) }
     }
 

@@ -16,13 +16,13 @@ final class LightJoiner: GuestAuthority {
 
     init(name: String, token: JoinSecret, on host: LightHost) {
         var generator = host.makeGenerator()
-        let wish = Enrol {
+        let requested = Enrol {
             $0.name = name
             $0.address = "\(host.ip):7377"
             $0.description = .light(name)
         }
         self.host = host
-        joiner = Joiner(wish, token: token, from: &generator)
+        joiner = Joiner(requested, token: token, from: &generator)
     }
 
     /// Asks the leader for a row and a certificate, and calls `done` once.

@@ -5,7 +5,7 @@ import NameService
 ///
 /// The trace covers nftables, and iptables and ufw where they run on it.
 package struct FirewallDrop: Hashable, Sendable {
-    /// What the packet was.
+    /// The kind of packet that was dropped.
     enum Packet: Hashable, Sendable {
         case query, probe, ingress
         /// WireGuard's, with the cluster's port.
@@ -139,7 +139,7 @@ package struct FirewallDrop: Hashable, Sendable {
         return hasUFW && directions == ["o"]
     }
 
-    /// What lets the packet pass.
+    /// The commands that let the packet pass.
     var commands: [String] {
         if case .tunnel(let port, let isIncoming) = packet, isSaved {
             return hasUFW

@@ -141,7 +141,7 @@ package struct PathSurvey: Sendable {
         guard step == .size else { return step == .tunnel ? .closedPort : .unknown(isHere: peer == 0) }
         // A peer that was not measured most likely lies behind the same link as those that were.
         let measured = smaller.contains { $0.peer == peer } ? smaller.filter { $0.peer == peer } : smaller
-        // Of two MTUs that one probe stands for, only the lower is sure.
+        // If one probe covers two MTUs, it proves only the lower one.
         let largest = measured.filter { answered.contains($0.probe) }.map(\.probe.bytes).max()
         return .size(mtu: measured.filter { $0.probe.bytes == largest }.map(\.mtu).min(), link: host.uplink)
     }

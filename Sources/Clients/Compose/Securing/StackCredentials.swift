@@ -143,7 +143,7 @@ package struct StackCredentials {
             let source = substitutions.first { $0.range.overlaps(part.range) }?.variable
             let decoded = part.isInURL ? CredentialWords.decoded(value.text(in: part.range)) : nil
             let use = Use(service: service, variable: name, range: part.range, isEncoded: decoded != nil)
-            // A name without a value takes that of the `.env`.
+            // A variable without a value takes its value from the `.env` file.
             let isPassed = origin.isPassedOn(scalars, name)
             let place = (source ?? (isPassed ? name : nil)).flatMap { reader.dotEnvMarks[$0] } ?? origin.mark
             addUse(use, of: decoded ?? value.text(in: part.range), at: place, names: [source, name].compactMap(\.self))
@@ -164,10 +164,10 @@ package struct StackCredentials {
     }
 
     /// A key that the file does not have, and that leaves the secret a valid name.
-    package mutating func freeKey(like wish: String) -> String {
+    package mutating func freeKey(like requested: String) -> String {
         let room = max(4, StoreLimits.nameBytes - reader.context.stack.utf8.count - 5)
         let stem = String(
-            decoding: wish.utf8.filter { Section.isAlphanumeric($0) || $0 == UInt8(ascii: "_") }.prefix(room),
+            decoding: requested.utf8.filter { Section.isAlphanumeric($0) || $0 == UInt8(ascii: "_") }.prefix(room),
             as: UTF8.self
         ).split(separator: "_").joined(separator: "_")
         var (key, number) = (stem, 1)

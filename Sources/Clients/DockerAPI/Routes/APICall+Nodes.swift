@@ -23,8 +23,8 @@ extension APICall {
     func showNode(_ reference: String) throws -> Answer { .json(200, try find(reference, in: nodes).apiJSON) }
 
     func updateNode(_ reference: String) throws -> Answer {
-        var (fields, wish) = (try bodyFields(), ChangeNode())
-        wish.expected = try request.revision(of: "node")
+        var (fields, requested) = (try bodyFields(), ChangeNode())
+        requested.expected = try request.revision(of: "node")
         let node = try find(reference, in: nodes).node ?? Node()
         let (held, word) = (node.spec ?? NodeSpec(), try fields.string("Role"))
         guard let role = ["manager": Role.manager, "worker": .worker][word.lowercased()] else {
@@ -33,12 +33,12 @@ extension APICall {
         guard ["", node.name].contains(try fields.string("Name")) else {
             throw APIError.unsupported("a new Name for a node", try: "a label")
         }
-        wish.reference = node.id.description
-        if role != held.role { wish.role = role }
-        wish.availability = try Self.availability(fields.string("Availability"))
-        (wish.labelsAdded, wish.labelsRemoved) = held.labels.changes(to: try fields.labels("Labels"))
+        requested.reference = node.id.description
+        if role != held.role { requested.role = role }
+        requested.availability = try Self.availability(fields.string("Availability"))
+        (requested.labelsAdded, requested.labelsRemoved) = held.labels.changes(to: try fields.labels("Labels"))
         try fields.finish()
-        return try change(.changeNode(wish), 200)
+        return try change(.changeNode(requested), 200)
     }
 
     static func availability(_ word: String) throws(APIError) -> Availability {

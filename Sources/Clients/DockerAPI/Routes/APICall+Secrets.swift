@@ -34,20 +34,20 @@ extension APICall {
         let given = try ContentSpec(bodyFields(), isSecret: true)
         let secret = try find(reference, in: secrets).secret ?? Secret()
         guard secret.meta?.specRevision == revision else { throw APIError.outOfSequence }
-        var wish = ReplaceSecret { ($0.reference, $0.expected) = (secret.id.description, revision) }
-        wish.value = try Self.secretValue(given.data)
+        var requested = ReplaceSecret { ($0.reference, $0.expected) = (secret.id.description, revision) }
+        requested.value = try Self.secretValue(given.data)
         // Each `docker stack deploy` sends the value again, and only the leader can compare it.
-        if wish.value != nil,
-            case .preview(let preview)? = try askDaemon(.previewChange(PreviewChange { $0.secret = wish })).result,
+        if requested.value != nil,
+            case .preview(let preview)? = try askDaemon(.previewChange(PreviewChange { $0.secret = requested })).result,
             preview.objects.allSatisfy({ $0.action == "change settings" })
         {
-            wish.value = nil
+            requested.value = nil
         }
         let held = ContentSpec(secret)
-        try given.checkUpdate(of: held, hasNewData: wish.value != nil)
+        try given.checkUpdate(of: held, hasNewData: requested.value != nil)
         let labels = given.labels.storedLabels(held: held.labels)
-        (wish.labelsAdded, wish.labelsRemoved) = held.labels.changes(to: labels)
-        return labels == held.labels && wish.value == nil ? .empty(200) : try change(.replaceSecret(wish), 200)
+        (requested.labelsAdded, requested.labelsRemoved) = held.labels.changes(to: labels)
+        return labels == held.labels && requested.value == nil ? .empty(200) : try change(.replaceSecret(requested), 200)
     }
 
     /// Marks the stack's own secrets that its deploy treats as external, so that they outlive the stack.
@@ -55,7 +55,7 @@ extension APICall {
         guard let deploy, spec.labels[StackLabel.namespace] == deploy.stack else { return }
         for name in Set((spec.task?.program?.secrets ?? []).map(\.secretName)).subtracting(deploy.secrets).sorted() {
             let secret = try tolerating(.notFound) { try find(name, in: secrets).secret }
-            if let wish = secret?.keepAsExternal(of: deploy.stack) { try askDaemon(.replaceSecret(wish)) }
+            if let requested = secret?.keepAsExternal(of: deploy.stack) { try askDaemon(.replaceSecret(requested)) }
         }
     }
 
@@ -98,13 +98,13 @@ extension APICall {
         let given = try ContentSpec(bodyFields(), isSecret: false)
         let config = try find(reference, in: configs).config ?? Config()
         guard config.meta?.specRevision == revision else { throw APIError.outOfSequence }
-        var wish = ReplaceConfig { ($0.reference, $0.expected) = (config.id.description, revision) }
+        var requested = ReplaceConfig { ($0.reference, $0.expected) = (config.id.description, revision) }
         let held = ContentSpec(config)
-        if given.data != held.data { wish.data = given.data }
-        try given.checkUpdate(of: held, hasNewData: !wish.data.isEmpty)
+        if given.data != held.data { requested.data = given.data }
+        try given.checkUpdate(of: held, hasNewData: !requested.data.isEmpty)
         let labels = given.labels.storedLabels(held: held.labels)
-        (wish.labelsAdded, wish.labelsRemoved) = held.labels.changes(to: labels)
-        return labels == held.labels && wish.data.isEmpty ? .empty(200) : try change(.replaceConfig(wish), 200)
+        (requested.labelsAdded, requested.labelsRemoved) = held.labels.changes(to: labels)
+        return labels == held.labels && requested.data.isEmpty ? .empty(200) : try change(.replaceConfig(requested), 200)
     }
 }
 

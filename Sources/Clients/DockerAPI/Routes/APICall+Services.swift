@@ -45,27 +45,27 @@ extension APICall {
         let shown = try find(reference, in: services)
         let held = shown.service ?? Service()
         guard held.meta?.specRevision == revision else { throw APIError.outOfSequence }
-        var wish = ReplaceService { ($0.reference, $0.expected) = (held.id.description, revision) }
+        var requested = ReplaceService { ($0.reference, $0.expected) = (held.id.description, revision) }
         switch request.text("rollback") {
         case "previous":
             guard held.previousSpec != nil || shown.isCut else {
                 throw APIError.rpc(400, "FailedPrecondition", "service \(held.id) does not have a previous spec")
             }
-            wish.rollback = true
+            requested.rollback = true
         case "", "none":
             let minor = request.version.map { Int($0.minor) } ?? .max
             var spec = try ServiceSpec(apiJSON: body(), held: held, networks: knownNetworks(), apiMinor: minor)
             guard !shown.isCut else {
-                wish.operate(from: held.spec ?? ServiceSpec(), to: spec)
+                requested.operate(from: held.spec ?? ServiceSpec(), to: spec)
                 break
             }
             try attachLogin(to: &spec)
             try checkNoJobIsScaled(held, to: spec)
             try keepExternalSecrets(of: spec)
-            wish.spec = spec
+            requested.spec = spec
         default: throw APIError(400, "unrecognized rollback option \(request.text("rollback").printable)")
         }
-        let warnings = Self.warnings(try askDaemon(.replaceService(wish)))
+        let warnings = Self.warnings(try askDaemon(.replaceService(requested)))
         return .json(200, ["Warnings": warnings.isEmpty ? .null : warnings.dockerJSON])
     }
 

@@ -31,29 +31,29 @@ extension APICall {
     }
 
     func initSwarm() throws -> Answer {
-        var (fields, wish) = (try bodyFields(), InitCluster())
-        (wish.advertise, wish.availability) = try Self.readEntry(&fields)
+        var (fields, requested) = (try bodyFields(), InitCluster())
+        (requested.advertise, requested.availability) = try Self.readEntry(&fields)
         var settings = try Self.readSettings(fields.object("Spec"), held: ClusterStatus())
         if try fields.bool("AutoLockManagers") { settings.autolock = true }
         settings.addressPools = try fields.strings("DefaultAddrPool")
         // Clients always send a size, which counts only beside a pool.
         let size = try fields.number("SubnetSize") ?? 0
         if !settings.addressPools.isEmpty { settings.subnetPrefix = UInt32(clamping: size) }
-        if settings != ChangeCluster() { wish.settings = settings }
+        if settings != ChangeCluster() { requested.settings = settings }
         try fields.finish()
-        guard case .joined(let joined)? = try askDaemon(.initCluster(wish)).result else { throw Failure.unexpected }
+        guard case .joined(let joined)? = try askDaemon(.initCluster(requested)).result else { throw Failure.unexpected }
         return .json(200, "\(joined.nodeID)")
     }
 
     func joinSwarm() throws -> Answer {
-        var (fields, wish) = (try bodyFields(), JoinCluster())
-        (wish.advertise, wish.availability) = try Self.readEntry(&fields)
-        wish.managers = try fields.strings("RemoteAddrs")
-        wish.token = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("JoinToken"))))
+        var (fields, requested) = (try bodyFields(), JoinCluster())
+        (requested.advertise, requested.availability) = try Self.readEntry(&fields)
+        requested.managers = try fields.strings("RemoteAddrs")
+        requested.token = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("JoinToken"))))
         try fields.finish()
         let reply: Reply
-        do { reply = try askDaemon(.joinCluster(wish)) } catch var failure as Failure {
-            if failure.code == .unavailable, wish.managers.contains(where: { $0.hasSuffix(":2377") }) {
+        do { reply = try askDaemon(.joinCluster(requested)) } catch var failure as Failure {
+            if failure.code == .unavailable, requested.managers.contains(where: { $0.hasSuffix(":2377") }) {
                 failure.advice = "Conclave's port 7377, or the address without a port"
             }
             throw failure
@@ -79,10 +79,10 @@ extension APICall {
     func updateSwarm() throws -> Answer {
         let (revision, status) = (try request.revision(of: "swarm"), try clusterStatus())
         if let meta = status.meta, meta.specRevision != revision { throw APIError.outOfSequence }
-        var wish = try Self.readSettings(bodyFields(), held: status)
-        if request.isSet("rotateManagerUnlockKey") { wish.rotate = [.unlock] }
+        var requested = try Self.readSettings(bodyFields(), held: status)
+        if request.isSet("rotateManagerUnlockKey") { requested.rotate = [.unlock] }
         // A daemon that is not a manager refuses even an empty change.
-        if wish != ChangeCluster() || status.meta == nil { try askDaemon(.changeCluster(wish)) }
+        if requested != ChangeCluster() || status.meta == nil { try askDaemon(.changeCluster(requested)) }
         for (flag, role) in [("rotateWorkerToken", Role.worker), ("rotateManagerToken", .manager)]
         where request.isSet(flag) {
             try askDaemon(.getJoinToken(GetJoinToken { ($0.role, $0.rotate) = (role, true) }))
@@ -100,7 +100,7 @@ extension APICall {
 
     /// How a client's spec differs from the cluster's.
     private static func readSettings(_ given: JSONFields, held status: ClusterStatus) throws -> ChangeCluster {
-        var (spec, wish) = (given, ChangeCluster())
+        var (spec, requested) = (given, ChangeCluster())
         let held = status.settings ?? ClusterSpec()
         guard ["", "default"].contains(try spec.string("Name")) else {
             throw APIError(400, #"swarm spec must be named "default""#)
@@ -116,12 +116,12 @@ extension APICall {
         var (history, authority) = (try spec.object("Orchestration"), try spec.object("CAConfig"))
         if let limit = try history.number("TaskHistoryRetentionLimit"), limit != held.effectiveTaskHistory {
             guard limit > 0 else { throw APIError.unsupported("a TaskHistoryRetentionLimit of 0", try: "1") }
-            wish.taskHistory = UInt32(clamping: limit)
+            requested.taskHistory = UInt32(clamping: limit)
         }
         if let life = try authority.number("NodeCertExpiry"), life > 0,
             life / 1_000_000_000 != held.effectiveCertificateSeconds
         {
-            wish.certificateSeconds = max(1, life / 1_000_000_000)
+            requested.certificateSeconds = max(1, life / 1_000_000_000)
         }
         guard try authority.number("ForceRotate") ?? 0 == 0 else {
             throw APIError.unsupported("CAConfig.ForceRotate", try: "conclave swarm ca --rotate")
@@ -129,10 +129,10 @@ extension APICall {
         var encryption = try spec.object("EncryptionConfig")
         // A client that leaves the lock out does not mean to remove it.
         if let locks = try encryption.optionalBool("AutoLockManagers"), locks != (status.keys?.autolock == true) {
-            wish.autolock = locks
+            requested.autolock = locks
         }
         for fields in [history, authority, encryption, spec] { try fields.finish() }
-        return wish
+        return requested
     }
 }
 

@@ -36,10 +36,10 @@ extension RequestPlanner {
             true
         } row: { name in
             let bounds = StackBounds(of: name, in: store)
-            let trespass = bounds.trespass
+            let violation = bounds.violation
             return ShownStack {
-                ($0.name, $0.allowances, $0.obstacle) = (name, bounds.allowances, trespass?.text ?? "")
-                $0.missing = (trespass?.missing ?? []).prefix(fitting: Page.bytes)
+                ($0.name, $0.allowances, $0.obstacle) = (name, bounds.allowances, violation?.text ?? "")
+                $0.missing = (violation?.missing ?? []).prefix(fitting: Page.bytes)
             }
         }
         return answer

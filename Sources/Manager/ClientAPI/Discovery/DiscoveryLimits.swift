@@ -10,9 +10,9 @@ enum DiscoveryLimits {
     static let requestsOfNode = 128
     /// The leader's rate for all nodes together: a small share of its loop.
     static let bytesPerMillisecond = 16 * 1024
-    /// What the leader answers without a pause: a few pages.
+    /// The bytes that the leader sends without a pause: a few pages.
     static let burstBytes = 4 * Page.bytes
-    /// What each answer is charged beside its size.
+    /// The fixed cost of an answer, which is added to its size.
     static let answerBytes = 4 * 1024
     /// How long a new leader withholds states that agents have yet to report. Those that can reach it take less.
     static let settlingTime = Duration.seconds(3)

@@ -152,13 +152,13 @@ extension DiscoveryServer {
         }
     }
 
-    private mutating func readEvents(_ wish: WatchEvents, for question: Question, _ view: some RequestView) -> [(
+    private mutating func readEvents(_ requested: WatchEvents, for question: Question, _ view: some RequestView) -> [(
         Reply, Bool
     )] {
         var question = question
         var watch = question.watch ?? EventWatchers()
         var replies: [(Reply, Bool)] = []
-        for effect in watch.step(question.watch == nil ? .watching(wish, on: question.stream) : .wake, view) {
+        for effect in watch.step(question.watch == nil ? .watching(requested, on: question.stream) : .wake, view) {
             switch effect {
             case .reply(let reply, _, let isLast): replies.append((reply, isLast))
             case .wakeAt: scheduleWatchWake(view)

@@ -17,7 +17,7 @@ extension Caveats {
     }
 
     private func confinementCaveat(of stack: String) -> String? {
-        StackBounds(of: stack, in: store).trespass.map { "\($0.sentence(for: stack)); try: \($0.advice(for: stack))" }
+        StackBounds(of: stack, in: store).violation.map { "\($0.sentence(for: stack)); try: \($0.advice(for: stack))" }
     }
 
     /// What an administrator should know after a change of a user, a line each.

@@ -6,7 +6,7 @@ extension ProblemFinder {
     var accessProblems: [Problem] {
         guard store.hasUsers else { return [] }
         let found = store.stackNames.filter(store.hasDeployers).compactMap { stack in
-            StackBounds(of: stack, in: store).trespass.map {
+            StackBounds(of: stack, in: store).violation.map {
                 Problem(
                     .stackNotConfined, ProblemObject("stack", stack, id: ""), Fault(text: $0.sentence(for: stack)),
                     try: $0.advice(for: stack))
@@ -20,7 +20,7 @@ extension ProblemFinder {
     }
 }
 
-extension Trespass {
+extension Violation {
     func sentence(for stack: String) -> String {
         "stack \(stack) is not confined, so its deployers can only operate it: \(text)"
     }

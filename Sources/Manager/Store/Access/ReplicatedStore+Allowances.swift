@@ -51,7 +51,7 @@ extension ReplicatedStore {
 
     /// What a stack's services use now. A seed is left out: it is usually an administrator's password.
     private func currentNeeds(of stack: String) -> [Allowance] {
-        (StackBounds(of: stack, in: self).trespass?.missing ?? []).filter { allowance in
+        (StackBounds(of: stack, in: self).violation?.missing ?? []).filter { allowance in
             allowance.kind != .secret
                 || secret(named: allowance.value).map { rotationRules.seededSecrets(of: $0).isEmpty } == true
         }

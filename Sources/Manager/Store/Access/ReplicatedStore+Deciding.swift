@@ -44,7 +44,7 @@ extension ReplicatedStore {
         if case .recordExec = command { return [] }
         guard let rights = try Rights.of(at.actor, in: self, at: at.time) else { return [] }
         try rights.check(command, hasValue: !at.sealed.isEmpty)
-        return rights.trespasses.filter { $0.value == nil }.map(\.key)
+        return rights.violations.filter { $0.value == nil }.map(\.key)
     }
 
     /// A deployment that is refused loses its pieces, whatever the cause.
@@ -85,18 +85,18 @@ extension Rights {
             guard after.networks[id]?.isLocal == true else { continue }
             let bounds = StackBounds(of: change.stack, in: after)
             try refuse(
-                bounds.trespass("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
+                bounds.violation("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
         }
         // An operator's change of a stack that is not confined passes.
-        let stacks = services.keys.sorted().filter { trespass(of: $0) == nil }
+        let stacks = services.keys.sorted().filter { violation(of: $0) == nil }
         for stack in stacks {
             // Only a network changes what the stack's other services need.
             let (bounds, changed) = (
                 StackBounds(of: stack, in: after), hasNetworks ? after.services(in: stack) : services[stack] ?? []
             )
-            try refuse(bounds.trespass(among: changed), in: stack)
-            for other in bounds.neighbours(through: changed) where trespass(of: other) == nil {
-                guard let ended = StackBounds(of: other, in: after).trespass else { continue }
+            try refuse(bounds.violation(among: changed), in: stack)
+            for other in bounds.neighbours(through: changed) where violation(of: other) == nil {
+                guard let ended = StackBounds(of: other, in: after).violation else { continue }
                 throw refusal(
                     "make this change",
                     why: "stack \(other) would no longer be confined, since it shares a name or a volume",

@@ -15,7 +15,7 @@ extension Rights {
         case .createSecret(let create):
             let spec = create.spec ?? SecretSpec()
             let stack = try stack(ofNew: "secret", spec.name, spec.labels)
-            try refuse(try trespass(of: spec, in: stack), in: stack)
+            try refuse(try violation(of: spec, in: stack), in: stack)
         case .updateSecret(let update):
             if let secret = store.secrets.shared(update.id) { try check(update, of: secret.value, hasValue) }
         case .removeSecret(let remove): if let secret = store.secrets[remove.id] { try checkRemoval(of: secret) }
@@ -27,7 +27,7 @@ extension Rights {
             let spec = create.spec ?? ServiceSpec()
             guard spec.kind != .grant else { throw needsAdmin(to: "create a grant") }
             let stack = try stack(ofNew: "service", spec.name, spec.labels)
-            try refuse(StackBounds(of: stack, in: store).trespass(of: spec), in: stack)
+            try refuse(StackBounds(of: stack, in: store).violation(of: spec), in: stack)
         case .updateService(let update):
             if let service = store.services.shared(update.id) { try check(update, of: service.value) }
         case .removeService(let remove):
@@ -38,7 +38,7 @@ extension Rights {
             let spec = create.spec ?? NetworkSpec()
             let stack = try stack(ofNew: "network", spec.name, spec.labels)
             let bounds = StackBounds(of: stack, in: store)
-            try refuse(bounds.trespass("network \(spec.name)", bounds.missing(for: spec)), in: stack)
+            try refuse(bounds.violation("network \(spec.name)", bounds.missing(for: spec)), in: stack)
         case .removeNetwork(let remove): if let network = store.networks[remove.id] { try checkRemoval(of: network) }
         case .steerRollout(let steer): if let rollout = store.rollouts[steer.id] { try check(steer, of: rollout) }
         case .stagePiece(let stage): if let piece = stage.piece { try checkOwner(of: piece) }
@@ -57,8 +57,8 @@ extension Rights {
         }
     }
 
-    func refuse(_ trespass: Trespass?, in stack: String) throws(Failure) {
-        if let trespass { throw refusal(of: trespass, in: stack) }
+    func refuse(_ violation: Violation?, in stack: String) throws(Failure) {
+        if let violation { throw refusal(of: violation, in: stack) }
     }
 
     /// The stack that a new object would join, which the user must deploy.
@@ -111,7 +111,7 @@ extension Rights {
         }
         try require(.deploy, on: service.stack, to: "change \(service.workload)")
         guard let spec = update.rollback ? service.previousSpec : update.spec else { return }
-        try refuse(StackBounds(of: service.stack, in: store).trespass(of: spec), in: service.stack)
+        try refuse(StackBounds(of: service.stack, in: store).violation(of: spec), in: service.stack)
     }
 
     func check(_ steer: SteerRollout, of rollout: Rollout) throws(Failure) {

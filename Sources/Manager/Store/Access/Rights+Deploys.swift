@@ -52,7 +52,7 @@ extension Rights {
         let (stack, bounds) = (publish.stack, StackBounds(of: publish.stack, in: store))
         try require(.deploy, on: stack, to: "deploy stack \(stack)")
         let declared = Set(pieces.map { describe($0.content) }.filter { $0.kind == "network" }.map(\.name))
-        var found: [Trespass?] = []
+        var found: [Violation?] = []
         for piece in pieces {
             let (kind, name, labels, owner) = describe(piece.content)
             guard labels[StackLabel.namespace] == stack else {
@@ -60,14 +60,14 @@ extension Rights {
             }
             if owner != stack, kind != "network" { try checkName(name, of: kind, in: stack) }
             switch piece.content {
-            case .secret(let staged): found.append(try trespass(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
+            case .secret(let staged): found.append(try violation(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
             case .config(let staged): try check(staged, in: stack)
             case .service(let staged):
-                found.append(bounds.trespass(of: staged.spec ?? ServiceSpec(), declaring: declared))
-            case .network(let staged): found.append(try trespass(of: staged.spec ?? NetworkSpec(), bounds))
+                found.append(bounds.violation(of: staged.spec ?? ServiceSpec(), declaring: declared))
+            case .network(let staged): found.append(try violation(of: staged.spec ?? NetworkSpec(), bounds))
             }
         }
-        try refuse(Trespass.joined(found.compactMap(\.self)), in: stack)
+        try refuse(Violation.joined(found.compactMap(\.self)), in: stack)
     }
 
     /// A piece of a set is a new version of a secret or config of any stack.
@@ -88,12 +88,12 @@ extension Rights {
         }
     }
 
-    private func trespass(of staged: StagedSecret, hasValue: Bool, in stack: String) throws(Failure) -> Trespass? {
+    private func violation(of staged: StagedSecret, hasValue: Bool, in stack: String) throws(Failure) -> Violation? {
         var spec = staged.spec ?? SecretSpec()
         guard let held = store.secret(named: spec.name), held.stack == stack else {
             // A stack's secret gets its hooks by an update of its own.
             spec.hook = ""
-            return try trespass(of: spec, in: stack)
+            return try violation(of: spec, in: stack)
         }
         spec.keepSettings(of: held)
         var change = staged.change ?? VersionChange()
@@ -107,7 +107,7 @@ extension Rights {
         }
         try checkContentChange(of: held)
         for other in change.along { try checkContentChange(of: other.source) }
-        return changesSettings ? try trespass(of: spec, in: stack) : nil
+        return changesSettings ? try violation(of: spec, in: stack) : nil
     }
 
     private func check(_ staged: StagedConfig, in stack: String) throws(Failure) {
@@ -119,7 +119,7 @@ extension Rights {
         for source in [held.source] + change.along.map(\.source) { try checkContentChange(of: source) }
     }
 
-    private func trespass(of spec: NetworkSpec, _ bounds: StackBounds) throws(Failure) -> Trespass? {
+    private func violation(of spec: NetworkSpec, _ bounds: StackBounds) throws(Failure) -> Violation? {
         let (name, held) = (spec.name, store.network(named: spec.name))
         let isOwn = held?.meta?.stack == bounds.stack
         let isNew = held == nil && !store.isNamedByServices(name) && store.nodeWithEngineNetwork(name) == nil
@@ -127,10 +127,10 @@ extension Rights {
             // A subnet that an administrator has given the network stays.
             var changed = spec
             if isOwn, spec.subnet == held?.spec?.subnet { changed.subnet = "" }
-            return bounds.trespass("network \(name)", bounds.missing(for: changed))
+            return bounds.violation("network \(name)", bounds.missing(for: changed))
         }
         guard bounds.allows(network: name) || bounds.has(.root) else {
-            return bounds.trespass("the stack", [Allowance(.network, name)])
+            return bounds.violation("the stack", [Allowance(.network, name)])
         }
         // A declared network of another stack stays as it is. Any other would join this stack.
         guard held?.isImplicit != false else { return nil }

@@ -21,7 +21,7 @@ extension Rights {
         try checkContentChange(of: secret)
         for other in change.along { try checkContentChange(of: other.source) }
         if changesSettings, let spec = update.spec {
-            try refuse(try trespass(of: spec, in: secret.stack), in: secret.stack)
+            try refuse(try violation(of: spec, in: secret.stack), in: secret.stack)
         }
     }
 
@@ -32,8 +32,8 @@ extension Rights {
         for source in [config.source] + change.along.map(\.source) { try checkContentChange(of: source) }
     }
 
-    /// What a secret's settings lack. A secret that would join its set gets new content.
-    func trespass(of spec: SecretSpec, in stack: String) throws(Failure) -> Trespass? {
+    /// The allowances that a secret's settings lack. A secret that would join its set gets new content.
+    func violation(of spec: SecretSpec, in stack: String) throws(Failure) -> Violation? {
         for name in spec.rotation?.memberNames ?? [] {
             guard let held = store.secret(named: name), held.stack == stack else {
                 try checkName(name, of: "secret", in: stack)
@@ -41,7 +41,7 @@ extension Rights {
             }
             if held.head != spec.name { try checkContentChange(of: held) }
         }
-        return StackBounds(of: stack, in: store).trespass(of: spec)
+        return StackBounds(of: stack, in: store).violation(of: spec)
     }
 
     func checkContentChange(of source: Source) throws(Failure) {
@@ -107,19 +107,19 @@ extension Rights {
     /// A secret whose driver or seed its stack is not allowed is the administrators', with its members and its seeds.
     private func checkNotGuarded(_ secret: Secret, to verb: String) throws(Failure) {
         for head in [store.head(of: secret)] + store.rotationRules.seededSecrets(of: secret) {
-            guard let trespass = store.guardReason(of: head) else { continue }
+            guard let violation = store.guardReason(of: head) else { continue }
             throw refusal(
-                "\(verb) secret \(secret.name)", why: "only an administrator changes it, since \(trespass.text)",
-                try: trespass.advice(for: head.stack))
+                "\(verb) secret \(secret.name)", why: "only an administrator changes it, since \(violation.text)",
+                try: violation.advice(for: head.stack))
         }
     }
 }
 
 extension ReplicatedStore {
     /// What a secret's settings have beyond what its stack is allowed; `nil`: nothing.
-    package func guardReason(of head: Secret) -> Trespass? {
+    package func guardReason(of head: Secret) -> Violation? {
         guard let spec = head.spec, head.hasPrograms else { return nil }
-        return StackBounds(of: head.stack, in: self).trespass(of: spec)
+        return StackBounds(of: head.stack, in: self).violation(of: spec)
     }
 
     /// The stacks that use a secret or config, also as a seed, sorted; the empty name for grants and all else outside stacks.

@@ -12,7 +12,7 @@ package final class Rights {
     package let permits: [Permit]
     let actor: Actor
     /// Covers the stacks that were examined, since the store did not know them to be confined.
-    private(set) var trespasses: [String: Trespass?] = [:]
+    private(set) var violations: [String: Violation?] = [:]
 
     /// - Returns: `nil` for an administrator, who may do everything.
     /// - Throws: `denied` if the user or its key is no longer valid.
@@ -35,18 +35,18 @@ package final class Rights {
 
     /// Whether the user has a role now: `deploy` counts as `operate` while the stack is not confined.
     package func has(_ role: UserRole, on stack: String) -> Bool {
-        grantedRole(on: stack) >= role && (role < .deploy || trespass(of: stack) == nil)
+        grantedRole(on: stack) >= role && (role < .deploy || violation(of: stack) == nil)
     }
 
     package func readsLogs(of stack: String) -> Bool {
         permits.contains { $0.logs && $0.covers(stack) } || has(.deploy, on: stack)
     }
 
-    func trespass(of stack: String) -> Trespass? {
+    func violation(of stack: String) -> Violation? {
         if store.confinedStacks.contains(stack) { return nil }
-        if let known = trespasses[stack] { return known }
-        let found = StackBounds(of: stack, in: store).trespass
-        trespasses[stack] = .some(found)
+        if let known = violations[stack] { return known }
+        let found = StackBounds(of: stack, in: store).violation
+        violations[stack] = .some(found)
         return found
     }
 
@@ -57,10 +57,10 @@ package final class Rights {
         guard !has(role, on: stack) else { return }
         guard !stack.isEmpty else { throw needsAdmin(to: deed(), because: "it is in no stack") }
         let granted = grantedRole(on: stack)
-        if granted >= role, let trespass = trespass(of: stack) {
+        if granted >= role, let violation = violation(of: stack) {
             throw refusal(
-                deed(), why: "stack \(stack) is not confined, so deploy counts as operate: \(trespass.text)",
-                try: trespass.advice(for: stack))
+                deed(), why: "stack \(stack) is not confined, so deploy counts as operate: \(violation.text)",
+                try: violation.advice(for: stack))
         }
         let held = granted == .unspecified ? "no permit there" : granted.word
         throw refusal(
@@ -79,7 +79,7 @@ package final class Rights {
 
     package func requireRoot(in stack: String, for cause: String) throws(Failure) {
         guard !StackBounds(of: stack, in: store).has(.root) else { return }
-        throw refusal(of: Trespass(text: "\(cause) needs --root", missing: [.root]), in: stack)
+        throw refusal(of: Violation(text: "\(cause) needs --root", missing: [.root]), in: stack)
     }
 
     package func requireAnyPermit() throws(Failure) {
@@ -95,10 +95,10 @@ package final class Rights {
             try: Permit(.admin).command(for: name))
     }
 
-    package func refusal(of trespass: Trespass, in stack: String) -> Failure {
+    package func refusal(of violation: Violation, in stack: String) -> Failure {
         Failure(
-            .denied, "stack \(stack) lacks an allowance", why: trespass.text,
-            try: Self.byAdministrator(trespass.advice(for: stack)))
+            .denied, "stack \(stack) lacks an allowance", why: violation.text,
+            try: Self.byAdministrator(violation.advice(for: stack)))
     }
 
     func refusal(_ deed: String, why: String, try command: String) -> Failure {

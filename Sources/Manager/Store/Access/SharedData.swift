@@ -29,7 +29,7 @@ package struct SharedData {
             add("v" + volume.start, "volume \(volume.text)", isWide: !volume.isExact, isWritten: true, owner)
         }
         func add(_ path: BindPath?, _ owner: String) {
-            // Those need --root, which reaches everything anyway.
+            // Such mounts need --root, which reaches everything anyway.
             guard let path, !path.isOfSystem else { return }
             let key = "p" + (path.path + "/").prefix { $0 != "{" }
             add(key, path.path, isWide: true, isWritten: !path.isReadOnly, owner)

@@ -4,7 +4,7 @@ import Text
 import Wire
 
 /// Why specs of a stack reach beyond what it is allowed.
-package struct Trespass {
+package struct Violation {
     /// The cause in words, such as `service shop_web needs --port 443`.
     package var text: String
     package var missing: [Allowance] = []
@@ -20,12 +20,12 @@ package struct Trespass {
     }
 
     /// Joins those of several objects; `nil`: there are none.
-    static func joined(_ all: [Trespass]) -> Trespass? {
+    static func joined(_ all: [Violation]) -> Violation? {
         var seen: Set<String> = []
         let texts = all.map(\.text).filter { seen.insert($0).inserted }
         guard !texts.isEmpty else { return nil }
         let more = texts.count > 3 ? ["and \(texts.count - 3) more"] : []
-        return Trespass(
+        return Violation(
             text: (texts.prefix(3) + more).joined(separator: "; "), missing: all.flatMap(\.missing),
             isForAdministrators: all.contains(where: \.isForAdministrators))
     }
@@ -34,53 +34,53 @@ package struct Trespass {
 extension StackBounds {
     /// Why the stack is not confined; `nil`: it is. Whoever deploys a stack can enter all its tasks, so that role counts
     /// only while none of them has more than the stack is allowed.
-    package var trespass: Trespass? { trespass(among: store.services(in: stack)) }
+    package var violation: Violation? { violation(among: store.services(in: stack)) }
 
-    func trespass(among services: [Service]) -> Trespass? {
+    func violation(among services: [Service]) -> Violation? {
         let overlap = store.stacks(overlapping: stack).first.map {
-            Trespass(text: "its name overlaps that of stack \($0)")
+            Violation(text: "its name overlaps that of stack \($0)")
         }
-        return Trespass.joined((overlap.map { [$0] } ?? []) + services.flatMap(trespasses))
+        return Violation.joined((overlap.map { [$0] } ?? []) + services.flatMap(violations))
     }
 
-    private func trespasses(of service: Service) -> [Trespass] {
+    private func violations(of service: Service) -> [Violation] {
         let specs = service.runnableSpecs
-        var found = specs.compactMap { trespass(of: $0) }
+        var found = specs.compactMap { violation(of: $0) }
         var known = specs.map(\.task)
         for task in store.sharedTasks(of: service.id) where task.value.isAlive && !known.contains(task.value.spec) {
             let spec = task.value.spec ?? TaskSpec()
             known.append(spec)
             let missing = missing(for: spec, of: service.name)
-            if let one = trespass("task \(task.value.name)", missing, root: rootReason(of: spec)) { found.append(one) }
+            if let one = violation("task \(task.value.name)", missing, root: rootReason(of: spec)) { found.append(one) }
         }
         guard let user = store.user(of: service.id), !has(.root) else { return found }
         return found + [
-            Trespass(text: "service \(service.name) acts as user \(user.name), which needs --root", missing: [.root])
+            Violation(text: "service \(service.name) acts as user \(user.name), which needs --root", missing: [.root])
         ]
     }
 
-    func trespass(of spec: ServiceSpec, declaring declared: Set<String> = []) -> Trespass? {
+    func violation(of spec: ServiceSpec, declaring declared: Set<String> = []) -> Violation? {
         let hasNoNetwork = spec.task?.container != nil && spec.task?.networks.isEmpty == true && !missingBridge.isEmpty
-        return trespass(
+        return violation(
             "service \(spec.name)" + (hasNoNetwork ? ", unless it joins a network of the stack," : ""),
             missing(for: spec, declaring: declared),
             root: rootReason(of: spec.task ?? TaskSpec()) ?? "a dependency in another stack")
     }
 
-    func trespass(of spec: SecretSpec) -> Trespass? {
+    func violation(of spec: SecretSpec) -> Violation? {
         guard !has(.root), DriverTraits.of(spec.driver?.name).isForAdministrators else {
-            return trespass("secret \(spec.name)", missing(for: spec))
+            return violation("secret \(spec.name)", missing(for: spec))
         }
         let text =
             "secret \(spec.name) has the driver \(spec.driver?.name ?? ""), whose settings only an administrator chooses"
-        return Trespass(text: text, missing: [.root], isForAdministrators: true)
+        return Violation(text: text, missing: [.root], isForAdministrators: true)
     }
 
-    func trespass(_ object: String, _ missing: [Allowance], root reason: @autoclosure () -> String? = nil) -> Trespass?
+    func violation(_ object: String, _ missing: [Allowance], root reason: @autoclosure () -> String? = nil) -> Violation?
     {
         guard !missing.isEmpty else { return nil }
         let cause = missing.contains(.root) ? reason().map { " for \($0.prefix(bytes: 200).printable)" } ?? "" : ""
-        return Trespass(text: "\(object) needs \(missing.flags.prefix(bytes: 300).printable)\(cause)", missing: missing)
+        return Violation(text: "\(object) needs \(missing.flags.prefix(bytes: 300).printable)\(cause)", missing: missing)
     }
 
     /// The other stacks whose confinement depends on this one's name, and on the volumes of these services.

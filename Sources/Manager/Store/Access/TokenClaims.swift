@@ -126,7 +126,7 @@ extension TokenTrust {
 }
 
 extension OpenInvitation {
-    /// What the cluster stores of an invitation's secret.
+    /// The hash of an invitation's secret, which is all that the cluster stores.
     package static func hash(of secret: SecretBox) -> Bytes {
         secret.lend { BLAKE2b.digest(Bytes(), key: $0, personal: "cncl-invitation").bytes }
     }

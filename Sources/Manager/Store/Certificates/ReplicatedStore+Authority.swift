@@ -106,10 +106,10 @@ extension ReplicatedStore {
         if let unknown = step.skipped.first(where: { !services.contains($0) }) {
             throw Failure(.notFound, "service \(unknown) has no certificate", try: "conclave authority status")
         }
-        var wishes = step
-        wishes.skipped = services.intersection(step.skipped + (secret.authority?.wishes?.skipped ?? [])).sorted()
-        if secret.authority?.stage == .unspecified { wishes.skipped = [] }
-        secret.authority?.wishes = wishes
+        var steering = step
+        steering.skipped = services.intersection(step.skipped + (secret.authority?.wishes?.skipped ?? [])).sorted()
+        if secret.authority?.stage == .unspecified { steering.skipped = [] }
+        secret.authority?.wishes = steering
         put(secret, at)
         return Self.successOutcome(secret.id, at)
     }

@@ -27,7 +27,7 @@ package struct Change: Equatable, Sendable {
     package var service = ServiceID.none
     // For event watchers: the object's details at the time, since it may be gone by now.
     package var name = ""
-    /// Of a service, secret, config or network.
+    /// Set for a service, secret, config or network.
     package var stack = ""
     /// The state of a node, task or rollout.
     package var state = ""

@@ -49,7 +49,7 @@ extension ReplicatedStore {
                 .conflict, "the subnet and the driver of network \(spec.name) can't be changed",
                 try: "give the network another name, or remove the stack first")
         }
-        // An engine can't change that in a network which it has made.
+        // An engine can't make an existing network internal, or the reverse.
         guard !held.isLocal || spec.isInternal == held.spec?.isInternal || at.level < FeatureLevel.order else {
             throw Failure(
                 .conflict, "internal can't be changed for the local network \(spec.name)",

@@ -148,7 +148,7 @@ extension RolloutRules {
                 deployed.merge(lasting) { $1 }
                 old.state = .superseded
                 old.storeFault("rollout \(Self.rolloutID(at)) took over", level: at.level)
-                thawTasks(of: old, except: Set(lasting.values.joined().map(\.serviceID)), at)
+                unfreezeVersions(of: old, except: Set(lasting.values.joined().map(\.serviceID)), at)
                 abandonVersions(of: old, at)
             }
             putRollout(old, at)

@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-// MARK: - Going on
+// MARK: - Progress, steering and completion
 
 extension RolloutRules {
     mutating func applyRolloutProgress(_ progress: RolloutProgress, _ at: ApplyContext) {
@@ -67,7 +67,7 @@ extension RolloutRules {
     mutating func reverseRollout(_ rollout: inout Rollout, _ at: ApplyContext) {
         rollout.state = .rollingBack
         rollout.attempt = at.index
-        thawTasks(of: rollout, at)
+        unfreezeVersions(of: rollout, at)
         abandonVersions(of: rollout, at)
     }
 
@@ -136,11 +136,11 @@ extension RolloutRules {
         }
         standing.rolloutID = rollout
         object.standing = standing
-        // Tasks that refused the version still show the old one.
+        // Tasks that refused the new version still use the old one, so it is kept.
         pruneVersions(&object, sparing: wasRefused ? standing.previous : 0)
     }
 
-    /// Stores a rollout, and notes the versions that it entitles nodes to.
+    /// Stores a rollout, and records which nodes may now hold its versions.
     mutating func putRollout(_ rollout: Rollout, _ at: ApplyContext) {
         var rollout = rollout
         let old = rollouts[rollout.id]

@@ -126,7 +126,7 @@ extension VersionRange {
 }
 
 extension Exposure {
-    /// Returns whether the version is new; 0 is no version.
+    /// Returns whether the version is new. The number 0 means that there is no version.
     fileprivate mutating func addVersion(_ number: UInt64) -> Bool {
         guard number != 0, !versions.contains(where: { $0.contains(number) }) else { return false }
         if versions.last?.last == number - 1 {

@@ -124,7 +124,7 @@ extension ReplicatedStore {
     }
 
     /// Refuses a template that one of the services which follow its secret or config could not fill in.
-    func checkFollowers(of source: Source, taking template: TemplateNames?) throws(Failure) {
+    func checkFollowingServices(of source: Source, taking template: TemplateNames?) throws(Failure) {
         guard let template else { return }
         for spec in serviceIDs(using: source).compactMap({ services[$0]?.spec })
         where !spec.task.references(following: [source]).isEmpty {

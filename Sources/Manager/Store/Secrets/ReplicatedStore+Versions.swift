@@ -225,7 +225,7 @@ extension ReplicatedStore {
             if let template = object.versions[place].template, !at.defersCrossChecks, along.isEmpty,
                 ![object.completed, currentVersion(of: object)].contains(number)
             {
-                try checkFollowers(of: object.source, taking: template)
+                try checkFollowingServices(of: object.source, taking: template)
             }
             object.versions[place].annotate(change)
         }

@@ -158,7 +158,7 @@ extension ReplicatedStore {
         for service in returned.compactMap({ draft.services[$0] }) { try draft.addressRules.checkPortsAreFree(service) }
         for target in targets {
             let template = draft.versioned(target.source)?[version: target.version]?.template
-            try draft.checkFollowers(of: target.source, taking: template)
+            try draft.checkFollowingServices(of: target.source, taking: template)
         }
         self = draft
         return outcome

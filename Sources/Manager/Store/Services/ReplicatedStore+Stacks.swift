@@ -123,7 +123,7 @@ extension ReplicatedStore {
             }
         }
         for target in targets {
-            try checkFollowers(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
+            try checkFollowingServices(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
         }
         for piece in deployment.pieces where at.awaitsValues {
             guard case .secret(let staged) = piece.content, let secret = secrets[staged.id] else { continue }

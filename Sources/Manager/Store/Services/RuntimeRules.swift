@@ -6,7 +6,7 @@ import Wire
 /// Only their form is checked. Which drivers, settings and devices exist is known to each node's engine, whose refusal
 /// becomes the task's error. An option's value may be a token, and is never quoted.
 enum RuntimeRules {
-    /// Of each list. Resolvers read fewer, and an engine handles each entry by itself.
+    /// The most entries in each list. Resolvers read fewer, and an engine handles each entry by itself.
     private static let maxEntries = 256
     /// `PATH_MAX`, and the most that the kernel takes in one write to `/proc/sys`.
     private static let maxTextBytes = 4096

@@ -3,7 +3,7 @@ import DriverContract
 /// How a rotator reaches its server, and as whom.
 struct DatabaseAccess {
     enum TLS {
-        /// Whatever the client does by itself.
+        /// The client program's own default.
         case standard
         case off
         /// The server's certificate must come from this authority. All clients but redis-cli check its name too.

@@ -181,13 +181,13 @@ enum BackupCommands {
         let input = try BackupInput(session.parsed.arguments[0])
         let first = try input.nextChunk() ?? Bytes()
         let key = try privateKey(for: first, input.name, session)
-        var wish = RestoreCluster()
-        wish.key = key.secret
-        wish.advertise = session.parsed.text("advertise-addr") ?? ""
-        wish.availability = try NodeCommands.availability(session.parsed.text("availability"))
-        wish.name = session.parsed.text("name") ?? ""
+        var requested = RestoreCluster()
+        requested.key = key.secret
+        requested.advertise = session.parsed.text("advertise-addr") ?? ""
+        requested.availability = try NodeCommands.availability(session.parsed.text("availability"))
+        requested.name = session.parsed.text("name") ?? ""
         var rest: Bytes? = first
-        let reply = try session.client().restoreCluster(wish) { () throws(Failure) in
+        let reply = try session.client().restoreCluster(requested) { () throws(Failure) in
             if let portion = rest.take() { return portion }
             return try input.nextChunk()
         }

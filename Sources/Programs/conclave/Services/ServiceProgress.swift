@@ -40,7 +40,7 @@ struct ServiceProgress {
         case rolledBack(String)
     }
 
-    /// What is waited for.
+    /// The kind of work that the command waits for.
     enum Kind {
         /// Tasks that run; tasks that complete; nothing, since the job runs later.
         case service, job, schedule

@@ -136,11 +136,11 @@ struct SecureCommand {
         else { return nil }
         guard held.spec?.labels[StackLabel.namespace] == stack, !held.isObtained else { return false }
         // Only the leader can compare a value.
-        let wish = ReplaceSecret {
+        let requested = ReplaceSecret {
             ($0.reference, $0.value, $0.change) = (held.id.description, value(of: credential), VersionChange())
         }
         guard
-            case .preview(let preview)? = try session.askDaemon(.previewChange(PreviewChange { $0.secret = wish }))
+            case .preview(let preview)? = try session.askDaemon(.previewChange(PreviewChange { $0.secret = requested }))
                 .result
         else { throw .unexpected }
         return preview.objects.allSatisfy { $0.action == "change settings" }

@@ -103,7 +103,7 @@ struct StackDeployment {
         let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
         guard case .secrets(let own)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
         for secret in own.secrets.compactMap(\.secret) where names.contains(secret.name) {
-            if let wish = secret.keepAsExternal(of: stack) { _ = try session.askDaemon(.replaceSecret(wish)) }
+            if let requested = secret.keepAsExternal(of: stack) { _ = try session.askDaemon(.replaceSecret(requested)) }
         }
     }
 

@@ -8,7 +8,7 @@ public struct ChangeUser: Message {
     public var name = ""
     /// The user must be new.
     public var creates = false
-    /// Of a new user; set by the leader.
+    /// The ID of a new user; set by the leader.
     public var id = UserID.none
     /// Each takes the place of a permit with the same role and stack.
     public var permitsAdded: [Permit] = []

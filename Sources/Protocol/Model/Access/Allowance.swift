@@ -44,7 +44,7 @@ public struct Allowance: Message {
     public var kind = AllowanceKind.unspecified
     /// As in the flag of `conclave stack allow`; empty if that takes none.
     public var value = ""
-    /// Of the secret, config or network; set by apply. Empty: a network that has only a name.
+    /// The ID of the secret, config or network; set by apply. Empty: a network that has only a name.
     public var id = Bytes()
     /// Set by apply.
     public var since = Timestamp.zero

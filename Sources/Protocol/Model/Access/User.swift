@@ -79,7 +79,7 @@ public struct UserKey: Message {
 /// An invitation that has not been used yet. `OpenInvitation` in `proto/access.proto`.
 @frozen
 public struct OpenInvitation: Message {
-    /// Of the invitation's secret; 32 bytes.
+    /// The hash of the invitation's secret; 32 bytes.
     public var hash = Bytes()
     /// Set by apply.
     public var expires = Timestamp.zero
@@ -143,7 +143,7 @@ public struct TokenTrust: Message {
 /// A token that was used for a login, and has not expired. `SpentToken` in `proto/access.proto`.
 @frozen
 public struct SpentToken: Message {
-    /// Of the token's issuer and `jti`; 16 bytes.
+    /// The hash of the token's issuer and `jti`; 16 bytes.
     public var hash = Bytes()
     public var expires = Timestamp.zero
     public var unknown = UnknownFields()

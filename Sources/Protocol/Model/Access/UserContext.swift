@@ -6,7 +6,7 @@ import Wire
 @frozen
 public struct UserContext: Message {
     public var clusterID = ClusterID.none
-    /// Of the root that the client trusts, as in a join token; 32 bytes.
+    /// The hash of the root that the client trusts, as in a join token; 32 bytes.
     public var rootDigest = Bytes()
     /// The managers: `host:port` each.
     public var addresses: [String] = []

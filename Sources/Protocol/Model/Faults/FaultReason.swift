@@ -50,7 +50,7 @@ public struct FaultReason: WireEnum {
     public static let packetsTooLarge = FaultReason(rawValue: 38)
     /// The container engine's own firewall rules are gone.
     public static let engineRulesLost = FaultReason(rawValue: 39)
-    /// Docker keeps other nodes from a network that an earlier Docker has made.
+    /// Docker blocks other nodes' traffic to a network that an earlier version of Docker created.
     public static let bridgeClosed = FaultReason(rawValue: 40)
     /// Tasks from before an upgrade reach more than their networks allow. `subject` is their service, if they have one.
     public static let notIsolated = FaultReason(rawValue: 41)

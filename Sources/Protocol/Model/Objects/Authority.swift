@@ -48,7 +48,7 @@ public struct AuthorityState: Message {
     }
 }
 
-/// An administrator's wishes for the replacement of a root. `AuthorityStep` in `proto/model.proto`.
+/// An administrator's choices for the replacement of a root. `AuthorityStep` in `proto/model.proto`.
 @frozen
 public struct AuthorityStep: Message {
     /// It waits once all tasks trust both roots.

@@ -37,7 +37,7 @@ public struct CredentialCheck: Message {
     public var since = Timestamp.zero
     /// Refused logins in a row.
     public var refusals: UInt32 = 0
-    /// At most 20 credentials that the driver has made, and that no version stands for.
+    /// At most 20 credentials that the driver has made, and that belong to no version.
     public var strangers: [String] = []
     /// The entry of a request that no check has answered yet; 0: there is none.
     public var asked = Index.zero

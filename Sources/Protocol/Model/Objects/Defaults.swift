@@ -51,7 +51,7 @@ extension Request {
 }
 
 extension Availability {
-    /// The availability of a node that enters a cluster with this wish.
+    /// The availability of a node that asks for this one when it enters a cluster.
     package var effective: Availability { self == .unspecified ? .active : self }
 }
 

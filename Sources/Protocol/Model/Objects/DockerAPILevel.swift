@@ -1,6 +1,6 @@
 import Wire
 
-/// What a task gets of Docker's API.
+/// How much of Docker's API a task may use.
 @frozen
 public struct DockerAPILevel: WireEnum {
     public var rawValue: Int32

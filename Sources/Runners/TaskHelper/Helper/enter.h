@@ -53,11 +53,11 @@ static void pump_flush(struct pump *pump) {
 }
 
 /// The event that `poll` should wait for on this pump, one descriptor at a time.
-static struct pollfd pump_wish(const struct pump *pump) {
-    struct pollfd wish = {-1, 0, 0};
-    if (pump->start < pump->end) { wish.fd = pump->to; wish.events = POLLOUT; }
-    else if (pump->to >= 0) { wish.fd = pump->from; wish.events = POLLIN; }
-    return wish;
+static struct pollfd pump_polled(const struct pump *pump) {
+    struct pollfd polled = {-1, 0, 0};
+    if (pump->start < pump->end) { polled.fd = pump->to; polled.events = POLLOUT; }
+    else if (pump->to >= 0) { polled.fd = pump->from; polled.events = POLLIN; }
+    return polled;
 }
 
 static void pump_turn(struct pump *pump, struct pollfd event) {
@@ -85,11 +85,11 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
     // A paused reader must not keep the child from being reaped: the sandbox can't end before that.
     if (master >= 0) CALL3(fcntl, 1, F_SETFL, O_NONBLOCK);
     for (;;) {
-        struct pollfd wishes[4] = {
-            {(int)handle, POLLIN, 0}, {control, POLLIN, 0}, pump_wish(&inward), pump_wish(&outward)};
-        long ready = CALL5(ppoll, wishes, 4, 0, 0, 0);
+        struct pollfd polls[4] = {
+            {(int)handle, POLLIN, 0}, {control, POLLIN, 0}, pump_polled(&inward), pump_polled(&outward)};
+        long ready = CALL5(ppoll, polls, 4, 0, 0, 0);
         if (ready < 0 && ready != -EINTR) signal_program(child, SIGKILL);
-        if (wishes[1].revents != 0) {
+        if (polls[1].revents != 0) {
             long got = CALL3(read, control, (byte *)&order + have, sizeof order - have);
             if (got > 0) have += (word)got;
             if (got == 0 || (got < 0 && got != -EAGAIN && got != -EINTR)) {
@@ -103,22 +103,22 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
                 if (order.kind == 'w' && master >= 0) CALL3(ioctl, master, TIOCSWINSZ, &window);
             }
         }
-        pump_turn(&inward, wishes[2]);
-        pump_turn(&outward, wishes[3]);
+        pump_turn(&inward, polls[2]);
+        pump_turn(&outward, polls[3]);
         // A process that a verification leaves behind would keep the view's mounts for as long as the task lives.
-        if (wishes[0].revents != 0 && view.count > 0) signal_program(child, SIGKILL);
-        long ended = wishes[0].revents == 0 ? 0 : CALL4(wait4, child, &status, WNOHANG, 0);
+        if (polls[0].revents != 0 && view.count > 0) signal_program(child, SIGKILL);
+        long ended = polls[0].revents == 0 ? 0 : CALL4(wait4, child, &status, WNOHANG, 0);
         if (ended == child) break;
     }
     if (master >= 0) CALL3(fcntl, 1, F_SETFL, 0);
     // Drains the output written before the exit; does not wait for a background process that keeps the terminal.
     for (int round = 0; master >= 0 && round < DRAIN_ROUNDS && outward.to >= 0; round++) {
-        struct pollfd wish = pump_wish(&outward);
-        if (wish.fd < 0) break;
+        struct pollfd polled = pump_polled(&outward);
+        if (polled.fd < 0) break;
         struct timespec { long seconds, nanoseconds; } none = {0, 0};
         // A paused reader still gets all output; a reader that is gone ends this loop by closing the pipe.
-        if (CALL5(ppoll, &wish, 1, wish.events == POLLOUT ? 0 : &none, 0, 0) <= 0) break;
-        pump_turn(&outward, wish);
+        if (CALL5(ppoll, &polled, 1, polled.events == POLLOUT ? 0 : &none, 0, 0) <= 0) break;
+        pump_turn(&outward, polled);
     }
     leave_like(status);
 }

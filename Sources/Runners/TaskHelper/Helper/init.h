@@ -110,12 +110,12 @@ __attribute__((noreturn)) static void serve_program(
     long program, struct output *output, const struct cover *covers, int children, int mounts
 ) {
     for (int is_uncovered = 0;;) {
-        struct pollfd wishes[3] = {{output->pipe, POLLIN, 0}, {children, POLLIN, 0}, {mounts, POLLPRI, 0}};
+        struct pollfd polls[3] = {{output->pipe, POLLIN, 0}, {children, POLLIN, 0}, {mounts, POLLPRI, 0}};
         struct timespec { long seconds, nanoseconds; } pause = {0, 100000000};
-        CALL5(ppoll, wishes, 3, is_uncovered ? &pause : 0, 0, 0);
-        if (wishes[0].revents != 0) carry_output(output);
-        if (wishes[2].revents != 0 || is_uncovered) is_uncovered = mount_covers(covers) < 0;
-        if (wishes[1].revents == 0) continue;
+        CALL5(ppoll, polls, 3, is_uncovered ? &pause : 0, 0, 0);
+        if (polls[0].revents != 0) carry_output(output);
+        if (polls[2].revents != 0 || is_uncovered) is_uncovered = mount_covers(covers) < 0;
+        if (polls[1].revents == 0) continue;
         byte signal[128];
         CALL3(read, children, signal, sizeof signal);
         int status = 0;

@@ -11,13 +11,13 @@
 // gateway's standard error is the file `errors`.
 
 enum { TASK_LISTENER = 3, MOST_RELAYS = 1024, MOST_EARLY_ENDS = 5, EARLY_SECONDS = 5 };
-enum { WISH_DISCOVERY, WISH_ENGINE, WISH_SIGNALS, WISH_TASK, WISH_COUNT };
+enum { POLLED_DISCOVERY, POLLED_ENGINE, POLLED_SIGNALS, POLLED_TASK, POLLED_COUNT };
 
 struct keeper {
     struct drop drop;
     char **options;
     const char *upstreams[2];
-    struct pollfd wishes[WISH_COUNT];
+    struct pollfd polls[POLLED_COUNT];
     long gateway, started;
     int relays, early_ends;
 };
@@ -56,10 +56,10 @@ static void open_keeper_sockets(struct keeper *keeper) {
     if (listen_at(drop, "docker.sock") != TASK_LISTENER) keeper_step(drop, -EBADF);
     CALL3(fcntl, TASK_LISTENER, F_SETFD, 0);
     keeper_step(drop, CALL3(mkdirat, AT_FDCWD, "relays", 0755));
-    keeper->wishes[WISH_DISCOVERY].fd = listen_at(drop, "relays/discovery.sock");
-    if (keeper->upstreams[WISH_ENGINE] == 0) return;
-    keeper->wishes[WISH_ENGINE].fd = listen_at(drop, "relays/engine.sock");
-    copy_access(drop, keeper->upstreams[WISH_ENGINE], "docker.sock");
+    keeper->polls[POLLED_DISCOVERY].fd = listen_at(drop, "relays/discovery.sock");
+    if (keeper->upstreams[POLLED_ENGINE] == 0) return;
+    keeper->polls[POLLED_ENGINE].fd = listen_at(drop, "relays/engine.sock");
+    copy_access(drop, keeper->upstreams[POLLED_ENGINE], "docker.sock");
 }
 
 /// A missing library shows only after the program was executed, and must be known before the task starts.
@@ -93,7 +93,7 @@ static void start_gateway(struct keeper *keeper) {
 
 /// Hands a connection of the gateway to a new process, which is root only until it has connected.
 static void start_relay(struct keeper *keeper, int which) {
-    long near = CALL4(accept4, keeper->wishes[which].fd, 0, 0, O_CLOEXEC);
+    long near = CALL4(accept4, keeper->polls[which].fd, 0, 0, O_CLOEXEC);
     if (near < 0) return;
     long child = keeper->relays < MOST_RELAYS ? CALL5(clone, SIGCHLD, 0, 0, 0, 0) : -EAGAIN;
     if (child != 0) {
@@ -102,7 +102,7 @@ static void start_relay(struct keeper *keeper, int which) {
         return;
     }
     CALL1(close, TASK_LISTENER);
-    for (int each = 0; each < WISH_COUNT; each++) CALL1(close, keeper->wishes[each].fd);
+    for (int each = 0; each < POLLED_COUNT; each++) CALL1(close, keeper->polls[each].fd);
     CALL5(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
     long far = keeper_step(&keeper->drop, socket_at(__NR_connect, keeper->upstreams[which], 0));
     give_up_privileges(&keeper->drop);
@@ -117,17 +117,17 @@ __attribute__((noreturn)) static void end_with_task(void) {
 }
 
 static void follow_task(struct keeper *keeper) {
-    if (keeper->wishes[WISH_TASK].fd >= 0 || read_text(AT_FDCWD, "task") < 0) return;
+    if (keeper->polls[POLLED_TASK].fd >= 0 || read_text(AT_FDCWD, "task") < 0) return;
     const char *digits = proc_text;
     int ok = 1;
     long task = CALL2(pidfd_open, number(&digits, &ok), 0);
     if (task == -ESRCH) end_with_task();
-    keeper->wishes[WISH_TASK].fd = (int)task;
+    keeper->polls[POLLED_TASK].fd = (int)task;
 }
 
 static void take_keeper_signal(struct keeper *keeper) {
     unsigned int signal[32] = {0};
-    CALL3(read, keeper->wishes[WISH_SIGNALS].fd, signal, sizeof signal);
+    CALL3(read, keeper->polls[POLLED_SIGNALS].fd, signal, sizeof signal);
     if (signal[0] == SIGUSR1) follow_task(keeper);
     for (long child; (child = CALL4(wait4, -1, 0, WNOHANG, 0)) > 0;) {
         if (child == keeper->gateway) start_gateway(keeper);
@@ -142,12 +142,12 @@ static void read_keeper_options(struct keeper *keeper, char **words) {
     drop->dies_with_parent = 1;
     keeper->options = words;
     for (const char *value; *words != 0 && !same(*words, "--"); words++) {
-        if ((value = after(*words, "discovery="))) keeper->upstreams[WISH_DISCOVERY] = value;
-        else if ((value = after(*words, "engine="))) keeper->upstreams[WISH_ENGINE] = value;
+        if ((value = after(*words, "discovery="))) keeper->upstreams[POLLED_DISCOVERY] = value;
+        else if ((value = after(*words, "engine="))) keeper->upstreams[POLLED_ENGINE] = value;
         else if (!after(*words, "program=") && !after(*words, "show=") && !drop_option(drop, *words))
             fail(drop, "an option of the helper is wrong", 0, 125);
     }
-    if (*words == 0 || words[1] == 0 || drop->has_user != 3 || keeper->upstreams[WISH_DISCOVERY] == 0)
+    if (*words == 0 || words[1] == 0 || drop->has_user != 3 || keeper->upstreams[POLLED_DISCOVERY] == 0)
         fail(drop, "user, socket or command is missing", 0, 125);
     drop->command = words + 1;
 }
@@ -155,11 +155,11 @@ static void read_keeper_options(struct keeper *keeper, char **words) {
 __attribute__((noreturn)) static void keep_main(char **words) {
     struct keeper keeper = {0};
     read_keeper_options(&keeper, words);
-    for (int each = 0; each < WISH_COUNT; each++) keeper.wishes[each] = (struct pollfd){-1, POLLIN, 0};
+    for (int each = 0; each < POLLED_COUNT; each++) keeper.polls[each] = (struct pollfd){-1, POLLIN, 0};
     open_keeper_sockets(&keeper);
     word signals = 1ul << (SIGCHLD - 1) | 1ul << (SIGUSR1 - 1) | 1ul << (SIGPIPE - 1);
     CALL4(rt_sigprocmask, SIG_SETMASK, &signals, 0, 8);
-    keeper.wishes[WISH_SIGNALS].fd = (int)keeper_step(&keeper.drop, CALL4(signalfd4, -1, &signals, 8, O_CLOEXEC | O_NONBLOCK));
+    keeper.polls[POLLED_SIGNALS].fd = (int)keeper_step(&keeper.drop, CALL4(signalfd4, -1, &signals, 8, O_CLOEXEC | O_NONBLOCK));
     try_gateway(&keeper);
     // A daemon that has died by now may have left no record of this process.
     if (CALL3(write, 2, "ready\n", 6) != 6) leave(125);
@@ -167,9 +167,9 @@ __attribute__((noreturn)) static void keep_main(char **words) {
     CALL3(dup3, errors < 0 ? 1 : errors, 2, 0);
     start_gateway(&keeper);
     for (;;) {
-        if (CALL5(ppoll, keeper.wishes, WISH_COUNT, 0, 0, 0) < 1) continue;
-        if (keeper.wishes[WISH_TASK].revents) end_with_task();
-        if (keeper.wishes[WISH_SIGNALS].revents) take_keeper_signal(&keeper);
-        for (int each = WISH_DISCOVERY; each <= WISH_ENGINE; each++) if (keeper.wishes[each].revents) start_relay(&keeper, each);
+        if (CALL5(ppoll, keeper.polls, POLLED_COUNT, 0, 0, 0) < 1) continue;
+        if (keeper.polls[POLLED_TASK].revents) end_with_task();
+        if (keeper.polls[POLLED_SIGNALS].revents) take_keeper_signal(&keeper);
+        for (int each = POLLED_DISCOVERY; each <= POLLED_ENGINE; each++) if (keeper.polls[each].revents) start_relay(&keeper, each);
     }
 }

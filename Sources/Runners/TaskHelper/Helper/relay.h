@@ -50,17 +50,17 @@ __attribute__((noreturn)) static void relay(int first, int second) {
     int ends[2] = {first, second};
     for (int side = 0; side < 2; side++) CALL3(fcntl, ends[side], F_SETFL, O_NONBLOCK);
     while (!flows[0].is_over || !flows[1].is_over) {
-        struct pollfd wishes[2];
+        struct pollfd polls[2];
         for (int side = 0; side < 2; side++) {
             const struct flow *out = &flows[side], *in = &flows[1 - side];
             short events = !out->is_over && out->sent == out->held ? POLLIN : 0;
             if (!in->is_over && in->sent < in->held) events |= POLLOUT;
             // A hang-up is reported unasked, and again at each call.
-            wishes[side] = (struct pollfd){events == 0 && in->is_over ? -1 : ends[side], events, 0};
+            polls[side] = (struct pollfd){events == 0 && in->is_over ? -1 : ends[side], events, 0};
         }
-        CALL5(ppoll, wishes, 2, 0, 0, 0);
+        CALL5(ppoll, polls, 2, 0, 0, 0);
         for (int side = 0; side < 2; side++) {
-            if (wishes[side].revents & POLLHUP) flows[1 - side].is_over = 1;
+            if (polls[side].revents & POLLHUP) flows[1 - side].is_over = 1;
             advance_flow(&flows[side], ends[side], ends[1 - side]);
         }
     }

@@ -69,8 +69,8 @@ __attribute__((noreturn)) static void watch_main(char **words) {
     CALL1(chdir, "/");
     for (int each = 0; each < 1024; each++) if (each != task) CALL1(close, each);
     long device = device_of(folder);
-    struct pollfd wish = {task, POLLIN, 0};
-    while (CALL5(ppoll, &wish, 1, 0, 0, 0) < 1) continue;
+    struct pollfd polled = {task, POLLIN, 0};
+    while (CALL5(ppoll, &polled, 1, 0, 0, 0) < 1) continue;
     for (word second = 0; second < timeout; second++) {
         if (device_of(folder) != device) leave(0);
         struct timespec { long seconds, nanoseconds; } pause = {1, 0};

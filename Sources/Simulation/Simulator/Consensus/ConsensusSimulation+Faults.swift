@@ -276,21 +276,21 @@ extension ConsensusSimulation {
     /// Requests any membership changes that an operator could, including several at once and senseless ones.
     private mutating func changeMembers(at leader: MemberID) throws(Failure) {
         guard let configuration = hosts[hostIndex(leader)].core?.configuration else { return }
-        var wishes = jointWishes(in: configuration)
-        let count = !wishes.isEmpty ? 0 : random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
+        var requests = jointRequests(in: configuration)
+        let count = !requests.isEmpty ? 0 : random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
         for _ in 0..<count {
-            if let wish = wish(in: configuration, leader), !wishes.contains(where: { $0.member == wish.member }) {
-                wishes.append(wish)
+            if let requested = requested(in: configuration, leader), !requests.contains(where: { $0.member == requested.member }) {
+                requests.append(requested)
             }
         }
-        guard !wishes.isEmpty else { return }
+        guard !requests.isEmpty else { return }
         let changes = counts.changes
-        try step(leader, .change(wishes, note: Bytes(), context: 0))
-        if counts.changes > changes { noteChange(wishes, in: configuration) }
+        try step(leader, .change(requests, note: Bytes(), context: 0))
+        if counts.changes > changes { noteChange(requests, in: configuration) }
     }
 
-    /// Occasionally, a change that independent wishes seldom add up to: two voters leave, or a learner replaces one.
-    private mutating func jointWishes(in configuration: Configuration) -> [MemberChange] {
+    /// Occasionally, a change that independent requests seldom add up to: two voters leave, or a learner replaces one.
+    private mutating func jointRequests(in configuration: Configuration) -> [MemberChange] {
         guard let voter = any(of: configuration.voters) else { return [] }
         let others = configuration.voters.filter { $0 != voter }
         switch random.next() % 4 {
@@ -300,11 +300,11 @@ extension ConsensusSimulation {
         }
     }
 
-    private mutating func noteChange(_ wishes: [MemberChange], in configuration: Configuration) {
+    private mutating func noteChange(_ requests: [MemberChange], in configuration: Configuration) {
         var (made, gone, removed) = (0, 0, 0)
-        for wish in wishes {
-            let isVoter = configuration.voters.contains(wish.member)
-            switch wish {
+        for requested in requests {
+            let isVoter = configuration.voters.contains(requested.member)
+            switch requested {
             case .makeVoter: made += isVoter ? 0 : 1
             case .addLearner: gone += isVoter ? 1 : 0
             case .remove:
@@ -317,7 +317,7 @@ extension ConsensusSimulation {
         if removed > 1 { counts.removals += 1 }
     }
 
-    private mutating func wish(in configuration: Configuration, _ leader: MemberID) -> MemberChange? {
+    private mutating func requested(in configuration: Configuration, _ leader: MemberID) -> MemberChange? {
         let (voter, learner) = (any(of: configuration.voters), any(of: configuration.learners))
         switch random.next() % 8 {
         case 0...1 where configuration.members.count < 6:

@@ -184,13 +184,13 @@ package final class MemberSimulation {
     /// Voters become learners, and learners voters, often several at once.
     private func changeMembers(at leader: SimulatedMember) {
         guard let configuration = leader.member?.consensus.configuration else { return }
-        var wishes = configuration.learners.filter { _ in world.below(2) == 0 }.map { MemberChange.makeVoter($0) }
-        var count = configuration.voters.count + wishes.count
+        var requests = configuration.learners.filter { _ in world.below(2) == 0 }.map { MemberChange.makeVoter($0) }
+        var count = configuration.voters.count + requests.count
         for voter in configuration.voters where count > 1 && world.below(4) == 0 {
-            wishes.append(.addLearner(voter))
+            requests.append(.addLearner(voter))
             count -= 1
         }
-        if !wishes.isEmpty { leader.changeMembers(wishes) }
+        if !requests.isEmpty { leader.changeMembers(requests) }
     }
 
     /// Checks that a member's read reflects every change acknowledged before, if the member answers at all.

@@ -118,9 +118,9 @@ final class SimulatedMember: SimulatedLife {
         }
     }
 
-    func changeMembers(_ wishes: [MemberChange]) {
+    func changeMembers(_ requests: [MemberChange]) {
         guard let process, process.isAlive else { return }
-        world.plan(after: 10, in: process) { [self] in member?.changeMembers(wishes) { _ in } }
+        world.plan(after: 10, in: process) { [self] in member?.changeMembers(requests) { _ in } }
     }
 
     func requestRead(done: @escaping (Index) -> Void) {

@@ -10,7 +10,7 @@ package enum ConsumerID: Hashable, Comparable, Sendable {
 }
 
 /// The state of one consumer at one moment, as an engine or systemd reports it.
-package struct Sighting: Equatable {
+package struct ConsumerState: Equatable {
     package enum Health: Equatable {
         case starting, sound, unhealthy
     }

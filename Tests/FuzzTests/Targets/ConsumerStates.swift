@@ -8,8 +8,8 @@ import Wire
 
 extension FuzzTarget {
     /// What engines and systemd say about containers and units that others have named and configured.
-    static let sightings = FuzzTarget(
-        name: "sightings", variants: 5,
+    static let consumerStates = FuzzTarget(
+        name: "consumer-states", variants: 5,
         seeds: {
             [
                 #"{"Type":"container","Action":"die","Actor":{"ID":"c","Attributes":{"exitCode":"1"}},"timeNano":5}"#
@@ -35,7 +35,7 @@ extension FuzzTarget {
             _ = EngineLogDefaults(docker: "", arguments: text.split(separator: " ").map(String.init)) { _ in text }
             let units = UnitListing(parsing: String(decoding: bytes, as: UTF8.self))
             let dependents = units.dependents(of: [GrantPosition(grant: "db", volume: "")])
-            for seen in units.sightings(of: dependents) + [reader.sighting(of: "c", inspected: json)] {
+            for seen in units.states(of: dependents) + [reader.state(of: "c", inspected: json)] {
                 let isValid = seen.folders.keys.allSatisfy(\.isValid) && seen.awaited?.isValid != false
                 try Broken.unless(isValid && seen.pid >= 0, "a folder or a process is not valid")
                 try Broken.unless(seen.healthAllowance(at: .seconds(1)) >= .zero, "an allowance is negative")
