@@ -24,10 +24,10 @@ struct PackageTests {
         try hosts.must(1, "\(install) && conclave swarm init && \(service)")
         try hosts.waitFor(1, reads)
         try hosts.must(
-            1, "cd /usr/share/doc/conclave && test -s Sources/Manual.docc/README.md -a -s examples/Vault/srv/shop.yml")
+            1, "cd /usr/share/doc/conclave && test -s Sources/Manual/README.md -a -s examples/Vault/srv/shop.yml")
         try hosts.must(
             1, "cd /usr/share && test -s doc/conclave/html/index.html -a -s conclave/grafana-dashboard.json")
-        try hosts.must(1, "cd /usr/share/doc/conclave && test -s Sources/Manual.docc/Pictures/console.png")
+        try hosts.must(1, "cd /usr/share/doc/conclave && test -s Sources/Manual/Pictures/console.png")
         let refusal = try hosts.run(1, "conclave secret create --driver redis --driver-opt host=/run/absent cache")
         #expect(refusal.all.contains("apt install redis-tools"), "\(refusal.all)")
         #expect(

@@ -13,7 +13,7 @@ import Testing
     @Test(arguments: generators.keys.sorted())
     func `the reference page matches the source`(name: String) throws {
         let page = try Self.generators[name]!()
-        let difference = try Story(at: "Sources/Manual.docc/Reference/\(name).md").firstDifference(from: page.text)
+        let difference = try Story(at: "Sources/Manual/Reference/\(name).md").firstDifference(from: page.text)
         #expect(difference == nil, "run Tools/reference --accept")
     }
 

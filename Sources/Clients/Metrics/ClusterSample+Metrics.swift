@@ -1,7 +1,7 @@
 import DockerJSON
 import Model
 
-// `Manual.docc/Reference/Metrics.md` is generated from these declarations.
+// `Manual/Reference/Metrics.md` is generated from these declarations.
 extension ClusterSample {
     private typealias Sample = Metric.Sample
 

@@ -3,7 +3,7 @@ import DriverContract
 import Model
 import Store
 
-/// What a driver's or a hook's `check` has found. `Manual.docc/Users/Secrets/WriteSource.md` has the contract.
+/// What a driver's or a hook's `check` has found. `Manual/Users/Secrets/WriteSource.md` has the contract.
 package struct CheckOutput {
     /// The files to collect from the run's folder; the first is standard output.
     package static let paths = ["output/value", "output/handles", "output/warning", "output/refresh", "output/renew"]

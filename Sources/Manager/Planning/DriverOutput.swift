@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Text
 
-/// What a driver's `obtain` has written. `Manual.docc/Users/Secrets/WriteSource.md` has the contract.
+/// What a driver's `obtain` has written. `Manual/Users/Secrets/WriteSource.md` has the contract.
 ///
 /// No error quotes a file: a faulty driver may have written a value there.
 package struct DriverOutput: Sendable {

@@ -5,7 +5,7 @@ import Wire
 /// Drives one rollout: which positions it reaches next, when too many have failed, when it is over.
 ///
 /// All state is read from the rollout, the tasks and the ledger, so that a new leader carries on where the old one
-/// stopped. `Manual.docc/Contributors/Rollouts.md` has the states and the rules.
+/// stopped. `Manual/Contributors/Rollouts.md` has the states and the rules.
 struct RolloutSupervisor {
     /// Where a position that the rollout has reached stands.
     private struct Verdict {

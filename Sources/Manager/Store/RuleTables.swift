@@ -3,7 +3,7 @@ import Model
 // The rules for rollouts and rotations write rows, so the store is lent to them while they run: only its own `put` keeps
 // indexes and watchers in step. It is private to this file, and the rules see no more of it than is listed here.
 
-/// How apply moves a rollout through its states; `Manual.docc/Contributors/Rollouts.md` has the drawing.
+/// How apply moves a rollout through its states; `Manual/Contributors/Rollouts.md` has the drawing.
 ///
 /// Reads rollouts, secrets, configs, services and tasks, and writes all but services.
 package struct RolloutRules: Borrower {

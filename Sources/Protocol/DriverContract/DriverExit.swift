@@ -1,5 +1,5 @@
 /// The exit codes that mean more than a failure to the leader. They are those of sysexits.h, and
-/// `Manual.docc/Users/Secrets/WriteSource.md` explains them to a driver's author.
+/// `Manual/Users/Secrets/WriteSource.md` explains them to a driver's author.
 package enum DriverExit: Int32, Sendable {
     /// From `check`: the credential does not exist any more. No login was tried, so a repetition locks nothing.
     case gone = 67

@@ -9,7 +9,7 @@ struct Markdown {
         case block(language: String?, lines: [String])
     }
 
-    static let manual = "Sources/Manual.docc"
+    static let manual = "Sources/Manual"
 
     /// From the repository's root.
     let path: String

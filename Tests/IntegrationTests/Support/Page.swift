@@ -2,7 +2,7 @@ import Foundation
 
 /// A page of the manual, as a reader would follow it from top to bottom.
 ///
-/// `Manual.docc/Contributors/WritePage.md` has the rules.
+/// `Manual/Contributors/WritePage.md` has the rules.
 struct Page {
     struct Command {
         var host: Int

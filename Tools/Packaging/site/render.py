@@ -17,7 +17,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 FRONT = "README.md"
-MANUAL = "Sources/Manual.docc"
+MANUAL = "Sources/Manual"
 INDEX = f"{MANUAL}/README.md"
 PICTURES = (".png", ".svg")
 

@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-// A grant is kept as a global service, and each of its folders as a task: `Manual.docc/Contributors/Grants.md`.
+// A grant is kept as a global service, and each of its folders as a task: `Manual/Contributors/Grants.md`.
 
 // MARK: - Reading
 

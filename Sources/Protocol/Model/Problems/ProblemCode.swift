@@ -1,6 +1,6 @@
 /// The kinds of problems. A code never changes its meaning.
 ///
-/// Each case's comment is written for users: `Manual.docc/Reference/Problems.md` is generated from it.
+/// Each case's comment is written for users: `Manual/Reference/Problems.md` is generated from it.
 package enum ProblemCode: String, CaseIterable, Sendable {
     /// The daemon does not answer. Only the console and the metric can report this problem.
     /// - Remedy: Start `conclaved`, and read its [journal](../Users/Monitoring/Audit.md).
