@@ -5,10 +5,10 @@
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
 /// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
 /// homes of volumes, rollbacks to what has worked, ordered deploys, drivers that reach services, and address pools.
-/// `proto/README.md`, "Levels".
+/// Level 12 is that of release 0.10.0. `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 11
+    package static let own: UInt32 = 12
     /// The lowest level at which this version works together with earlier ones during an upgrade.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
