@@ -366,11 +366,22 @@ if let wanted = Context.environment["CONCLAVE_TARGETS"], !wanted.isEmpty {
     package.products.removeAll { !kept.contains($0.name) }
 }
 
-// `CONCLAVE_OPTIMISE=1` optimises, in a debug build, the small modules in which tests spend much of their time. It is off
-// by default, since a package with unsafe flags can't be another's dependency.
+// `CONCLAVE_OPTIMISE=1`, which `Tools/build` sets, spends the optimiser's time where it pays. It is off by default, since a
+// package with unsafe flags can't be another's dependency.
 if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
-    let hot: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
-    for target in package.targets where hot.contains(target.name) {
-        target.swiftSettings = strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
+    // Tests spend much of their time in these small modules, so a debug build optimises them too.
+    let inTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
+    // Every byte passes through these. Most other modules are optimised for size, which compiles a quarter faster.
+    let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
+    // These wait for a person, a daemon or another program, and call the optimised modules for their work.
+    let plain: Set = [
+        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "HostChecks", "Provisioning", "Registries",
+        "VolumePlugin", "WebTokens",
+    ]
+    for target in package.targets where target.swiftSettings != nil {
+        let level = forSpeed.contains(target.name) ? "-O" : plain.contains(target.name) ? "-Onone" : "-Osize"
+        target.swiftSettings = strict + [.unsafeFlags([level], .when(configuration: .release))]
+        guard inTests.contains(target.name) else { continue }
+        target.swiftSettings? += [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
     }
 }

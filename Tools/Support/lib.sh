@@ -96,6 +96,6 @@ need_engines() {
     need_packages $missing
 }
 
-# For debug builds: fewer compiler processes, which do not verify their own intermediate code. It saves a tenth.
+# Fewer compiler processes, which do not verify their own intermediate code. It saves a tenth of a debug build.
 QUICK_COMPILER="-Xswiftc -driver-batch-size-limit -Xswiftc 100 -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
     -Xswiftc -Xfrontend -Xswiftc -sil-verify-none"

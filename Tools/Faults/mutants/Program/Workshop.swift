@@ -63,7 +63,7 @@ struct Workshop {
     private func compile() throws {
         let process = Process()
         process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = ["swift", "build", "--configuration", "release", "--product", "simulate"]
+        process.arguments = ["bash", "Tools/build", "release", "simulate"]
         process.currentDirectoryURL = copy
         try process.run()
         process.waitUntilExit()
