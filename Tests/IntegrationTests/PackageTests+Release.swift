@@ -1,5 +1,6 @@
 import CommandLine
 import Foundation
+import TestSupport
 import Testing
 
 /// The files with which a release is checked.
@@ -35,8 +36,26 @@ extension PackageTests {
 
     @Test func `the checksums cover the package, the tarballs and their bills of materials`() throws {
         let checked = try run("/usr/bin/env", ["-C", try Packages.folder(), "sha256sum", "--check", "SHA256SUMS"])
-        let others = [".tar.gz", ".cdx.json", "-static.tar.gz", "-static.cdx.json"].map { release + $0 }
+        let others = [".tar.gz", ".cdx.json", "-static.tar.gz", "-static.cdx.json", "-symbols.tar.gz"].map {
+            release + $0
+        }
         #expect(Set(checked.lines) == Set(([Packages.name(revision: 1)] + others).map { "\($0): OK" }))
+    }
+
+    @Test(arguments: ["", "-static"])
+    func `the symbols name the functions of a stripped daemon`(suffix: String) throws {
+        let folder = TemporaryFolder()
+        let (packages, daemon) = (try Packages.folder(), "\(release)\(suffix)/bin/conclaved")
+        let script = """
+            cd \(folder.path) && tar -xzf \(packages)/\(release)\(suffix).tar.gz && tar -xzf \(packages)/\(release)-symbols.tar.gz
+            symbols=\(release)-symbols/\(release)\(suffix)/conclaved
+            nm \(daemon) 2>&1
+            addr2line -f -e $symbols "$(objdump -f \(daemon) | sed -n 's/^start address //p')"
+            addr2line -f -e $symbols "$(nm $symbols | grep -m 1 ' T .*ReplicatedA0V5apply' | cut -d ' ' -f 1)" | swift demangle
+            """
+        let lines = try run("/bin/bash", ["-c", script]).lines
+        #expect(lines.first?.hasSuffix("no symbols") == true && lines.contains("_start"), "\(lines)")
+        #expect(lines.contains { $0.hasPrefix("Store.ReplicatedStore.apply(") }, "\(lines)")
     }
 
     @Test(arguments: [false, true])
