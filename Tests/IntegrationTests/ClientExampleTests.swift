@@ -21,7 +21,7 @@ import Testing
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
         try cluster.must("m1", "secret", "create", "db", "-", input: "a value")
-        let finished = try run(productsFolder.appending(path: "client-example").path, [cluster.socket("m1")])
+        let finished = try run(Repository.program("client-example").path, [cluster.socket("m1")])
         #expect(finished.code == 0 && finished.output == "db is at version 1\n", "\(finished.all)")
     }
 }

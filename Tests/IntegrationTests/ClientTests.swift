@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 import WireTools
 
@@ -69,7 +70,7 @@ struct ClientTests {
     private func showCapture(_ cluster: TestCluster, _ canary: Canary) throws {
         for (half, text) in [("dialler", "ReportTasks (40)"), ("acceptor", "Assignment (38)")] {
             let dump = try run(
-                productsFolder.appending(path: "wire").path,
+                Repository.program("wire").path,
                 ["dump", "--keys", "\(cluster.base.path)/link.keys", "\(cluster.base.path)/link.\(half)"])
             #expect(dump.code == 0 && dump.output.contains(text), "\(dump.all)")
             #expect(canary.forms(in: Data(dump.output.utf8)) == [])

@@ -65,19 +65,27 @@ class Parts(unittest.TestCase):
             module = file.relative_to(ROOT).parts[1]
             self.assertTrue(plan.OWN_PROCESS.match(f"{module}.{file.stem}/"), file)
 
-    def test_the_second_part_finishes_what_the_first_began(self):
-        first, second = (plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST])
-        once, heavy = ("quick", None), (None, "full")
-        expected = [once, ("quick", "rest"), once, ("quick", "full"), ("quick", "full")]
-        expected += [once, once, heavy, heavy, heavy, ("full", None)]
-        self.assertEqual([(first.get(test), second.get(test)) for test in LISTED], expected)
+    def test_the_later_parts_finish_what_the_first_began(self):
+        parts = [plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS]]
+        once, heavy = ("quick", None, None), (None, "full", None)
+        expected = [once, ("quick", None, "rest"), once, ("quick", None, "full"), ("quick", None, "full")]
+        expected += [once, once, heavy, heavy, heavy, ("full", None, None)]
+        self.assertEqual([tuple(part.get(test) for part in parts) for test in LISTED], expected)
 
     def test_the_parts_have_the_steps_of_the_whole(self):
-        first, second, whole = map(self.names, [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.ALL])
-        self.assertEqual(first | second, whole | {"StoreTests, further seeds"})
-        self.assertEqual(first & second, {"packages", "build, warnings are errors", "StoreTests"})
+        scopes = [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS, plan.Scope.ALL]
+        first, second, third, whole = map(self.names, scopes)
+        self.assertEqual(first | second | third, whole | {"StoreTests, further seeds"})
+        self.assertEqual(first & (second | third), {"packages", "build, warnings are errors", "StoreTests"})
         self.assertLessEqual({"torture", "the hosts' system", "the hosts' packages"}, second)
         self.assertEqual(first - self.names(plan.Scope.QUICK), {"IntegrationTests.ArticleTests"})
+
+    def test_the_second_part_runs_the_release_programs(self):
+        made = plan.Plan([], plan.Scope.REST)
+        self.assertIn(made.release, made.first_steps())
+        for step in made.steps_after_build():
+            self.assertIn(f"CONCLAVE_BIN={plan.RELEASE}", step.command, step.name)
+            self.assertIn(made.release, step.after, step.name)
 
     def test_the_fuzzers_are_built_only_on_request(self):
         self.assertNotIn("fuzzers", self.names(plan.Scope.ALL))
@@ -88,7 +96,7 @@ class Parts(unittest.TestCase):
         self.assertEqual(step.command[: len(plan.BUNDLE)], plan.BUNDLE)
 
     def test_further_seeds_run_only_their_own_tests(self):
-        [step] = [step for step in plan.Plan([], plan.Scope.REST).test_steps() if "further" in step.name]
+        [step] = [step for step in plan.Plan([], plan.Scope.SEEDS).test_steps() if "further" in step.name]
         selection = ["--filter", f"^(?:\\Q{LISTED[1]}\\E)"]
         self.assertEqual(step.command, ["env", "CONCLAVE_EFFORT=rest", *plan.BUNDLE, *selection])
 

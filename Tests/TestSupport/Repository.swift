@@ -4,8 +4,11 @@ import Foundation
 package enum Repository {
     package static let root = URL(filePath: #filePath).appending(path: "../../..").standardized
 
-    /// The executable `name`: beside the test bundle, or in the debug build.
+    /// The executable `name`: in `$CONCLAVE_BIN` if we ship it, else beside the test bundle or in the debug build.
     package static func program(_ name: String) -> URL {
+        if name.hasPrefix("conclave"), let folder = setting("CONCLAVE_BIN", { URL(filePath: $0) }) {
+            return folder.appending(path: name).absoluteURL
+        }
         var folder = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
         while folder.path != "/" {
             let file = folder.appending(path: name)

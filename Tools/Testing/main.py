@@ -29,8 +29,8 @@ def main(arguments: list[str]) -> int:
     if not re.fullmatch("[1-9][0-9]*", scale):
         raise UsageError(f'CONCLAVE_TIME_SCALE is "{scale}"; it must be a whole number from 1 on')
     plan = Plan(words, scope)
-    # The second part keeps the logs of the first.
-    logs = LOGS / "rest" if scope is Scope.REST else LOGS
+    # The later parts keep the logs of the first.
+    logs = LOGS / scope.name.lower() if scope in (Scope.REST, Scope.SEEDS) else LOGS
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
     waiting, ended = plan.first_steps(), []

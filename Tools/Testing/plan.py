@@ -13,6 +13,7 @@ from seeds import unfinished_tests
 from steps import Lane, Purpose, Step
 
 PRODUCTS = Path(__file__).resolve().parents[2] / ".build/debug"
+RELEASE = PRODUCTS.with_name("release")
 BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift-testing"]
 
 # Suites on hosts that boot Debian, and install this build's package.
@@ -59,11 +60,12 @@ class UsageError(Exception):
 
 
 class Scope(enum.Enum):
-    """How much a run without words does, by its option. PLAIN and REST together make ALL."""
+    """How much a run without words does, by its option. PLAIN, REST and SEEDS together make ALL."""
 
     QUICK = "--quick"
     PLAIN = ""
     REST = "--rest"
+    SEEDS = "--seeds"
     ALL = "--all"
 
 
@@ -112,7 +114,7 @@ def is_thorough(test: str) -> bool:
 
 
 def remaining_efforts(listed: list[str], root: Path = Path("Tests")) -> dict[str, str]:
-    """The tests that the plain run leaves out or unfinished, each with the effort that finishes it."""
+    """The tests that the plain run leaves unfinished, each with the effort that finishes it."""
     efforts: dict[str, str] = {}
     for folder in sorted(root.glob("*Tests")):
         own = [test for test in listed if test.startswith(folder.name.replace("-", "_") + ".")]
@@ -121,7 +123,7 @@ def remaining_efforts(listed: list[str], root: Path = Path("Tests")) -> dict[str
             if not tests:
                 raise UsageError(f'"{name}" in {folder} uses Effort, but the build has no such test')
             efforts |= {test: effort for test in tests if efforts.get(test) != "full" and not is_thorough(test)}
-    return efforts | dict.fromkeys(filter(is_heavy, listed), "full")
+    return {test: effort for test, effort in efforts.items() if not is_heavy(test)}
 
 
 def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
@@ -132,6 +134,8 @@ def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
         case Scope.PLAIN:
             return {test: "full" if is_thorough(test) else "quick" for test in listed if not is_heavy(test)}
         case Scope.REST:
+            return dict.fromkeys(filter(is_heavy, listed), "full")
+        case Scope.SEEDS:
             return remaining_efforts(listed)
         case Scope.ALL:
             return dict.fromkeys(listed, "")
@@ -154,11 +158,11 @@ class Plan:
     """The steps for a command line: `first_steps`, and `steps_after_build` once the tests can be listed."""
 
     def __init__(self, words: list[str], scope: Scope) -> None:
-        if words and scope in (Scope.REST, Scope.ALL):
+        if words and scope in (Scope.REST, Scope.SEEDS, Scope.ALL):
             raise UsageError(f"{scope.value} takes no module or filter; a chosen test always runs with all its seeds")
         self.words = words
         self.scope = scope
-        self.has_checks = not words and scope is not Scope.REST
+        self.has_checks = not words and scope not in (Scope.REST, Scope.SEEDS)
         self.has_heavy_steps = scope in (Scope.REST, Scope.ALL)
         self.isolation = isolation()
         filters = [word for word in words if word not in ("torture", "fuzzers")]
@@ -168,6 +172,9 @@ class Plan:
         self.build = Step("build, warnings are errors", ["Tools/build", "debug", *targets], limit_seconds=800)
         self.build.is_live = True
         self.build.purpose = Purpose.BUILDING
+        self.release = Step("release build", ["Tools/build", "release"], limit_seconds=800, after=[self.build])
+        self.release.is_live = True
+        self.release.purpose = Purpose.BUILDING
         install = ["Tools/Testing/packages", *(["--all"] if words or self.has_heavy_steps else [])]
         self.packages = Step("packages", install, Lane.WAITING, purpose=Purpose.INSTALLING)
         self.system = Step("the hosts' system", ["Tools/hosts", "prepare"], Lane.WAITING, after=[self.packages])
@@ -178,7 +185,7 @@ class Plan:
         return self.has_heavy_steps and os.getuid() == 0
 
     def first_steps(self) -> list[Step]:
-        steps = [self.packages, self.build]
+        steps = [self.packages, self.build, *([self.release] if self.has_heavy_steps else [])]
         if self.has_checks:
             lint = ["swift", "format", "lint", "--strict", "--recursive", "--configuration", ".swift-format"]
             steps.append(Step("format", [*lint, "Package.swift", "Sources", "Tests", "Tools"]))
@@ -194,7 +201,7 @@ class Plan:
             for step in steps:
                 if rank(step.name, BOOTED) is not None:
                     step.after += [self.system, pack]
-            steps.insert(0, pack)
+            steps.insert(0, self.on_release(pack))
         if "fuzzers" in self.words:
             fuzz = ["Tools/fuzz", "--debug"]
             build = Step("build for fuzzing", [*fuzz, "--list"], limit_seconds=800, purpose=Purpose.BUILDING)
@@ -202,7 +209,9 @@ class Plan:
             steps[:0] = [build, run]
         has_torture = self.has_heavy_steps or "torture" in self.words
         if has_torture and os.getuid() == 0:
-            steps.append(Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING))
+            torture = Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING)
+            torture.command += ["--daemon", f"{RELEASE}/conclaved"] if self.has_heavy_steps else []
+            steps.append(self.on_release(torture))
         elif has_torture:
             print("torture is skipped: its hosts and disks need root", file=sys.stderr)
         if self.has_checks:
@@ -214,6 +223,13 @@ class Plan:
         for step in steps:
             step.after.append(self.packages)
         return steps
+
+    def on_release(self, step: Step) -> Step:
+        """Lets a step use the programs that we ship, if this run builds them."""
+        if self.has_heavy_steps:
+            step.command[:0] = ["env", f"CONCLAVE_BIN={RELEASE}"]
+            step.after.append(self.release)
+        return step
 
     def test_steps(self) -> list[Step]:
         """A process for each module; for each suite if tests were chosen, so that one module uses all cores."""
@@ -241,7 +257,7 @@ class Plan:
                 step.command[:0] = ["env", f"CONCLAVE_EFFORT={effort}"] if effort else []
                 step.name += ", further seeds" if effort == "rest" else ""
                 step.name += f" {share + 1}/{shares}" if shares > 1 else ""
-                steps.append(step)
+                steps.append(self.on_release(step) if name.startswith("IntegrationTests") else step)
         return steps
 
     def test_step(self, name: str, tests: list[str], listed: list[str]) -> Step:

@@ -115,7 +115,7 @@ func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) ret
     return try condition()
 }
 
-/// The folder of the executables under test, beside the test bundle.
+/// The folder of the programs under test.
 let productsFolder = Repository.program("conclaved").deletingLastPathComponent()
 
 let isRoot = getuid() == 0
