@@ -5,6 +5,8 @@
 ///
 /// Show the field to a coder by its wrapper, as in `coder.message(6, "rotation", &_rotation)`: the property itself is
 /// computed, so a walk that only reads would write it back.
+///
+/// Swift 6.3 can crash on a `consuming` method of a struct that holds a box. Make such a method `mutating`.
 @frozen
 @propertyWrapper
 public enum Boxed<M: Message>: Equatable, Sendable {
@@ -71,7 +73,8 @@ extension Sizer {
     @inline(never)
     mutating func addSize<M: Message>(of value: Boxed<M>, _ number: UInt32) {
         guard case .present(let message) = value else { return }
-        size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: message) { unsafe MessageKind.size($0, in: &self) }
+        size &+=
+            unsafe Self.tagSize(number) &+ withUnsafePointer(to: message) { unsafe MessageKind.size($0, in: &self) }
     }
 }
 

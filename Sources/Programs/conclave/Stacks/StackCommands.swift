@@ -65,7 +65,7 @@ enum StackCommands {
         }
         var files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
         let definition = try files.definition("stack \(stack.printable) was not deployed", session)
-        let deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
+        var deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
         guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
         let rollouts = try deployment.deployStack()
         guard session.parsed.has("wait") || session.parsed.isGiven("detach") && !session.parsed.has("detach") else {

@@ -40,7 +40,7 @@ struct StackDeployment {
     }
 
     /// Returns the rollouts of the secrets and configs that have changed.
-    consuming func deployStack() throws(Failure) -> [RolloutID] {
+    mutating func deployStack() throws(Failure) -> [RolloutID] {
         try checkSources()
         let before = try listStackObjects()
         try keepExternalSecrets()
@@ -129,7 +129,7 @@ struct StackDeployment {
     }
 
     /// Shows what deploying would do; returns the exit code.
-    consuming func previewStack() throws(Failure) -> Int32 {
+    mutating func previewStack() throws(Failure) -> Int32 {
         try checkSources()
         if !commands.isEmpty { uncompared = try listStackObjects() }
         try uploadStack()
