@@ -8,7 +8,9 @@ import Testing
     private let id = ConsumerID.container("c")
 
     /// Process `pid` starts in second `pid`.
-    private func state(pid: Int32, _ health: ConsumerState.Health = .sound, of other: ConsumerID? = nil) -> ConsumerState {
+    private func state(pid: Int32, _ health: ConsumerState.Health = .sound, of other: ConsumerID? = nil)
+        -> ConsumerState
+    {
         var seen = ConsumerState(other ?? id, name: "web")
         (seen.pid, seen.health, seen.folders) = (pid, health, [db: []])
         seen.started = Timestamp(seconds: UInt64(pid))

@@ -39,7 +39,9 @@ struct DefaultsTests {
     }
 
     @Test func `a request is tried for 30 seconds unless it says otherwise, and for ten minutes at most`() {
-        let timeouts = [0, 1000, .max].map { requested in Request { $0.timeoutMilliseconds = requested }.effectiveTimeout }
+        let timeouts = [0, 1000, .max].map { requested in
+            Request { $0.timeoutMilliseconds = requested }.effectiveTimeout
+        }
         #expect(timeouts == [.seconds(30), .seconds(1), .seconds(600)])
     }
 

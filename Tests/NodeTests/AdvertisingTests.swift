@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(arguments: ["0.0.0.0", "0.0.0.0:7377", "::", "[::]:1", ":7377", "10.0.0.1:0", "/run/x", "a:b"])
-    func `an address that can't be dialled is refused`(wish: String) {
+    func `an address that can't be dialled is refused`(requested: String) {
         #expect(throws: Failure.self) { try host("10.0.0.1").chooseAddress(requested) }
     }
 

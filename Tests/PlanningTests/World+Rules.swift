@@ -1,4 +1,5 @@
 import Bytes
+import Dispatching
 import Model
 import Reporting
 import Store

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import HostAccess
+@testable import ProcessRunning
 
 /// Trials of the real sandbox, through a `bwrap` that is a script around the real one.
 @Suite(.enabled(if: canSandbox, "sandboxes need user 0 and /usr/bin/bwrap"), .serialized)

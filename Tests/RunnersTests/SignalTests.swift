@@ -4,6 +4,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import ProcessRunning
 @testable import Supervision
 
 extension RunnerNode {

@@ -80,7 +80,9 @@ struct TableLine {
     }
 
     mutating func takeAddress() throws(TableError) -> UInt32 {
-        guard let address = DottedQuad.address(ofCanonical: try takeWord()) else { throw error("an IPv4 address is malformed") }
+        guard let address = DottedQuad.address(ofCanonical: try takeWord()) else {
+            throw error("an IPv4 address is malformed")
+        }
         return address
     }
 

@@ -9,7 +9,9 @@ package enum Percent {
 
     /// Writes a byte's encoding without a copy in between, so that it may be part of a value.
     package static func escape(_ byte: UInt8, to put: (UInt8) -> Void) {
-        func digit(_ number: UInt8) -> UInt8 { number < 10 ? UInt8(ascii: "0") + number : UInt8(ascii: "A") + number - 10 }
+        func digit(_ number: UInt8) -> UInt8 {
+            number < 10 ? UInt8(ascii: "0") + number : UInt8(ascii: "A") + number - 10
+        }
         put(UInt8(ascii: "%"))
         put(digit(byte >> 4))
         put(digit(byte & 15))

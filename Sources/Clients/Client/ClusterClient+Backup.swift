@@ -28,7 +28,9 @@ extension ClusterClient {
     }
 
     /// Restores a cluster from the backup that `next` reads, chunk by chunk.
-    package func restoreCluster(_ requested: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure) -> Reply {
+    package func restoreCluster(_ requested: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure)
+        -> Reply
+    {
         let stream = openRequestStream(try makeRequest(.restoreCluster(requested), stale: false), flags: [])
         while let portion = try next(), !hasMessage(on: stream) {
             connection.sendFrame(.backupChunk, stream: stream, BackupChunk(portion).encoded())

@@ -40,7 +40,8 @@ extension ClusterStatus {
             "AddressPools": .array((settings?.effectiveAddressPools ?? []).map { JSON("\($0)") }),
             "SubnetPrefix": JSON(settings?.effectiveSubnetPrefix ?? 0),
             "NodePool": JSON(settings.map { "\($0.effectiveNodePool)" } ?? ""),
-            "HasSession": counts.map { .bool($0.hasSession) } ?? .null, "OwnTasks": counts.map { JSON($0.tasks) } ?? .null,
+            "HasSession": counts.map { .bool($0.hasSession) } ?? .null,
+            "OwnTasks": counts.map { JSON($0.tasks) } ?? .null,
         ]
     }
 

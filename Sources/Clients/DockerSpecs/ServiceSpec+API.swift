@@ -45,7 +45,9 @@ extension ServiceSpec {
     private func known(at minor: Int) -> ServiceSpec {
         var task = task ?? TaskSpec()
         var program = task.program ?? ProgramSpec()
-        for option in PlainOption.all where minor < option.apiMinor ?? 0 { option.copy(from: ProgramSpec(), to: &program) }
+        for option in PlainOption.all where minor < option.apiMinor ?? 0 {
+            option.copy(from: ProgramSpec(), to: &program)
+        }
         if minor < 44 { program.health?.startIntervalMilliseconds = 0 }
         if minor < 41 {
             (program.ulimits, program.capabilitiesAdded, program.capabilitiesDropped) = ([], [], [])

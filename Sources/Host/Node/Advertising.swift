@@ -50,7 +50,8 @@ struct Advertising {
     }
 
     private func checkWish(_ requested: String) throws(Failure) -> Choice {
-        guard case .tcp(var host, let port)? = SocketAddress(requested, defaultPort: listenPort), !host.isEmpty, port != 0,
+        guard case .tcp(var host, let port)? = SocketAddress(requested, defaultPort: listenPort), !host.isEmpty,
+            port != 0,
             !SocketAddress.isWildcard(host)
         else {
             throw Failure(

@@ -204,7 +204,9 @@ extension Daemon {
             return done(.failure(failure))
         }
         do throws(Failure) {
-            guard let key = requested.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
+            guard let key = requested.key, key.count == 32 else {
+                throw Failure(.invalid, "a key of 32 bytes is needed")
+            }
             let choice = try advertised(requested.advertise)
             let newNode = Restoring.NewNode(
                 name: try nodeName(requested.name), address: choice.address,
@@ -237,8 +239,9 @@ extension Daemon {
         done(.failure(failure))
     }
 
-    func joinCluster(_ requested: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void)
-    {
+    func joinCluster(
+        _ requested: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void
+    ) {
         guard case .outside = phase else { return done(.failure(obstacle)) }
         do throws(Failure) {
             guard let text = requested.token else { throw Failure(.invalid, "a join token is needed", try: "--token") }
@@ -272,7 +275,8 @@ extension Daemon {
             let joiner = Joiner(enrol, token: token, seed: seed, from: &generator)
             // The user of a node that waits for approval is answered early; then only the log shows the outcome.
             var answer = done
-            let joining = Joining(joiner, managers: requested.managers, environment: environment) { [weak self] outcome in
+            let joining = Joining(joiner, managers: requested.managers, environment: environment) {
+                [weak self] outcome in
                 self?.joinEnded(outcome, within: timeout, answer)
             }
             joining.onPending = { [logger] node in

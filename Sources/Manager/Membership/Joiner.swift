@@ -19,7 +19,9 @@ package struct Joiner {
         self.token = token
         let seed = seed ?? SecretBox(Random.secret(32, from: &generator))
         let input = Bytes(
-            utf8: "\(token.role.rawValue) \(requested.availability.effective.rawValue) \(requested.name) \(requested.address)")
+            utf8:
+                "\(token.role.rawValue) \(requested.availability.effective.rawValue) \(requested.name) \(requested.address)"
+        )
         nodeKey = AgreementKey(
             secret: SecretBox(seed.lend { BLAKE2b.derive(from: $0, input: input, personal: "cncl-join-key") }))
         logKey = SecretBox(Random.secret(32, from: &generator))

@@ -32,7 +32,9 @@ extension ReplicatedStore {
     }
 
     /// The nodes that are down, wait for approval, or report warnings or faults, by ID.
-    package var troubledNodes: some Sequence<Node> { indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] } }
+    package var troubledNodes: some Sequence<Node> {
+        indexes.nodes.troubled.lazy.compactMap { [nodes] in nodes[$0.key] }
+    }
 
     /// The global services and grants, by ID.
     package var globalServiceIDs: [ServiceID] { indexes.services.global.map(\.key) }

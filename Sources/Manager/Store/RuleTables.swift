@@ -43,9 +43,15 @@ package struct RolloutRules: Borrower {
     func tasks(of service: ServiceID) -> [StoredTask] { store.tasks(of: service) }
     func hasTasks(using source: Source) -> Bool { store.hasTasks(using: source) }
     func affectedTasks(of rollout: Rollout) -> [StoredTask] { store.affectedTasks(of: rollout) }
-    func version(of file: SourceReference, for task: StoredTask) -> SourceVersion? { store.version(of: file, for: task) }
-    func dueVersion(of source: Source, for task: StoredTask) -> SourceVersion? { store.dueVersion(of: source, for: task) }
-    func freezeVersions(of task: inout StoredTask, along set: Set<Source>) { store.freezeVersions(of: &task, along: set) }
+    func version(of file: SourceReference, for task: StoredTask) -> SourceVersion? {
+        store.version(of: file, for: task)
+    }
+    func dueVersion(of source: Source, for task: StoredTask) -> SourceVersion? {
+        store.dueVersion(of: source, for: task)
+    }
+    func freezeVersions(of task: inout StoredTask, along set: Set<Source>) {
+        store.freezeVersions(of: &task, along: set)
+    }
     mutating func put(_ task: StoredTask, _ at: ApplyContext) { store.put(task, at) }
 
     var rotationRules: RotationRules {
@@ -70,7 +76,9 @@ package struct RotationRules: Borrower {
     func members(of head: Secret) -> [Secret] { store.members(of: head) }
     func hasValidValue(_ secret: Secret) -> Bool { store.hasValidValue(secret) }
     func checkRoom(_ bytes: Int) throws(Failure) { try store.checkRoom(bytes) }
-    func checkMembers(of head: Secret, after old: Secret?) throws(Failure) { try store.checkMembers(of: head, after: old) }
+    func checkMembers(of head: Secret, after old: Secret?) throws(Failure) {
+        try store.checkMembers(of: head, after: old)
+    }
     func pruneVersions(_ secret: inout Secret, sparing kept: UInt64) { store.pruneVersions(&secret, sparing: kept) }
     mutating func put(_ secret: Secret, _ at: ApplyContext, spec: Bool = false) { store.put(secret, at, spec: spec) }
     mutating func putSilently(_ secret: Secret) { store.putSilently(secret) }

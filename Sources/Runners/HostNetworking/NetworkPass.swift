@@ -210,7 +210,9 @@ final class NetworkPass {
         }
         host.time.poll(Self.polls.count, every: Self.polls.pause) { [self] () -> PortStatus? in
             try? networks.ports.ensureRunning()
-            let status = SmallFile.bytes("\(networks.sharedFolder)/status/held").flatMap { try? PortStatus(parsing: $0) }
+            let status = SmallFile.bytes("\(networks.sharedFolder)/status/held").flatMap {
+                try? PortStatus(parsing: $0)
+            }
             return status?.serial == request.serial ? status : nil
         } done: { [self] status in
             if let status {

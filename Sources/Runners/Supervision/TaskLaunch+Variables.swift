@@ -6,7 +6,8 @@ extension TaskLaunch {
     ///
     /// - Parameter secrets: where the task sees the tree of secrets.
     /// - Returns: none, if there is no variable to set.
-    package func variableOptions(in secrets: String = FileTree.secrets.folder, for exec: ExecLaunch? = nil) -> [String] {
+    package func variableOptions(in secrets: String = FileTree.secrets.folder, for exec: ExecLaunch? = nil) -> [String]
+    {
         let given = Set((exec?.environment ?? []).map(\.variableName))
         let names = (spec.program?.hiddenVariables ?? []).filter { !given.contains($0) }
         guard !names.isEmpty else { return [] }

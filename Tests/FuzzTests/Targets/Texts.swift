@@ -104,7 +104,8 @@ extension FuzzTarget {
                 allowed = allowed.drop { UInt32($0) != min(shown.value, 0x80) }
                 return allowed.popFirst() != nil
             }
-            try Broken.unless(isHidden || isWithin && !visibleParts(of: Array(bytes)).isEmpty, "a quoted value is shown")
+            try Broken.unless(
+                isHidden || isWithin && !visibleParts(of: Array(bytes)).isEmpty, "a quoted value is shown")
         })
 
     /// The PEM labels of a value, which are no secret, and the pieces between them that are too short to be recognised.
@@ -113,7 +114,9 @@ extension FuzzTarget {
         var (visible, start) = ([UInt8](), 0)
         for line in value.split(separator: 0x0a) {
             let label = line.prefix(64).prefix { "- ABCDEFGHIJKLMNOPQRSTUVWXYZ".utf8.contains($0) }
-            guard String(decoding: label, as: UTF8.self).wholeMatch(of: /-----(BEGIN|END) .*-----/) != nil else { continue }
+            guard String(decoding: label, as: UTF8.self).wholeMatch(of: /-----(BEGIN|END) .*-----/) != nil else {
+                continue
+            }
             visible += label.startIndex - start < 6 ? value[start..<label.endIndex] : label
             start = label.endIndex
         }

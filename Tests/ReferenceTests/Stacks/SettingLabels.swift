@@ -15,7 +15,9 @@ enum SettingLabels {
             """)
         let prefix = SettingLabel.prefix
         let ofService = SettingLabel.OfService.allCases.map { [(prefix + $0.rawValue).code] + cells(of: $0) }
-        let ofOptions = SettingLabel.options.map { [(prefix + $0.name).code, examples(of: $0.option), "--\($0.name)".code] }
+        let ofOptions = SettingLabel.options.map {
+            [(prefix + $0.name).code, examples(of: $0.option), "--\($0.name)".code]
+        }
         let ofFile = SettingLabel.OfFile.allCases.map { setting in
             [["secret", "config"].map { "\(prefix)\($0).NAME.\(setting.rawValue)" }.codeList] + cells(of: setting)
         }

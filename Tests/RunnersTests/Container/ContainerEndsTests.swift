@@ -5,6 +5,8 @@ import Platform
 import Testing
 import Wire
 
+@testable import ContainerRunning
+
 /// Containers whose start or end the engine does not report properly.
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct ContainerEndsTests {
     /// A process that a fake engine reports as its container.

@@ -6,6 +6,8 @@ import Platform
 import Testing
 import Wire
 
+@testable import ContainerRunning
+
 /// Networks that several tasks, or several daemons, need at once.
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct ContainerNetworksTests {
     /// Networks as in Docker: several may share a name, and a network that has a container can't be removed.

@@ -5,6 +5,8 @@ import Platform
 import Testing
 import Wire
 
+@testable import ContainerRunning
+
 extension EngineTests {
     @Test(arguments: RealEngines.kinds)
     func `processes are unlimited, submounts read-only where possible, and a memory kill named`(_ kind: String) throws {

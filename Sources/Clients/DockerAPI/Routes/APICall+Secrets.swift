@@ -47,7 +47,8 @@ extension APICall {
         try given.checkUpdate(of: held, hasNewData: requested.value != nil)
         let labels = given.labels.storedLabels(held: held.labels)
         (requested.labelsAdded, requested.labelsRemoved) = held.labels.changes(to: labels)
-        return labels == held.labels && requested.value == nil ? .empty(200) : try change(.replaceSecret(requested), 200)
+        return labels == held.labels && requested.value == nil
+            ? .empty(200) : try change(.replaceSecret(requested), 200)
     }
 
     /// Marks the stack's own secrets that its deploy treats as external, so that they outlive the stack.
@@ -104,7 +105,8 @@ extension APICall {
         try given.checkUpdate(of: held, hasNewData: !requested.data.isEmpty)
         let labels = given.labels.storedLabels(held: held.labels)
         (requested.labelsAdded, requested.labelsRemoved) = held.labels.changes(to: labels)
-        return labels == held.labels && requested.data.isEmpty ? .empty(200) : try change(.replaceConfig(requested), 200)
+        return labels == held.labels && requested.data.isEmpty
+            ? .empty(200) : try change(.replaceConfig(requested), 200)
     }
 }
 

@@ -41,7 +41,9 @@ extension APICall {
         if !settings.addressPools.isEmpty { settings.subnetPrefix = UInt32(clamping: size) }
         if settings != ChangeCluster() { requested.settings = settings }
         try fields.finish()
-        guard case .joined(let joined)? = try askDaemon(.initCluster(requested)).result else { throw Failure.unexpected }
+        guard case .joined(let joined)? = try askDaemon(.initCluster(requested)).result else {
+            throw Failure.unexpected
+        }
         return .json(200, "\(joined.nodeID)")
     }
 

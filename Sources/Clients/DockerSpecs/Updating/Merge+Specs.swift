@@ -100,7 +100,9 @@ extension Merge<ContainerSpec> {
 extension Merge<ProgramSpec> {
     fileprivate mutating func mergeProgram() {
         take(\.command, \.arguments)
-        for option in PlainOption.all where option.differs(in: given, from: shown) { option.copy(from: given, to: &result) }
+        for option in PlainOption.all where option.differs(in: given, from: shown) {
+            option.copy(from: given, to: &result)
+        }
         take(\.stopGraceMilliseconds)
         take(\.sysctls)
         takeSets(\.groups, \.hosts, \.capabilitiesAdded, \.capabilitiesDropped)

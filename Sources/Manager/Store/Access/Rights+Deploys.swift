@@ -60,7 +60,8 @@ extension Rights {
             }
             if owner != stack, kind != "network" { try checkName(name, of: kind, in: stack) }
             switch piece.content {
-            case .secret(let staged): found.append(try violation(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
+            case .secret(let staged):
+                found.append(try violation(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
             case .config(let staged): try check(staged, in: stack)
             case .service(let staged):
                 found.append(bounds.violation(of: staged.spec ?? ServiceSpec(), declaring: declared))

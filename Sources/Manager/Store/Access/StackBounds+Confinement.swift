@@ -76,11 +76,13 @@ extension StackBounds {
         return Violation(text: text, missing: [.root], isForAdministrators: true)
     }
 
-    func violation(_ object: String, _ missing: [Allowance], root reason: @autoclosure () -> String? = nil) -> Violation?
+    func violation(_ object: String, _ missing: [Allowance], root reason: @autoclosure () -> String? = nil)
+        -> Violation?
     {
         guard !missing.isEmpty else { return nil }
         let cause = missing.contains(.root) ? reason().map { " for \($0.prefix(bytes: 200).printable)" } ?? "" : ""
-        return Violation(text: "\(object) needs \(missing.flags.prefix(bytes: 300).printable)\(cause)", missing: missing)
+        return Violation(
+            text: "\(object) needs \(missing.flags.prefix(bytes: 300).printable)\(cause)", missing: missing)
     }
 
     /// The other stacks whose confinement depends on this one's name, and on the volumes of these services.

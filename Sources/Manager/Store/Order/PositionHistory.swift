@@ -31,8 +31,7 @@ package struct PositionHistory {
             .map { PositionHistory($0.value, observed, at: time) }
     }
 
-    package static func serves(_ task: borrowing StoredTask, _ observed: Observations, at time: Timestamp) -> Bool
-    {
+    package static func serves(_ task: borrowing StoredTask, _ observed: Observations, at time: Timestamp) -> Bool {
         guard task.isActive, let status = observed.tasks[task.id], status.state == .running else { return false }
         return task.failures < 2 || status.since.adding(milliseconds: steadyMilliseconds) <= time
     }

@@ -115,7 +115,8 @@ extension ReplicatedStore {
             try holdServices(named.sorted(), changing: targets.map(\.source), secretIDs, after: before, at)
             rolloutRules.spareHeldServices(in: rollout, at)
         }
-        rolloutRules.joinRollout(rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before.rolloutRules, at)
+        rolloutRules.joinRollout(
+            rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before.rolloutRules, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in
@@ -123,7 +124,8 @@ extension ReplicatedStore {
             }
         }
         for target in targets {
-            try checkFollowingServices(of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
+            try checkFollowingServices(
+                of: target.source, taking: versioned(target.source)?[version: target.version]?.template)
         }
         for piece in deployment.pieces where at.awaitsValues {
             guard case .secret(let staged) = piece.content, let secret = secrets[staged.id] else { continue }

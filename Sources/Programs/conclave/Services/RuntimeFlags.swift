@@ -48,7 +48,8 @@ enum RuntimeFlags {
         changeDevices(&program, session)
         for option in PlainOption.all {
             guard let flag = option.commandLineFlag, session.parsed.isGiven(flag.name) else { continue }
-            let text = flag.value != .boolean ? session.parsed.text(flag.name) ?? "" : "\(session.parsed.has(flag.name))"
+            let text =
+                flag.value != .boolean ? session.parsed.text(flag.name) ?? "" : "\(session.parsed.has(flag.name))"
             if let wanted = option.set(text, in: &program) { throw session.invalid(text, flag.name, "give \(wanted)") }
         }
         task.program = program

@@ -158,7 +158,8 @@ struct ServicePage {
         words(" DNS options:\t", program["DNSConfig"]?["Options"])
         for option in PlainOption.all {
             guard let title = option.title, let value = program[option.dockerName], value.bool == nil else { continue }
-            let shown = if case .size = option.field { JSON.string(Quantities.bytes(value.integer ?? 0)) } else { value }
+            let shown =
+                if case .size = option.field { JSON.string(Quantities.bytes(value.integer ?? 0)) } else { value }
             if shown != "" { line(" \(title)", shown) }
         }
         for device in program["Devices"]?.array ?? [] {

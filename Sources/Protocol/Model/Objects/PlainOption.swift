@@ -53,7 +53,8 @@ package struct PlainOption: @unchecked Sendable {
             field: .text(\.hostname), flag: FlagWords(name: "hostname", help: "Host name that the tasks see"),
             stackKey: "hostname", dockerName: "Hostname", allowance: .none),
         PlainOption(
-            field: .text(\.directory), flag: FlagWords(name: "workdir", short: "w", help: "Working directory of the tasks"),
+            field: .text(\.directory),
+            flag: FlagWords(name: "workdir", short: "w", help: "Working directory of the tasks"),
             stackKey: "working_dir", dockerName: "Dir", inConfig: "WorkingDir", allowance: .none),
         PlainOption(
             field: .text(\.user),
@@ -63,7 +64,8 @@ package struct PlainOption: @unchecked Sendable {
             allowance: .root("a user or group of the host") { $0.container == nil && $0.program?.user ?? "" != "" }),
         PlainOption(
             field: .optionalOnOff(\.usesInit),
-            flag: FlagWords(name: "init", help: "Run a small init as process 1, which forwards signals"), stackKey: "init",
+            flag: FlagWords(name: "init", help: "Run a small init as process 1, which forwards signals"),
+            stackKey: "init",
             dockerName: "Init", apiMinor: 37, inHostConfig: "Init", allowance: .none),
         PlainOption(
             field: .text(\.stopSignal),

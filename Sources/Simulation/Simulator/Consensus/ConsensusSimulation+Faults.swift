@@ -279,7 +279,9 @@ extension ConsensusSimulation {
         var requests = jointRequests(in: configuration)
         let count = !requests.isEmpty ? 0 : random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
         for _ in 0..<count {
-            if let requested = requested(in: configuration, leader), !requests.contains(where: { $0.member == requested.member }) {
+            if let requested = requested(in: configuration, leader),
+                !requests.contains(where: { $0.member == requested.member })
+            {
                 requests.append(requested)
             }
         }
