@@ -1,7 +1,18 @@
+import Glibc
+
 extension Command {
-    /// The output of a server program for a command line. This method handles completions, help and `--version`;
-    /// `run` handles everything else.
-    package func output(for words: [String], _ run: (Parsed<Action>) throws(UsageError) -> String) throws(UsageError)
+    /// The whole of a server program's `main`. This method handles completions, help, `--version` and usage errors.
+    /// `run` handles everything else: it returns the output, or serves and does not return.
+    package func main(_ words: [String], _ run: (Parsed<Action>) throws(UsageError) -> String) -> Never {
+        do throws(UsageError) {
+            exit(writeText(try output(for: words, run), to: STDOUT_FILENO) ? 0 : 1)
+        } catch {
+            writeText(error.text(program: name), to: STDERR_FILENO)
+            exit(2)
+        }
+    }
+
+    private func output(for words: [String], _ run: (Parsed<Action>) throws(UsageError) -> String) throws(UsageError)
         -> String
     {
         guard words.first != Shell.request else { return complete(Array(words.dropFirst())) { _, _ in [] }.text }
@@ -10,4 +21,16 @@ extension Command {
         case .run(let parsed): return parsed.has("version") ? "\(name) \(programVersion)\n" : try run(parsed)
         }
     }
+}
+
+/// Writes all of `text`, also to a descriptor that does not block, and returns whether that succeeded.
+@discardableResult
+package func writeText(_ text: String, to descriptor: Int32) -> Bool {
+    var (rest, room) = (Array(text.utf8), pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0))
+    while !rest.isEmpty {
+        let count = unsafe write(descriptor, rest, rest.count)
+        guard count > 0 || count < 0 && (errno == EINTR || errno == EAGAIN) else { return false }
+        if count > 0 { rest.removeFirst(count) } else { unsafe poll(&room, 1, -1) }
+    }
+    return true
 }

@@ -35,12 +35,12 @@ struct Main {
     static func main() {
         do {
             let output = try answer(Array(Swift.CommandLine.arguments.dropFirst()))
-            exit(Files.writeText(output, to: STDOUT_FILENO) ? 0 : 1)
+            exit(writeText(output, to: STDOUT_FILENO) ? 0 : 1)
         } catch let error as UsageError {
-            Files.writeText(error.text(program: declaration.name), to: STDERR_FILENO)
+            writeText(error.text(program: declaration.name), to: STDERR_FILENO)
             exit(2)
         } catch {
-            Files.writeText("\(error)\n", to: STDERR_FILENO)
+            writeText("\(error)\n", to: STDERR_FILENO)
             exit((error as? Failure)?.exit?.rawValue ?? 1)
         }
     }

@@ -2,7 +2,6 @@ import Client
 import Linux
 import Model
 import Platform
-import Wire
 
 /// The connection to the daemon, which may restart at any time.
 final class DaemonLink {

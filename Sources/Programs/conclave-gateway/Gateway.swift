@@ -6,7 +6,6 @@ import Model
 import Platform
 import Registries
 import Text
-import Wire
 
 /// Carries out what each `APICall` decides.
 final class Gateway {

@@ -1,7 +1,5 @@
-import Bytes
 import CommandLine
 import Glibc
-import HTTPServing
 import Linux
 import Model
 import Platform
@@ -57,14 +55,7 @@ struct Main {
             ], action: .serveUser),
     ])
 
-    static func main() {
-        do throws(UsageError) {
-            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
-        } catch {
-            write(error.text(program: declaration.name), to: STDERR_FILENO)
-            exit(FailureCode.invalid.exitCode)
-        }
-    }
+    static func main() { declaration.main(programArguments(), answer) }
 
     /// The output of a command line; does not return if the line asks to serve.
     private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
@@ -93,7 +84,7 @@ struct Main {
             gateway.beforeRequest = socket.exitIfAdmissionChanged
             socket.watchAdmission(on: loop)
             try gateway.startServer(on: socket.descriptor)
-            write("serving on unix://\(path)\n", to: STDERR_FILENO)
+            writeText("serving on unix://\(path)\n", to: STDERR_FILENO)
             ServiceManager.notify("READY=1")
             while true { loop.run() }
         } catch {
@@ -139,7 +130,7 @@ struct Main {
             try gateway.startServer(
                 on: Loop.openListeningSocket(.unix(path: path), ListenOptions(mode: 0o600)).descriptor)
             if parsed.has("announce") {
-                write("export DOCKER_HOST=\("unix://\(path)".shellWord)\n", to: STDOUT_FILENO)
+                writeText("export DOCKER_HOST=\("unix://\(path)".shellWord)\n", to: STDOUT_FILENO)
             } else {
                 // The user's command gets the terminal's signals too, and may need the socket while it ends.
                 for number in [SIGINT, SIGQUIT] { signal(number, SIG_IGN) }
@@ -162,9 +153,5 @@ struct Main {
         return path
     }
 
-    static func report(_ line: String) { write("\(declaration.name): \(line)\n", to: STDERR_FILENO) }
-
-    private static func write(_ text: String, to descriptor: Descriptor) {
-        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
-    }
+    static func report(_ line: String) { writeText("\(declaration.name): \(line)\n", to: STDERR_FILENO) }
 }

@@ -44,32 +44,12 @@ struct Main {
             arguments: [Argument("FOLDER")], action: .probePaths),
     ])
 
-    static func main() {
-        do throws(UsageError) {
-            exit(writeText(try answer(Array(Swift.CommandLine.arguments.dropFirst())), to: STDOUT_FILENO) ? 0 : 1)
-        } catch {
-            writeText(error.text(program: declaration.name), to: STDERR_FILENO)
-            exit(2)
-        }
-    }
-
-    /// The output of a command line; does not return if the line asks to serve.
-    private static func answer(_ words: [String]) throws(UsageError) -> String {
-        guard words.first != Shell.request else {
-            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
-        }
-        switch try declaration.parse(words) {
-        case .help(let text): return text
-        case .run(let parsed): return try run(parsed)
-        }
-    }
+    static func main() { declaration.main(Array(Swift.CommandLine.arguments.dropFirst()), run) }
 
     private static func run(_ parsed: Parsed<Work>) throws(UsageError) -> String {
         let arguments = parsed.arguments
         switch parsed.command.action {
-        case .showVersion, nil:
-            guard parsed.has("version") else { throw parsed.failure("a command is needed: names, ports or probes") }
-            return "\(declaration.name) \(programVersion)\n"
+        case .showVersion, nil: throw parsed.failure("a command is needed: names, ports or probes")
         case .showSupportFile: return try declaration.supportFile(askedBy: parsed)
         case .serveNames:
             let parts = arguments[1].split(separator: ":", omittingEmptySubsequences: false)

@@ -1,3 +1,4 @@
+import CommandLine
 import Glibc
 
 /// The folder in which this process answers the daemon. It is taken over as root, for the user that the process becomes.

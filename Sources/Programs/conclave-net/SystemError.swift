@@ -1,3 +1,4 @@
+import CommandLine
 import Glibc
 
 /// A system call that failed.
@@ -20,18 +21,6 @@ struct SystemError: Error, CustomStringConvertible {
     static func checkErrno(_ result: Int32, _ action: @autoclosure () -> String) throws(SystemError) -> Int32 {
         try check(result < 0 ? -errno : result, action())
     }
-}
-
-/// Writes all of `text`, and returns whether that succeeded.
-@discardableResult
-func writeText(_ text: String, to descriptor: Int32) -> Bool {
-    var rest = Array(text.utf8)
-    while !rest.isEmpty {
-        let count = unsafe write(descriptor, rest, rest.count)
-        guard count > 0 else { return false }
-        rest.removeFirst(count)
-    }
-    return true
 }
 
 func logProblem(_ text: String) { writeText("conclave-net: \(text)\n", to: STDERR_FILENO) }

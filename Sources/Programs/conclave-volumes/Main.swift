@@ -39,14 +39,7 @@ struct Main {
         .completion(.showSupportFile)
     ])
 
-    static func main() {
-        do throws(UsageError) {
-            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
-        } catch {
-            write(error.text(program: declaration.name), to: STDERR_FILENO)
-            exit(FailureCode.invalid.exitCode)
-        }
-    }
+    static func main() { declaration.main(programArguments(), answer) }
 
     /// The output of a command line; does not return if the line asks to serve.
     private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
@@ -73,7 +66,7 @@ struct Main {
             try HTTPServer(
                 loop, socket: listeningSocket(at: path), bodyBytes: VolumeDriver.callBytes, handler: plugin.serve)
         } catch {
-            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            writeText("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
             exit(1)
         }
         while true { loop.run() }
@@ -87,11 +80,7 @@ struct Main {
         try LinuxFiles().makeFolderWithParents(
             String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), mode: 0o700)
         let socket = try Loop.openListeningSocket(.unix(path: path), ListenOptions())
-        write("serving on \(socket.address)\n", to: STDERR_FILENO)
+        writeText("serving on \(socket.address)\n", to: STDERR_FILENO)
         return socket.descriptor
-    }
-
-    private static func write(_ text: String, to descriptor: Descriptor) {
-        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
     }
 }

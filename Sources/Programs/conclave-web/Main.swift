@@ -49,14 +49,7 @@ struct Main {
             action: .serveConsole),
     ])
 
-    static func main() {
-        do throws(UsageError) {
-            write(try declaration.output(for: programArguments(), answer), to: STDOUT_FILENO)
-        } catch {
-            write(error.text(program: declaration.name), to: STDERR_FILENO)
-            exit(FailureCode.invalid.exitCode)
-        }
-    }
+    static func main() { declaration.main(programArguments(), answer) }
 
     /// The output of a command line; does not return if the line asks to serve.
     private static func answer(_ parsed: Parsed<Work>) throws(UsageError) -> String {
@@ -89,11 +82,11 @@ struct Main {
             let socket = try Loop.openListeningSocket(address, ListenOptions(mode: 0o660))
             let (loop, site) = (Loop(), Site(access, Observer(host: host)))
             try HTTPServer(loop, socket: socket.descriptor, bodyBytes: 0, handler: site.serve)
-            write("serving on \(socket.address)\n", to: STDERR_FILENO)
+            writeText("serving on \(socket.address)\n", to: STDERR_FILENO)
             ServiceManager.notify("READY=1")
             while true { loop.run() }
         } catch {
-            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            writeText("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
             exit(1)
         }
     }
@@ -109,11 +102,11 @@ struct Main {
             let observer = Observer(host: host, isOwn: true)
             let site = Site(.token(token), observer, controls: observer)
             try HTTPServer(loop, socket: socket.descriptor, bodyBytes: 0, handler: site.serve)
-            write("http://\(socket.address)/#token=\(token)\n", to: STDOUT_FILENO)
-            write("Open this address in a browser on this machine. Ctrl-C stops the console.\n", to: STDERR_FILENO)
+            writeText("http://\(socket.address)/#token=\(token)\n", to: STDOUT_FILENO)
+            writeText("Open this address in a browser on this machine. Ctrl-C stops the console.\n", to: STDERR_FILENO)
             while true { loop.run() }
         } catch {
-            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            writeText("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
             exit(1)
         }
     }
@@ -136,9 +129,5 @@ struct Main {
                 detail: "it must be one word of at least 16 characters; remove the file to get a new one")
         }
         return String(words[0])
-    }
-
-    private static func write(_ text: String, to descriptor: Descriptor) {
-        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
     }
 }

@@ -1,4 +1,3 @@
-import Bytes
 import Client
 import Model
 import Text

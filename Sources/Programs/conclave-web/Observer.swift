@@ -2,8 +2,6 @@ import Client
 import Linux
 import Metrics
 import Model
-import Platform
-import Text
 import Wire
 
 /// Asks the daemon, when somebody looks and not more often than the cluster can bear.

@@ -1,7 +1,5 @@
 import Metrics
 import Model
-import Text
-import Wire
 
 /// The cluster's list of problems, as the page shows it.
 extension Overview {

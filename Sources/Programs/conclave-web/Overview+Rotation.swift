@@ -1,7 +1,6 @@
 import Metrics
 import Model
 import Text
-import Wire
 
 /// The page's lines about a secret's schedule and driver. A driver's own output is left out.
 extension Overview {

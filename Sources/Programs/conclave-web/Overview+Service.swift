@@ -1,8 +1,6 @@
 import DockerJSON
-import Metrics
 import Model
 import Text
-import Wire
 
 /// The view of one service. It has no variables and no arguments, which may hold passwords.
 extension Overview {

@@ -2,7 +2,6 @@ import DockerJSON
 import Metrics
 import Model
 import Text
-import Wire
 
 /// The view of one secret or config.
 extension Overview {

@@ -1,6 +1,5 @@
 import Metrics
 import Model
-import Text
 
 /// The stacks, and the view of one.
 extension Overview {

@@ -1,8 +1,6 @@
 import DockerJSON
 import Metrics
 import Model
-import Text
-import Wire
 
 /// The tables of the whole cluster.
 extension Overview {

@@ -2,7 +2,6 @@ import DockerJSON
 import Metrics
 import Model
 import Text
-import Wire
 
 /// All that the page shows, in words. The page's script only lays it out.
 struct Overview {

@@ -1,6 +1,5 @@
 import Bytes
 import DriverContract
-import Text
 
 /// Orders a certificate from a public authority, with lego and the challenge DNS-01.
 ///

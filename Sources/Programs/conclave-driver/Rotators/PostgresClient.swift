@@ -1,5 +1,3 @@
-import DriverContract
-
 /// Statements for PostgreSQL, through psql.
 struct PostgresClient {
     private let program: ClientProgram

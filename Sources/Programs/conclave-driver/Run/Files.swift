@@ -20,10 +20,6 @@ enum Files {
         return try readBytes(from: descriptor)
     }
 
-    /// Returns whether all of the text was written.
-    @discardableResult
-    static func writeText(_ text: String, to descriptor: Int32) -> Bool { writeBytes(Array(text.utf8), to: descriptor) }
-
     private static func writeBytes(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
         var rest = bytes
         while !rest.isEmpty {

@@ -4,7 +4,6 @@ import DockerAPI
 import HTTPServing
 import Linux
 import Model
-import Platform
 import Wire
 
 /// One client's events: the cluster's, and in a task also those of its engine.

@@ -1,9 +1,6 @@
 import Bytes
 import DockerAPI
 import HTTPServing
-import Linux
-import Model
-import Platform
 import Text
 
 /// The programs that clients have created in tasks, by their IDs.

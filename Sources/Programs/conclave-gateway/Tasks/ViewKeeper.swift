@@ -1,7 +1,6 @@
 import DockerAPI
 import Linux
 import Model
-import Platform
 
 /// Keeps a task's `ClusterView`, and reads a part again when it is asked for and no longer fresh.
 final class ViewKeeper {
