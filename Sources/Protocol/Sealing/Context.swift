@@ -1,5 +1,4 @@
 import Bytes
-import Model
 import Wire
 
 /// The data that a ciphertext is bound to: a domain, then fields of fixed size, numbers big-endian.
@@ -13,15 +12,18 @@ struct Context {
 
     var bytes: Bytes { Bytes(array) }
 
-    mutating func appendField(_ id: some FixedBytes) {
+    consuming func with(_ id: some FixedBytes) -> Context {
         unsafe id.withUnsafeBytes { unsafe array.append(contentsOf: $0) }
+        return self
     }
 
-    mutating func appendField(_ number: some FixedWidthInteger) {
+    consuming func with(_ number: some FixedWidthInteger) -> Context {
         unsafe withUnsafeBytes(of: number.bigEndian) { unsafe array.append(contentsOf: $0) }
+        return self
     }
 
-    mutating func appendField(_ bytes: Bytes) {
+    consuming func with(_ bytes: Bytes) -> Context {
         array.append(contentsOf: bytes)
+        return self
     }
 }

@@ -1,7 +1,6 @@
 import Bytes
 import Cryptography
 import Model
-import Wire
 
 /// The one place where a running node keeps its identity and its keys. Everything else asks it each time.
 ///

@@ -73,9 +73,7 @@ package struct UnlockKey {
     package func proof(of node: NodeID) -> SecretBox { derive("proof", for: node) }
 
     private func derive(_ purpose: StaticString, for node: NodeID) -> SecretBox {
-        var context = Context(purpose)
-        context.appendField(node)
-        let input = context.bytes
+        let input = Context(purpose).with(node).bytes
         return SecretBox(secret.lend { BLAKE2b.derive(from: $0, input: input, personal: "cncl-lock") })
     }
 }

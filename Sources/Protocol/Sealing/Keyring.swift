@@ -178,12 +178,7 @@ package struct SealedKeyring: Message {
     }
 
     var context: Bytes {
-        var context = Context("conclave/keyring/v1\0")
-        context.appendField(clusterID)
-        context.appendField(nodeID)
-        context.appendField(generation)
-        context.appendField(salt)
-        return context.bytes
+        Context("conclave/keyring/v1\0").with(clusterID).with(nodeID).with(generation).with(salt).bytes
     }
 
     /// Seals `keyring` under `unlockKey`, which has 32 bytes.

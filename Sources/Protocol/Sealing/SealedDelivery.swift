@@ -21,13 +21,7 @@ package struct Destination: Equatable, Sendable {
     }
 
     fileprivate var context: Bytes {
-        var context = Context("conclave/seal/v1\0")
-        context.appendField(clusterID)
-        context.appendField(secretID)
-        context.appendField(version)
-        context.appendField(taskID)
-        context.appendField(nodeID)
-        return context.bytes
+        Context("conclave/seal/v1\0").with(clusterID).with(secretID).with(version).with(taskID).with(nodeID).bytes
     }
 }
 
@@ -97,10 +91,7 @@ package struct SealedDelivery: Message {
 
 extension ClusterKeyring {
     private static func context(_ clusterID: ClusterID, _ nodeID: NodeID) -> Bytes {
-        var context = Context("conclave/keys/v1\0")
-        context.appendField(clusterID)
-        context.appendField(nodeID)
-        return context.bytes
+        Context("conclave/keys/v1\0").with(clusterID).with(nodeID).bytes
     }
 
     /// These keys sealed to the node key of a new manager: `ClusterKeys.sealed`.

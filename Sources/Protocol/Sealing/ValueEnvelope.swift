@@ -5,13 +5,7 @@ import Wire
 
 extension ValueEnvelope {
     private func context(_ clusterID: ClusterID, _ secretID: SecretID, epoch: UInt32) -> Bytes {
-        var context = Context("conclave/value/v1\0")
-        context.appendField(suite)
-        context.appendField(epoch)
-        context.appendField(clusterID)
-        context.appendField(secretID)
-        context.appendField(valueID)
-        return context.bytes
+        Context("conclave/value/v1\0").with(suite).with(epoch).with(clusterID).with(secretID).with(valueID).bytes
     }
 
     /// Seals `value`, bound to its secret and cluster, under the payload key of `epoch` (32 bytes). The envelope
