@@ -1,8 +1,9 @@
-import DockerJSON
 import Model
 import Testing
 import Text
 import Wire
+
+@testable import DockerJSON
 
 @Suite struct EngineTests {
     @Test(
@@ -57,7 +58,7 @@ import Wire
         #expect(prepared.imageDigest == "sha256:ab")
         #expect(prepared.health?.intervalMilliseconds == 2000)
         #expect(
-            prepared.health?.dockerJSON == [
+            prepared.health.map(SpecWriter.inspect.healthJSON) == [
                 "Test": ["CMD", "true"], "Interval": 2_000_000_000, "Timeout": 0, "Retries": 3, "StartPeriod": 0,
                 "StartInterval": 0,
             ])

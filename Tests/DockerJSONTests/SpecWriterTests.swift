@@ -34,7 +34,8 @@ import Wire
 
     private static func unsetFields<Part: Message>(of part: Part) -> [String] {
         zip(Mirror(reflecting: part).children, Mirror(reflecting: Part()).children)
-            .filter { "\($0.value)" == "\($1.value)" }.compactMap { $0.0.label }.filter { $0 != "unknown" }
+            .filter { "\($0.value)" == "\($1.value)" }.compactMap { $0.0.label }
+            .map { String($0.trimmingPrefix("_")) }.filter { $0 != "unknown" }
     }
 }
 

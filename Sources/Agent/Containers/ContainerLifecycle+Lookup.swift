@@ -1,5 +1,4 @@
 import DockerJSON
-import Model
 import Text
 
 // MARK: - Finding the container at the engine

@@ -1,6 +1,4 @@
-import DockerJSON
 import Model
-import Text
 
 // MARK: - Preparation
 //

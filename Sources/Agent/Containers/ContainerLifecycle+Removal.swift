@@ -1,5 +1,4 @@
 import DockerJSON
-import Model
 
 // MARK: - Removal
 //

@@ -1,4 +1,3 @@
-import DockerJSON
 import Model
 
 /// One task's container, from its preparation, or its adoption by a restarted daemon, to its removal.

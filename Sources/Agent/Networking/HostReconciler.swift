@@ -1,5 +1,4 @@
 import Model
-import NameService
 import Text
 
 /// Finds the steps that make a host match a plan, by comparing what the host has with what it should have.

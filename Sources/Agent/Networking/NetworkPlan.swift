@@ -1,7 +1,6 @@
 import Bytes
 import Model
 import NameService
-import Wire
 
 /// The desired network state of a node's host: a pure function of the node's view and its own tasks.
 ///

@@ -1,4 +1,3 @@
-import Model
 import NameService
 
 // MARK: - The sets and the rules

@@ -1,6 +1,5 @@
 import Model
 import Platform
-import Wire
 
 // MARK: - Checking the network's paths
 

@@ -1,7 +1,5 @@
 import Model
 import Platform
-import Wire
-import Worker
 
 // MARK: - Warnings about the users of tasks
 

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // A stop-first update leaves a task running until its node has the successor's image.
 

@@ -1,5 +1,3 @@
-import Glibc
-
 /// Bytes that must leave no trace: locked in memory, left out of core files, overwritten when released.
 ///
 /// The memory comes from `SecretArena`, never from the heap. There is nothing to print, compare with `==`,

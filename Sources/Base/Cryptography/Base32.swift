@@ -1,5 +1,3 @@
-import Bytes
-
 /// Crockford's base 32: digits and capitals without I, L, O and U, five bits each, the last padded with zero bits.
 ///
 /// Works on buffers, not strings, since the bytes may be a secret.

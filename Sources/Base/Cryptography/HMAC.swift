@@ -1,4 +1,3 @@
-import Bytes
 import CSodium
 
 /// HMAC over BLAKE2b-512 and Noise's HKDF on it (Noise specification, revision 34, §4.3).

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// How far a watcher has read the cluster's events, so that a second stream loses and repeats nothing.
 ///

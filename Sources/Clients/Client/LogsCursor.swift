@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// How far a follower has read each task's output, so that a second stream loses and repeats nothing.
 package struct LogsCursor {

@@ -1,5 +1,3 @@
-import Model
-
 /// An error at one position in a stack file.
 package struct ComposeError: Error, Hashable, Sendable, CustomStringConvertible {
     package var mark: Mark

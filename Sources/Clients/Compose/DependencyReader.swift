@@ -1,5 +1,4 @@
 import Model
-import Text
 import Wire
 
 /// Reads `depends_on`. Only two conditions of its long form affect the order of a deploy. Swarm refuses that form, so

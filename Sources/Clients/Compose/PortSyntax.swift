@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 /// Reads published ports, as stack files and `--publish` write them.
 ///

@@ -1,5 +1,4 @@
 import Model
-import Text
 import Wire
 
 extension ServiceReader {

@@ -1,5 +1,4 @@
 import Model
-import Text
 import Wire
 
 // MARK: - The mode, and jobs

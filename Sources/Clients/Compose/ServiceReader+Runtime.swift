@@ -1,5 +1,4 @@
 import Model
-import Text
 import Wire
 
 // MARK: - Settings of the kernel and the engine

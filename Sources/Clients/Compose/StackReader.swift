@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 /// Reads the files of a stack: parses YAML, substitutes variables, merges the files, then interprets each key.
 ///

@@ -1,4 +1,3 @@
-import Model
 import Text
 
 /// Reads a file of variables: an `env_file`, or the `.env` beside a stack file.

@@ -1,8 +1,6 @@
-import DockerJSON
 import DockerSpecs
 import Model
 import Text
-import Wire
 
 /// Decides the answer to one request.
 ///

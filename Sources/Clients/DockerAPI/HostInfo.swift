@@ -1,4 +1,3 @@
-import DockerJSON
 import Text
 
 /// The facts about a gateway's own host and program.

@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 extension ShownNetwork {
     /// The network in detail, with Docker's field names where they exist.

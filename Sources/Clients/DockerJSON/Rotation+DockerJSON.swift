@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 extension RolloutSpec {
     var dockerJSON: JSON {

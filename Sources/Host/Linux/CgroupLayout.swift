@@ -1,5 +1,4 @@
 import Glibc
-import Platform
 
 /// The locations of this host's control groups, according to the mount table.
 struct CgroupLayout {

@@ -1,5 +1,3 @@
-import Platform
-
 /// The threads for work that waits for a disk, made as they are needed.
 ///
 /// There may be many, since they mostly sleep, and syncs that wait at the same time share one commit of the file system.

@@ -3,7 +3,6 @@ import ClientAPI
 import Identity
 import Managing
 import Model
-import NodeAgent
 import Platform
 import Store
 import Transport

@@ -6,7 +6,6 @@ import Managing
 import Model
 import Platform
 import Sealing
-import Wire
 
 // MARK: - A locked manager
 

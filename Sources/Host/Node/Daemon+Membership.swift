@@ -7,7 +7,6 @@ import Membership
 import Model
 import NodeAgent
 import Platform
-import Sealing
 import Store
 import Transport
 import Wire

@@ -1,5 +1,4 @@
 import Cryptography
-import KeyManagement
 import Logging
 import Managing
 import Membership

@@ -1,6 +1,5 @@
 import Bytes
 import Cryptography
-import Model
 import Platform
 import Sealing
 import Wire

@@ -1,6 +1,5 @@
 import Bytes
 import Cryptography
-import KeyManagement
 import Managing
 import Membership
 import Model

@@ -1,6 +1,5 @@
 import Glibc
 import Logging
-import Model
 import Platform
 import Sealing
 

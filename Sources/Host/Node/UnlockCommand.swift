@@ -2,7 +2,6 @@ import Cryptography
 import Model
 import Platform
 import Sealing
-import Wire
 
 /// A manager's unlock command: when it runs, and why it last failed to open the keyring.
 ///

@@ -1,6 +1,3 @@
-import Bytes
-import Model
-
 /// Rows and columns of a terminal.
 package struct WindowSize: Hashable, Sendable {
     package var rows: UInt16

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 package enum UnlockOutput: Sendable {
     case text(SecretBox)

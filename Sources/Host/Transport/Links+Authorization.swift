@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Identity
 import Link
-import Logging
 import Model
 import Platform
 import Sealing

@@ -1,5 +1,4 @@
 import Bytes
-import Identity
 import Link
 import Model
 import Platform

@@ -2,7 +2,6 @@ import Bytes
 import Model
 import Store
 import Text
-import Wire
 
 extension AuditRecord {
     /// The record as one line of JSON, with its own hash.

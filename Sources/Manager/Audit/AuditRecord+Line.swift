@@ -1,4 +1,3 @@
-import Bytes
 import Logging
 import Model
 

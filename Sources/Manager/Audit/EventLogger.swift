@@ -1,10 +1,8 @@
-import Bytes
 import Logging
 import ManagerState
 import Model
 import Store
 import Text
-import Wire
 
 /// Logs what happens in the cluster, one line for each event, and counts those events.
 ///

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension RequestPlanner {
     /// The grants; `desired` counts their folders, and `running` those that have their files.

@@ -1,5 +1,4 @@
 import Bytes
-import ManagerState
 import Model
 import Schedules
 import Store

@@ -1,7 +1,6 @@
 import Model
 import Schedules
 import Store
-import Wire
 
 extension ShownService {
     /// Adds a job's progress and its next run.

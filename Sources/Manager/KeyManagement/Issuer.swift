@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Identity
 import Model
-import Wire
 
 /// A manager's issuing key with its certificate. It exists only in memory, and is replaced whenever it would end before
 /// a certificate that it signs; any leader can make one, since all managers hold the root key.

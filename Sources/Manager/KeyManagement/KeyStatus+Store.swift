@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension KeyStatus {
     /// How far the rotations of the cluster's keys have come, by the store.

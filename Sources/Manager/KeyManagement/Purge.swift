@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Model
 import Sealing
-import Wire
 
 /// Makes removals final on one manager's disk: rotates its log key, then destroys the old log keys together with the
 /// cluster keys that were retired.

@@ -1,6 +1,5 @@
 import Bytes
 import Cryptography
-import Identity
 import ManagerState
 import Model
 import Sealing

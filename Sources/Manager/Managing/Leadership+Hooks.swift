@@ -1,4 +1,3 @@
-import Bytes
 import Dispatching
 import DriverContract
 import KeyManagement

@@ -3,8 +3,6 @@ import KeyManagement
 import Logging
 import Membership
 import Model
-import Raft
-import Sealing
 import Store
 import Transport
 import Wire

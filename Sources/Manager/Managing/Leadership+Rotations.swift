@@ -1,13 +1,10 @@
 import Bytes
-import Cryptography
-import DriverContract
 import KeyManagement
 import Logging
 import Model
 import Planning
 import Platform
 import Store
-import Wire
 
 // MARK: - Rotations
 

@@ -8,7 +8,6 @@ import Planning
 import Platform
 import Store
 import Transport
-import Wire
 
 /// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and key rotator.
 package final class Leadership {

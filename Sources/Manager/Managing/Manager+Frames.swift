@@ -1,14 +1,11 @@
 import ClientAPI
-import Cryptography
 import Dispatching
 import KeyManagement
 import Link
-import Logging
 import Model
 import Platform
 import Raft
 import RaftLog
-import Sealing
 import Store
 import Transport
 import Wire

@@ -4,7 +4,6 @@ import Logging
 import ManagerState
 import Model
 import Platform
-import Raft
 import RaftLog
 import Sealing
 import Store

@@ -1,7 +1,6 @@
 import Logging
 import ManagerState
 import Model
-import Platform
 import Relaying
 import Store
 import Transport

@@ -1,13 +1,10 @@
 import Bytes
-import Cryptography
 import KeyManagement
 import Logging
-import ManagerState
 import Membership
 import Model
 import Platform
 import Sealing
-import Store
 import Transport
 import Wire
 

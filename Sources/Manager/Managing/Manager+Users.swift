@@ -1,6 +1,5 @@
 import ClientAPI
 import Logging
-import ManagerState
 import Model
 import Store
 import Wire

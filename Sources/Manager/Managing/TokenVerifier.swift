@@ -3,7 +3,6 @@ import DriverContract
 import Model
 import Platform
 import Store
-import Wire
 
 /// Has `conclave-driver` verify the signatures of OIDC tokens, since the daemon has no TLS and parses no stranger's JSON.
 ///

@@ -1,9 +1,7 @@
 import Bytes
 import ClientAPI
 import Cryptography
-import ManagerState
 import Model
-import Platform
 import Relaying
 import Store
 import Transport

@@ -4,7 +4,6 @@ import Identity
 import KeyManagement
 import ManagerState
 import Model
-import Sealing
 import Store
 import Wire
 

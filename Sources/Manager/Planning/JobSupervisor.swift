@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// Drives a job: when a run begins, which positions still need a task, and when a scheduled run has ended.
 ///

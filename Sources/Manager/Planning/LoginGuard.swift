@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// Keeps the secrets that share a login from locking it: Vault locks a role after five refusals in a row.
 ///

@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// The load on each node from its assigned tasks that have not ended; maintained task by task.
 struct NodeLoads: Sendable {

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 // A task that must leave its node is replaced in its service's update order. With start-first it serves on until its
 // successor runs, fails or finds no node, but for a bounded time: a drained node is meant to become empty.

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 // A grant's positions are those that its nodes demand. A folder is never moved or replaced: its consumers would run on.
 //

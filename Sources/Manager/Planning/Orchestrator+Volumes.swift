@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension Orchestrator {
     /// Updates the homes of volumes that do not match the nodes on which their tasks run.

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// Where a service that a driver connects to is now.
 package struct ServerState: Equatable, Sendable {

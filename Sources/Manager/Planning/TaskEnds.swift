@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// Evaluates what the tasks that have ended by themselves at one position say about a rollout's versions.
 ///

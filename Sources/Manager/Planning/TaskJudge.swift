@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// The verdict of one task on a change: a service's new spec, or a new version of its files.
 enum TaskVerdict: Equatable {

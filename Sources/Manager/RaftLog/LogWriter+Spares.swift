@@ -1,6 +1,5 @@
 // Spare segments are zero-filled in advance, so that a roll is a rename and later writes change no metadata.
 
-import Bytes
 import Model
 
 extension LogWriter {

@@ -1,7 +1,6 @@
 import ManagerState
 import Model
 import Store
-import Wire
 
 extension CheckPaths {
     /// Replaces the IDs of the peers by their rows.

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - The rows that may have a problem
 

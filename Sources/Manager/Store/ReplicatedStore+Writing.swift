@@ -1,6 +1,4 @@
-import Bytes
 import Model
-import Wire
 
 // MARK: - Changing objects
 

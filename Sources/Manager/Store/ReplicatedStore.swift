@@ -1,6 +1,4 @@
-import Bytes
 import Model
-import Wire
 
 /// The state that all managers agree on: the objects, and the requests that were executed.
 ///

@@ -2,7 +2,6 @@ import Client
 import CommandLine
 import Model
 import Text
-import Wire
 
 /// `conclave version`.
 enum VersionCommand {

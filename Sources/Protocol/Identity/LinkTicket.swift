@@ -4,18 +4,11 @@ import Model
 
 /// The ticket that, with the certificate, opens a link: a handle that is sent in the clear, and a secret key.
 package struct LinkTicket: Sendable {
-    package let handle: Handle
     /// 32 bytes; the pre-shared key of the handshake.
     package let key: SecretBox
 
-    package init(handle: Handle, key: SecretBox) {
-        self.handle = handle
-        self.key = key
-    }
-
     /// The ticket for `handle` under one epoch's link key; managers recompute it and keep no table.
     package init(handle: Handle, linkKey: borrowing SecretBytes) {
-        self.handle = handle
         var input = Array("conclave ticket v1".utf8)
         unsafe handle.withUnsafeBytes { unsafe input.append(contentsOf: $0) }
         key = SecretBox(BLAKE2b.derive(from: linkKey, input: Bytes(input), personal: ""))

@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Identity
 import Model
-import Wire
 
 /// A node's knowledge of the cluster's other nodes, as a `PeerAuthorizer` reads it.
 package protocol NodeTable {

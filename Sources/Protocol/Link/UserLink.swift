@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Identity
 import Model
-import Wire
 
 /// The rules that are specific to the link between a user and a manager. `proto/README.md`, "Users".
 package enum UserLink {

@@ -1,6 +1,5 @@
 import Bytes
 import Containers
-import Glibc
 import HTTP
 import Model
 import Platform

@@ -5,7 +5,6 @@ import Model
 import Platform
 import Supervision
 import Text
-import Wire
 
 /// The container that the engine is asked to create for a task. Pure: the same launch gives the same container.
 struct ContainerPlan {

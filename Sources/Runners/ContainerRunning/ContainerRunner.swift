@@ -1,7 +1,6 @@
 import Bytes
 import Containers
 import DockerJSON
-import Glibc
 import HostAccess
 import Model
 import Platform

@@ -4,7 +4,6 @@ import DockerJSON
 import Glibc
 import HostAccess
 import Model
-import Networking
 import Platform
 import SecretFiles
 import Supervision

@@ -1,6 +1,5 @@
 import Glibc
 import HostAccess
-import Model
 import Platform
 import TaskHelper
 

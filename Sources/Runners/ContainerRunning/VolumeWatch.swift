@@ -2,8 +2,6 @@ import Containers
 import DockerJSON
 import Model
 import Platform
-import Text
-import Wire
 
 /// Keeps the list of the engine's named volumes, by which the managers find a task's data.
 final class VolumeWatch {

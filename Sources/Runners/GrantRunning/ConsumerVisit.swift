@@ -4,7 +4,6 @@ import ContainerRunning
 import Containers
 import Glibc
 import HTTP
-import HostAccess
 import Model
 import Platform
 import Supervision

@@ -1,4 +1,3 @@
-import Bytes
 import Consumers
 import ContainerRunning
 import Containers

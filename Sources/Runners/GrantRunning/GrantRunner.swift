@@ -1,6 +1,5 @@
 import Consumers
 import ContainerRunning
-import Glibc
 import HostAccess
 import Model
 import Platform

@@ -1,5 +1,4 @@
 import DockerJSON
-import Glibc
 import HostAccess
 import Model
 import Networking

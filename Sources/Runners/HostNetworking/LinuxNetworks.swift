@@ -8,7 +8,6 @@ import NameService
 import Networking
 import Platform
 import Text
-import Wire
 
 /// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
 package final class LinuxNetworks: TaskNetworks {

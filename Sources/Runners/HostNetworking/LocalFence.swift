@@ -1,5 +1,4 @@
 import DockerJSON
-import HostAccess
 import Model
 import Networking
 import Platform

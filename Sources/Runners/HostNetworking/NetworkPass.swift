@@ -1,4 +1,3 @@
-import Bytes
 import ContainerRunning
 import Glibc
 import HostAccess
@@ -7,7 +6,6 @@ import NameService
 import Networking
 import Platform
 import Supervision
-import Wire
 
 /// One comparison of the host with a plan, and the steps that `HostReconciler` finds for it.
 ///

@@ -6,7 +6,6 @@ import Model
 import Platform
 import Supervision
 import Text
-import Wire
 
 /// The networking features of a daemon's host, detected at the start and again while something is missing. Detection
 /// changes nothing on the host.

@@ -4,7 +4,6 @@ import NameService
 import Networking
 import Platform
 import Supervision
-import Wire
 
 /// Carries out a node's surveys of its paths, one at a time: its own turns, and the checks that somebody asks for.
 final class PathProber {

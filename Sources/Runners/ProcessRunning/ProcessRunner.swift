@@ -1,5 +1,4 @@
 import Bytes
-import Glibc
 import HostAccess
 import Model
 import Platform

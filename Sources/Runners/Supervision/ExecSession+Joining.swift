@@ -1,6 +1,5 @@
 import DockerJSON
 import HostAccess
-import Model
 import Platform
 
 extension ExecSession.Entry {

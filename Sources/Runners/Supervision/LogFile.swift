@@ -1,7 +1,6 @@
 import Bytes
 import Glibc
 import Model
-import Platform
 
 /// The output of a task: a file that process 1 of its sandbox appends to.
 ///

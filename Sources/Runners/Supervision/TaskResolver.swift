@@ -1,6 +1,5 @@
 import Model
 import Platform
-import Wire
 
 /// A task's own `/etc/resolv.conf`.
 package enum TaskResolver {

@@ -1,6 +1,5 @@
 import Containers
 import Glibc
-import Model
 import Platform
 import SecretFiles
 import TaskHelper

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// A step of a path that fails, with its likely cause.
 struct PathBreak: Sendable {

@@ -1,6 +1,4 @@
 import Model
-import Text
-import Wire
 
 /// The likely credentials that a stack's files give to tasks in plain text. Nothing here prints a value.
 package struct StackCredentials {

@@ -2,7 +2,6 @@ import DockerJSON
 import DockerSpecs
 import Model
 import Text
-import Wire
 
 // MARK: - The tasks of all nodes, as containers
 

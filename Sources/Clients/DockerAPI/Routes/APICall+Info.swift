@@ -2,7 +2,6 @@ import DockerJSON
 import DockerSpecs
 import Model
 import Text
-import Wire
 
 extension APICall {
     /// Traefik asks in each round, also under a prefix that today's engines refuse.

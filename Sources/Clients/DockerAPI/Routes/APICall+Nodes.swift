@@ -2,7 +2,6 @@ import DockerJSON
 import DockerSpecs
 import Model
 import Text
-import Wire
 
 extension APICall {
     func listNodes() throws -> Answer {

@@ -1,4 +1,3 @@
-import Bytes
 import DockerJSON
 import DockerSpecs
 import Model

@@ -1,5 +1,4 @@
 import Bytes
-import DockerJSON
 import DockerSpecs
 import Model
 import Text

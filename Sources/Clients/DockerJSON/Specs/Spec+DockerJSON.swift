@@ -26,10 +26,6 @@ extension Mount {
     package var dockerJSON: JSON { SpecWriter.inspect.mountJSON(self) }
 }
 
-extension HealthCheck {
-    package var dockerJSON: JSON { SpecWriter.inspect.healthJSON(self) }
-}
-
 extension [PortConfig] {
     package var dockerJSON: JSON { .array(map(SpecWriter.inspect.portJSON)) }
 }

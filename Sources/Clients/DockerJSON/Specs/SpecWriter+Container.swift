@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 extension SpecWriter {
     /// `inspect` has shown a container's members in this order in every release. A member that is not listed follows.

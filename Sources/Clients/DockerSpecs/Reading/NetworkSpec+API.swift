@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 extension NetworkSpec {
     /// Reads the body of `POST /networks/create`. The manager checks name, driver and subnet.

@@ -1,7 +1,6 @@
 import DockerJSON
 import Model
 import Registries
-import Wire
 
 // The fields that Docker's JSON can express. An update keeps every field that is not named here.
 

@@ -3,7 +3,6 @@ import DockerJSON
 import Model
 import Registries
 import Text
-import Wire
 
 extension Network {
     /// The network's ID; for a name without an object, one that follows from the name.

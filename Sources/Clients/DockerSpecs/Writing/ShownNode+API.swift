@@ -1,7 +1,6 @@
 import DockerJSON
 import Model
 import Text
-import Wire
 
 extension ShownNode {
     /// Nodes use no TLS, so the members are empty.

@@ -1,7 +1,6 @@
 import DockerJSON
 import Model
 import Text
-import Wire
 
 extension ShownService {
     /// The service as Swarm's API answers it.

@@ -2,7 +2,6 @@ import Bytes
 import DockerJSON
 import Model
 import Text
-import Wire
 
 extension ShownTask {
     /// The task as Swarm's API answers it.

@@ -2,7 +2,6 @@ import Bytes
 import ManagerState
 import Model
 import Store
-import Text
 import Wire
 
 // MARK: - Refusing a user

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// A node's end of discovery: passes its tasks' requests to the leader of its session, a page at a time.
 ///

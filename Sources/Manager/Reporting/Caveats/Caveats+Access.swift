@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension Caveats {
     func confinementCaveats(of changes: [Change]) -> [String] {

@@ -1,7 +1,6 @@
 import Model
 import Schedules
 import Store
-import Wire
 
 extension Caveats {
     /// Warnings about the labels `swarm.cronjob.*` of the specs that a command has stored, and about a swarm-cronjob

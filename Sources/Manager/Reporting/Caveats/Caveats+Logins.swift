@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension Caveats {
     func loginCaveats(_ service: Service) -> [String] {

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension Caveats {
     func networkCaveats(_ network: Network, isNew: Bool) -> [String] {

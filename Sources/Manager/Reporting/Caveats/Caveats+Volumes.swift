@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension Caveats {
     func volumeCaveats(_ service: Service) -> [String] {

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// Builds the warnings that accompany a successful command.
 package struct Caveats {

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension ProblemFinder {
     var accessProblems: [Problem] {

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Text
 import Wire
 
 // MARK: - The certificate authority, and the managers' locks

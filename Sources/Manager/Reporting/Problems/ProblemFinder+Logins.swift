@@ -1,7 +1,6 @@
 import DriverContract
 import Model
 import Store
-import Wire
 
 // MARK: - Logins, and the programs that make them
 

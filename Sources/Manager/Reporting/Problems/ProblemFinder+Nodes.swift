@@ -1,7 +1,6 @@
 import Model
 import Store
 import Text
-import Wire
 
 extension ProblemFinder {
     var nodeProblems: [Problem] { store.troubledNodes.flatMap(problems(of:)) }

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 extension ProblemFinder {
     /// A task that waits for its volume is not among these: its service is below its replicas, for that reason.

@@ -1,6 +1,5 @@
 import Model
 import Store
-import Wire
 
 /// Makes the one list of what is wrong with a cluster, from its state and from what the leader has observed.
 ///

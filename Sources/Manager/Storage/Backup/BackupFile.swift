@@ -2,7 +2,6 @@ import Bytes
 import Cryptography
 import Model
 import RaftLog
-import Wire
 
 /// The unencrypted header of a backup, which names its recipient. `proto/README.md`, "Backup".
 package struct BackupHeader: Equatable, Sendable {

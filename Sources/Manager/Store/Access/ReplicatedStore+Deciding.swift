@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // The leader has decided a user's request before, but another entry may have come between. So apply decides again, by the
 // entry's time.

@@ -1,5 +1,4 @@
 import Model
-import Text
 import Wire
 
 // MARK: - Deciding a command, before it is executed

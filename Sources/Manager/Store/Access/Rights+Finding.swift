@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - The objects that a user may know of
 

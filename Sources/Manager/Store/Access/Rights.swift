@@ -1,6 +1,4 @@
 import Model
-import Text
-import Wire
 
 /// What one user who is no administrator may do, in one state of the store and at one time.
 ///

@@ -1,7 +1,6 @@
 import DriverContract
 import Model
 import Text
-import Wire
 
 /// Why specs of a stack reach beyond what it is allowed.
 package struct Violation {

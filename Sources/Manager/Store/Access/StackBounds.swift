@@ -1,6 +1,5 @@
 import DriverContract
 import Model
-import Text
 import Wire
 
 /// What the specs of one stack may use: its own objects, and what it is allowed.

@@ -1,7 +1,6 @@
 import Bytes
 import Cryptography
 import Model
-import Text
 import Wire
 
 /// The claims of an OIDC token whose signature `conclave-driver` has verified.

@@ -1,6 +1,4 @@
 import Model
-import Text
-import Wire
 
 extension User {
     /// Whether nothing is left to say about a user that was removed.

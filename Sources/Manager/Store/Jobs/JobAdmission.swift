@@ -1,6 +1,5 @@
 import Model
 import Schedules
-import Wire
 
 /// Checks a job's settings, and makes a job of a service with the labels `swarm.cronjob.*`.
 ///

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // How apply numbers a job's runs. A run's progress is in its tasks, each of which carries the run's number.
 

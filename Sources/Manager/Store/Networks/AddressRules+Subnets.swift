@@ -1,7 +1,5 @@
-import Bytes
 import Model
 import Text
-import Wire
 
 // Apply gives out subnets, addresses and ports, so every manager knows them and none is given twice (A1, A2).
 

@@ -1,6 +1,4 @@
-import Bytes
 import Model
-import Wire
 
 extension Network: StoredObject {
     static var savedAs: SavedKind { .network }

@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 /// The rules for a network's spec and for a service's ports. The messages are Swarm's where it has them.
 enum NetworkRules {

@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 // MARK: - The ranges that addresses are taken from
 

@@ -1,4 +1,3 @@
-import Bytes
 import Model
 
 /// The rules for admitting a joiner to the node table. The leader checks them before it proposes a row; apply does not,

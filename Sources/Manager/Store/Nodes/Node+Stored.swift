@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 extension Node: StoredObject {
     static var savedAs: SavedKind { .node }

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 // MARK: - Join tokens
 

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// Finds the reason why a deploy is still held back. Nothing is remembered, so every leader finds the same.
 package struct DeployOrder {

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 /// The state of one position, derived from its tasks: whether a task serves, and if none does, since when and why.
 package struct PositionHistory {

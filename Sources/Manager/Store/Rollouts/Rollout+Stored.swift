@@ -1,6 +1,4 @@
-import Bytes
 import Model
-import Wire
 
 extension Rollout: StoredObject {
     static var savedAs: SavedKind { .rollout }

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - Progress, steering and completion
 

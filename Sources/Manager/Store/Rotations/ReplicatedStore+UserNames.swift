@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - A password and the user's name that changes with it
 

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - Credentials that are tried again
 

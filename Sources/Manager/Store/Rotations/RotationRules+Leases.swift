@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 // MARK: - No rollback to a value that no longer works
 

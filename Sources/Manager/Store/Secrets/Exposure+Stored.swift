@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 extension Exposure: StoredKind {
     typealias RowKey = CompositeKey<SecretID, NodeID>

@@ -1,7 +1,5 @@
 import Bytes
 import Model
-import Text
-import Wire
 
 // MARK: - Changes that need --force
 

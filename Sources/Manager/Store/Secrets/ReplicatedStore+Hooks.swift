@@ -50,8 +50,6 @@ extension ReplicatedStore {
     /// The secrets and configs that have an overlap to end or a credential to retire.
     package var releasableSources: [Source] { indexes.sources.releasable.map(\.key) }
 
-    package func isReleasable(_ source: Source) -> Bool { indexes.sources.releasable[source] != nil }
-
     /// When old versions of an object can next be released, provided that no task is behind; `nil`: none can.
     ///
     /// - Parameter opened: the versions that stay, since running tasks have opened them last.

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 // MARK: - Programs that have not opened the new version
 

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 extension ReplicatedStore {
     /// Fills in the IDs of secrets and configs that are referenced only by name.

@@ -1,7 +1,6 @@
 import Bytes
 import Model
 import Text
-import Wire
 
 extension ReplicatedStore {
     mutating func create(_ command: CreateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 extension Secret: StoredObject, StoredWithContents {
     static var savedAs: SavedKind { .secret }

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 extension DeployedChange: StoredKind {
     typealias RowKey = CompositeKey<String, String>

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 /// The pieces of a stack that wait to be published together.
 struct Deployment: Equatable, Sendable {

@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 extension ReplicatedStore {
     /// Whether a task's node has pulled the next image with the version of the login that the successor would get.

@@ -1,6 +1,4 @@
-import Bytes
 import Model
-import Wire
 
 extension ReplicatedStore {
     /// Checks a service's spec and normalises its targets.

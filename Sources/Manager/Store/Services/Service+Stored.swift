@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 extension Service: StoredObject {
     static var savedAs: SavedKind { .service }

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 extension StoredTask: StoredObject {
     static var savedAs: SavedKind { .task }

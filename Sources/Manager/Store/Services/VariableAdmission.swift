@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Wire
 
 /// Refuses a command that would give a variable a value which Linux can't pass to a program.
 ///

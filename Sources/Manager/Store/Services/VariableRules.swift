@@ -1,5 +1,4 @@
 import Model
-import Text
 
 /// The rules for references that name a variable.
 enum VariableRules {

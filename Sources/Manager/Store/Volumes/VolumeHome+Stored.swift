@@ -1,5 +1,4 @@
 import Model
-import Wire
 
 extension VolumeHome: StoredKind {
     typealias RowKey = CompositeKey<String, String>

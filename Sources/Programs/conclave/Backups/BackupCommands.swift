@@ -214,10 +214,7 @@ enum BackupCommands {
             "conclave status" reports it within moments, and "conclave secret rotate NAME" creates a new one.
             """)
         // The key is the one from the time of the backup; the operator may only have a later one.
-        if let key = joined.unlockKey {
-            session.print("")
-            LockCommands.printUnlockBlock(key, session)
-        }
+        if let key = joined.unlockKey { LockCommands.printUnlockBlock(key, under: "", session) }
         return 0
     }
 

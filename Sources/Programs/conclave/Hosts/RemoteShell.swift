@@ -1,6 +1,5 @@
 import Compose
 import Glibc
-import HostChecks
 import Linux
 import Model
 import Platform

@@ -81,8 +81,7 @@ enum LockCommands {
             session.printToken(key)
             session.print("")
         } else {
-            if let heading { session.print(heading) }
-            printUnlockBlock(key, session)
+            printUnlockBlock(key, under: heading, session)
         }
         do throws(Failure) {
             let seen = ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) }
@@ -97,7 +96,8 @@ enum LockCommands {
     }
 
     /// Prints a key with Docker's explanation.
-    static func printUnlockBlock(_ key: ShownToken, _ session: Session) {
+    static func printUnlockBlock(_ key: ShownToken, under heading: String?, _ session: Session) {
+        if let heading { session.print(heading) }
         session.print("To unlock a swarm manager after it restarts, run the `conclave swarm unlock`")
         session.print("command and provide the following key:\n")
         session.printText("    ")

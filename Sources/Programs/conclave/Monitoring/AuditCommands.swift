@@ -5,7 +5,6 @@ import Glibc
 import Model
 import Store
 import Text
-import Wire
 
 /// `conclave audit`.
 enum AuditCommands {

@@ -1,6 +1,4 @@
-import Client
 import CommandLine
-import DockerJSON
 import Model
 import Text
 import Wire

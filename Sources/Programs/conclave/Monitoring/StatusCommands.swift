@@ -3,9 +3,7 @@ import Client
 import CommandLine
 import DockerJSON
 import Model
-import Store
 import Text
-import Wire
 
 /// `conclave status`.
 enum StatusCommands {

@@ -1,6 +1,5 @@
 import CommandLine
 import Model
-import Wire
 
 /// `conclave network prune`.
 enum NetworkPrune {

@@ -1,6 +1,5 @@
 import Model
 import Text
-import Wire
 
 /// The nodes' reports on their paths, as `network check` shows them.
 struct PathMatrix {

@@ -62,10 +62,7 @@ enum SwarmCommands {
             To add a manager to this swarm, run 'conclave swarm join-token manager' and
             follow the instructions.
             """)
-        if let key = joined.unlockKey {
-            session.print("")
-            LockCommands.printUnlockBlock(key, session)
-        }
+        if let key = joined.unlockKey { LockCommands.printUnlockBlock(key, under: "", session) }
         return 0
     }
 

@@ -8,12 +8,9 @@ import Text
 /// Writes all of a text to a descriptor.
 enum Output {
     static func writeText(_ text: String, to descriptor: Int32) {
-        do throws(SystemError) {
-            try StandardOutput.write(Bytes(utf8: text), to: descriptor)
-        } catch {
-            // The reader is gone, or the disk is full. On standard output that fails the whole command.
-            if descriptor == STDOUT_FILENO { exit(1) }
-        }
+        // The reader may be gone, or the disk full. On standard output that fails the whole command.
+        let isWritten = (try? StandardOutput.write(Bytes(utf8: text), to: descriptor)) != nil
+        if !isWritten, descriptor == STDOUT_FILENO { exit(1) }
     }
 
     /// Prints a failure: what happened, why, and what to do now.

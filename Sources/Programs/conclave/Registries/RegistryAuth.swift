@@ -3,7 +3,6 @@ import CommandLine
 import Model
 import Registries
 import Text
-import Wire
 
 /// `--with-registry-auth`: the user's login to an image's registry becomes a secret, which is sent only to nodes that
 /// fetch the image.

@@ -1,6 +1,5 @@
 import CommandLine
 import Model
-import Text
 import Wire
 
 // MARK: - The way back

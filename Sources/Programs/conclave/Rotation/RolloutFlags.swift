@@ -1,6 +1,5 @@
 import CommandLine
 import Model
-import Text
 import Wire
 
 /// The options that describe a new version, and how it is rolled out.

@@ -1,6 +1,5 @@
 import CommandLine
 import Model
-import Text
 
 /// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers
 /// would not know a generated value.

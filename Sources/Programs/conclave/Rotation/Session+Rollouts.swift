@@ -1,8 +1,6 @@
-import Bytes
 import CommandLine
 import Model
 import Text
-import Wire
 
 extension Session {
     /// The exit code when something is still to be done, or would change.

@@ -1,7 +1,5 @@
 import CommandLine
-import Glibc
 import Model
-import Text
 import Wire
 
 /// `conclave secret rm`.

@@ -1,5 +1,4 @@
 import Bytes
-import Model
 
 /// Bytes that an editor has added to a one-line value, and that a program would treat as part of the password.
 enum StrayBytes {

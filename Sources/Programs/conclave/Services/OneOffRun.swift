@@ -6,8 +6,6 @@ import DockerJSON
 import Glibc
 import Linux
 import Model
-import Platform
-import Text
 import Wire
 
 /// `conclave service run`: a job of one task, made from a service's spec, and removed when it has ended.

@@ -1,7 +1,6 @@
 import CommandLine
 import Compose
 import Model
-import Text
 
 /// The reaction to a changed secret or config: as fields of one reference, and as options of a whole service.
 enum ReactionFlags {

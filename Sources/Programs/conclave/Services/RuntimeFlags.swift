@@ -2,7 +2,6 @@ import CommandLine
 import Compose
 import DockerJSON
 import Model
-import Text
 import Wire
 
 /// The options for a task's name servers, log driver, kernel settings and devices, and the plain options.

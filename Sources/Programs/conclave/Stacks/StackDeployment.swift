@@ -1,7 +1,6 @@
 import Bytes
 import CommandLine
 import Compose
-import Glibc
 import Model
 import Registries
 import Text

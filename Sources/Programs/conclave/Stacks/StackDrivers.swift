@@ -1,4 +1,3 @@
-import CommandLine
 import Compose
 import DriverContract
 import Model

@@ -1,7 +1,6 @@
 import CommandLine
 import Glibc
 import Model
-import Text
 import Wire
 
 /// The networks of stacks. While a cluster is upgraded it stores none, and each node makes the bridges that its tasks
@@ -81,9 +80,6 @@ struct StackNetworks {
     }
 
     private func list(_ request: ListObjects) throws(Failure) -> [ShownNetwork] {
-        guard case .networks(let answer)? = try session.askDaemon(.listNetworks(request)).result else {
-            throw .unexpected
-        }
-        return answer.networks
+        try NetworkCommands.listNetworks(request, session)
     }
 }

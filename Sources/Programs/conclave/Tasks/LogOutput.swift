@@ -1,7 +1,6 @@
 import Bytes
 import Client
 import CommandLine
-import DockerJSON
 import Glibc
 import Linux
 import Model

@@ -2,7 +2,6 @@ import Client
 import CommandLine
 import DockerJSON
 import Model
-import Text
 
 /// `conclave logs` and `conclave service logs`.
 enum LogsCommand {

@@ -4,7 +4,6 @@ import Glibc
 import Linux
 import Model
 import Platform
-import Text
 
 /// The commands of `conclave grant` for the services of systemd. They run on the unit's host, which may be a worker.
 enum UnitCommands {

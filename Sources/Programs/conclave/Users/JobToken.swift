@@ -1,8 +1,6 @@
 import Bytes
-import Glibc
 import Linux
 import Model
-import Platform
 import Registries
 import Text
 

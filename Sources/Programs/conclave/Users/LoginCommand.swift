@@ -6,8 +6,6 @@ import Glibc
 import Identity
 import Linux
 import Model
-import Platform
-import Text
 import Wire
 
 /// `conclave login`.

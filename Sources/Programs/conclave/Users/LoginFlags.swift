@@ -5,7 +5,6 @@ import Cryptography
 import Identity
 import Model
 import Store
-import Text
 import Wire
 
 /// The options that choose how a user logs in, and the text that is handed to the user.

@@ -1,5 +1,4 @@
 import CommandLine
-import DockerJSON
 import Model
 import Store
 import Text

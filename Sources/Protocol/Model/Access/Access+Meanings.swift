@@ -1,4 +1,3 @@
-import Bytes
 import Wire
 
 extension UserRole: Comparable {

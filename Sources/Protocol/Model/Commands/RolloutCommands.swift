@@ -1,4 +1,3 @@
-import Bytes
 import Wire
 
 /// The planner's next step in a rollout; ignored if the rollout has changed since. `RolloutProgress` in

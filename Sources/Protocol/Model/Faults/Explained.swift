@@ -1,5 +1,3 @@
-import Wire
-
 /// A message that describes a failure twice: as a `Fault`, and as one text with the program's output in it.
 ///
 /// The text is for administrators and for earlier releases. Everything else reads and writes `fault`.

@@ -1,5 +1,3 @@
-import Wire
-
 extension Service {
     /// The service as it runs while a deploy is held back; `nil`: none is, or the service has no tasks until it goes on.
     package var whileHeld: Service? {

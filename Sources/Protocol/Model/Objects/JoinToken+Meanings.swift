@@ -1,5 +1,3 @@
-import Wire
-
 extension JoinToken {
     /// The secret ID to which the token's envelope is bound: its handle.
     package var secretID: SecretID { SecretID(reusing: handle) }

@@ -1,5 +1,4 @@
 import Bytes
-import Wire
 
 extension KeyEpoch {
     package init(_ kind: KeyKind, epoch: UInt32, commitment: Bytes) {

@@ -1,4 +1,3 @@
-import Bytes
 import Wire
 
 /// The stage of a rollout.

@@ -1,4 +1,3 @@
-import Bytes
 import Wire
 
 /// The progress of a secret's hooks for one version. Unspecified: nothing.

@@ -1,5 +1,3 @@
-import Wire
-
 extension ClusterStatus {
     /// All that is wrong, also if the status is from an earlier release.
     package var problems: [Problem] {

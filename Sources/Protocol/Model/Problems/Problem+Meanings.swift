@@ -1,5 +1,3 @@
-import Wire
-
 extension Severity {
     public var word: String { self == .critical ? "critical" : "warning" }
 }

@@ -1,4 +1,3 @@
-import Containers
 import DockerJSON
 import HostAccess
 import Model

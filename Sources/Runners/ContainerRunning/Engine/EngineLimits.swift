@@ -1,4 +1,3 @@
-import Glibc
 import HostAccess
 import Model
 import Wire

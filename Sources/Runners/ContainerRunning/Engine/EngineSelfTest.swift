@@ -1,5 +1,4 @@
 import Bytes
-import Containers
 import HTTP
 import Model
 import Platform

@@ -1,4 +1,3 @@
-import Model
 import Platform
 
 /// Notices an engine that answers but can start no container, as when its runtime is broken.

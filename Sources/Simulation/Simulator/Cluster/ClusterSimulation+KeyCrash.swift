@@ -1,7 +1,6 @@
 import Model
 import Node
 import Store
-import Wire
 
 // MARK: - A crash in a key rotation
 

@@ -1,5 +1,4 @@
 import Bytes
-import Managing
 import Model
 import Node
 import SimulatedDisks

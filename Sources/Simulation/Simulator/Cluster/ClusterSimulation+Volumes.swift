@@ -1,4 +1,3 @@
-import Managing
 import Model
 import Node
 import Platform

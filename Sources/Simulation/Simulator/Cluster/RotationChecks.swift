@@ -2,7 +2,6 @@ import Bytes
 import Model
 import Platform
 import Store
-import Wire
 import Worker
 
 /// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5, O8 to O12).

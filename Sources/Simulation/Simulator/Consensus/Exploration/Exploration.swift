@@ -167,7 +167,6 @@ package struct Exploration {
     package var willStep: ((Int) -> Void)?
 
     package var stateCount: Int { states.count }
-    package var stepCount: Int { steps.count }
     package var memberCount: Int { members.count }
     package var messageCount: Int { messages.count }
     /// Commits that were seen, each entry once for each history.
