@@ -375,12 +375,17 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
     // These wait for a person, a daemon or another program, and call the optimised modules for their work.
     let plain: Set = [
-        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "HostChecks", "Provisioning", "Registries",
-        "VolumePlugin", "WebTokens",
+        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "Compose", "DockerAPI", "DockerSpecs",
+        "HostChecks", "Provisioning", "Registries", "VolumePlugin", "WebTokens",
+    ]
+    // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
+    let forSize = [
+        "-Osize", "-Xllvm", "-sil-disable-pass=loop-invariant-code-motion", "-Xllvm",
+        "-sil-inline-overall-caller-block-limit=40",
     ]
     for target in package.targets where target.swiftSettings != nil {
-        let level = forSpeed.contains(target.name) ? "-O" : plain.contains(target.name) ? "-Onone" : "-Osize"
-        target.swiftSettings = strict + [.unsafeFlags([level], .when(configuration: .release))]
+        let level = forSpeed.contains(target.name) ? ["-O"] : plain.contains(target.name) ? ["-Onone"] : forSize
+        target.swiftSettings = strict + [.unsafeFlags(level, .when(configuration: .release))]
         guard inTests.contains(target.name) else { continue }
         target.swiftSettings? += [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
     }
