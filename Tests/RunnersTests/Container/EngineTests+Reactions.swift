@@ -4,6 +4,7 @@ import Platform
 import Testing
 import Wire
 
+@testable import ContainerRunning
 @testable import HostAccess
 
 extension ContainerNode {
