@@ -49,15 +49,15 @@ struct Workshop {
         try data.write(to: destination)
     }
 
-    /// The files in `part` and below it, or `part` itself, as paths below `folder`.
+    /// The regular files in `part` and below it, or `part` itself, as paths below `folder`. The build needs no links.
     private func list(_ part: String, in folder: URL) throws -> [String] {
-        func isFolder(_ path: String) throws -> Bool {
-            try folder.appending(path: path).resourceValues(forKeys: [.isDirectoryKey]).isDirectory == true
+        func isFile(_ path: String) throws -> Bool {
+            try folder.appending(path: path).resourceValues(forKeys: [.isRegularFileKey]).isRegularFile == true
         }
         guard files.fileExists(atPath: folder.appending(path: part).path) else { return [] }
-        guard try isFolder(part) else { return [part] }
+        guard try !isFile(part) else { return [part] }
         return try files.subpathsOfDirectory(atPath: folder.appending(path: part).path).map { "\(part)/\($0)" }
-            .filter { try !isFolder($0) }
+            .filter(isFile)
     }
 
     private func compile() throws {
