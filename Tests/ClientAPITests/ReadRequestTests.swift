@@ -87,7 +87,7 @@ import Wire
 
     // MARK: Pages
 
-    /// A page, and the requested to read the next one in a later turn.
+    /// A page, and the request to read the next one in a later turn.
     private var page: [RequestBench.Step] { [.page, .wakeAt(bench.manager.now + .milliseconds(1))] }
 
     /// Asks for three configs that each fill a page, and together more than a message.

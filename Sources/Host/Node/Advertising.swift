@@ -27,7 +27,7 @@ struct Advertising {
     /// - Parameter requested: `host`, `host:port`, an interface's name in the place of `host`, or empty.
     /// - Throws: `invalid` for an address that can't be dialled, or when there is none to choose.
     func chooseAddress(_ requested: String) throws(Failure) -> Choice {
-        if !requested.isEmpty { return try checkWish(requested) }
+        if !requested.isEmpty { return try checkAddress(requested) }
         guard SocketAddress.isWildcard(listenHost) else { return Choice(address: endpoint(listenHost)) }
         let hosts = usable.map(\.address)
         if hosts.count == 1 { return Choice(address: endpoint(hosts[0])) }
@@ -49,7 +49,7 @@ struct Advertising {
                 + "--advertise-addr chooses another")
     }
 
-    private func checkWish(_ requested: String) throws(Failure) -> Choice {
+    private func checkAddress(_ requested: String) throws(Failure) -> Choice {
         guard case .tcp(var host, let port)? = SocketAddress(requested, defaultPort: listenPort), !host.isEmpty,
             port != 0,
             !SocketAddress.isWildcard(host)
