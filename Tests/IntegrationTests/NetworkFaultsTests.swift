@@ -195,12 +195,8 @@ struct NetworkFaultsTests {
 
     /// A node that can write nothing keeps its ports open, also when its daemon restarts.
     private func fillRunFolder(_ rig: Rig) throws {
-        // A task that is being removed, or a write that is under way, would free pages after the fill.
-        try #require(eventually { rig.cluster.stateFiles("w1", in: "tasks").isEmpty })
         // One page stays free for the daemon's entry in /run/conclave.d, without which it does not start.
-        try rig.must(
-            on: "w1",
-            """
+        let fill = """
             set -e
             daemon=$(cat \(rig.cluster.folder("w1").path)/pid)
             kill $daemon
@@ -208,9 +204,14 @@ struct NetworkFaultsTests {
             mount -o remount,size=8m /run
             cat /dev/zero >/run/fill || true
             truncate -s -$(getconf PAGESIZE) /run/fill
-            """)
-        try rig.control("daemon", ["w1"])
-        try expectReport(rig, "conclave status", naming: "w1", "space")
+            """
+        try expectReport(rig, "conclave status", naming: "w1", "space") {
+            // A write that was under way frees a page after the fill, and one page is enough to replace any file.
+            if try rig.run(on: "w1", "test $(stat -f -c %a /run) -gt 0").code == 0 {
+                try rig.must(on: "w1", fill)
+                try rig.control("daemon", ["w1"])
+            }
+        }
         #expect(try rig.fetch(rig.address("w1"))?.service == "web")
         try rig.must(on: "w1", "rm /run/fill")
     }
@@ -235,9 +236,13 @@ struct NetworkFaultsTests {
         #expect(refused.code != 0 && words.allSatisfy(refused.output.contains), "\(line): \(refused.all)")
     }
 
-    private func expectReport(_ rig: Rig, _ line: String, naming words: String...) throws {
+    /// - Parameter ensureFault: runs before each look.
+    private func expectReport(
+        _ rig: Rig, _ line: String, naming words: String..., ensureFault: () throws -> Void = {}
+    ) throws {
         var output = ""
         let isReported = try eventually {
+            try ensureFault()
             output = try rig.run(on: "m1", line).output
             return words.allSatisfy(output.contains)
         }
