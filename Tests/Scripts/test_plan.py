@@ -69,7 +69,7 @@ class Parts(unittest.TestCase):
         parts = [plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS]]
         once, heavy = ("quick", None, None), (None, "full", None)
         expected = [once, ("quick", None, "rest"), once, ("quick", None, "full"), ("quick", None, "full")]
-        expected += [once, once, heavy, heavy, heavy, ("full", None, None)]
+        expected += [once, once, heavy, heavy, (None, "quick", None), ("full", None, None)]
         self.assertEqual([tuple(part.get(test) for part in parts) for test in LISTED], expected)
 
     def test_the_parts_have_the_steps_of_the_whole(self):
@@ -77,7 +77,7 @@ class Parts(unittest.TestCase):
         first, second, third, whole = map(self.names, scopes)
         self.assertEqual(first | second | third, whole | {"StoreTests, further seeds"})
         self.assertEqual(first & (second | third), {"packages", "build, warnings are errors", "StoreTests"})
-        self.assertLessEqual({"torture", "the hosts' system", "the hosts' packages"}, second)
+        self.assertLessEqual({"the hosts' system", "the hosts' packages"}, second)
         self.assertEqual(first - self.names(plan.Scope.QUICK), {"IntegrationTests.ArticleTests"})
 
     def test_the_second_part_runs_the_release_programs(self):
@@ -87,9 +87,15 @@ class Parts(unittest.TestCase):
             self.assertIn(f"CONCLAVE_BIN={plan.RELEASE}", step.command, step.name)
             self.assertIn(made.release, step.after, step.name)
 
-    def test_the_fuzzers_are_built_only_on_request(self):
-        self.assertNotIn("fuzzers", self.names(plan.Scope.ALL))
-        self.assertIn("fuzzers", self.names(plan.Scope.PLAIN, "fuzzers"))
+    def test_the_fuzzers_and_the_torture_test_run_only_on_request(self):
+        for name in ["fuzzers", "torture"]:
+            self.assertNotIn(name, self.names(plan.Scope.ALL))
+            self.assertIn(name, self.names(plan.Scope.PLAIN, name))
+
+    def test_a_slow_seeded_test_is_finished_by_the_further_seeds(self):
+        self.enterContext(mock.patch.object(plan, "HEAVY_TESTS", ["sampled"]))
+        parts = [plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS]]
+        self.assertEqual([part.get("StoreTests.sampled(seed:)") for part in parts], [None, "quick", "full"])
 
     def test_a_chosen_test_keeps_the_effort_of_the_environment(self):
         [step] = plan.Plan(["SickNode"], plan.Scope.PLAIN).test_steps()

@@ -40,8 +40,8 @@ HEAVY_TESTS = [
 ]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
 MAIN_JOB = ["Article", "NetworkStacks"]
-# Modules that the plain run tests with all their seeds and cases.
-THOROUGH = ["Fuzz"]
+# Modules and suites that always run with all their seeds and cases.
+THOROUGH = ["Fuzz", *HEAVY]
 # These suites and modules begin first, so that no long one runs alone at the end.
 LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Releases", "Watchdog", "Problems", "Roles", "Locking"]
 LONGEST += ["Runners", "Leaving", "Planning"]
@@ -110,11 +110,15 @@ def is_heavy(test: str) -> bool:
 
 
 def is_thorough(test: str) -> bool:
-    return rank(test.partition(".")[0], THOROUGH) is not None
+    return is_in_suites(test, THOROUGH) or rank(test.partition(".")[0], THOROUGH) is not None
+
+
+def first_effort(test: str) -> str:
+    return "full" if is_thorough(test) else "quick"
 
 
 def remaining_efforts(listed: list[str], root: Path = Path("Tests")) -> dict[str, str]:
-    """The tests that the plain run leaves unfinished, each with the effort that finishes it."""
+    """The tests that the plain run and --rest leave unfinished, each with the effort that finishes it."""
     efforts: dict[str, str] = {}
     for folder in sorted(root.glob("*Tests")):
         own = [test for test in listed if test.startswith(folder.name.replace("-", "_") + ".")]
@@ -123,7 +127,7 @@ def remaining_efforts(listed: list[str], root: Path = Path("Tests")) -> dict[str
             if not tests:
                 raise UsageError(f'"{name}" in {folder} uses Effort, but the build has no such test')
             efforts |= {test: effort for test in tests if efforts.get(test) != "full" and not is_thorough(test)}
-    return {test: effort for test, effort in efforts.items() if not is_heavy(test)}
+    return efforts
 
 
 def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
@@ -132,9 +136,9 @@ def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
         case Scope.QUICK:
             return {test: "" for test in listed if not is_heavy(test) and not is_in_suites(test, MAIN_JOB)}
         case Scope.PLAIN:
-            return {test: "full" if is_thorough(test) else "quick" for test in listed if not is_heavy(test)}
+            return {test: first_effort(test) for test in listed if not is_heavy(test)}
         case Scope.REST:
-            return dict.fromkeys(filter(is_heavy, listed), "full")
+            return {test: first_effort(test) for test in listed if is_heavy(test)}
         case Scope.SEEDS:
             return remaining_efforts(listed)
         case Scope.ALL:
@@ -207,12 +211,9 @@ class Plan:
             build = Step("build for fuzzing", [*fuzz, "--list"], limit_seconds=800, purpose=Purpose.BUILDING)
             run = Step("fuzzers", [*fuzz, "all", "--runs", "2000", "--seconds", "1", "--jobs", "2"], after=[build])
             steps[:0] = [build, run]
-        has_torture = self.has_heavy_steps or "torture" in self.words
-        if has_torture and os.getuid() == 0:
-            torture = Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING)
-            torture.command += ["--daemon", f"{RELEASE}/conclaved"] if self.has_heavy_steps else []
-            steps.append(self.on_release(torture))
-        elif has_torture:
+        if "torture" in self.words and os.getuid() == 0:
+            steps.append(Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING))
+        elif "torture" in self.words:
             print("torture is skipped: its hosts and disks need root", file=sys.stderr)
         if self.has_checks:
             steps[:0] = [

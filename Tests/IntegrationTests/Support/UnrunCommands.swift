@@ -11,7 +11,7 @@ enum UnrunCommands {
         "Tools/bench": "It makes a release build, and measures for up to an hour.",
         "Tools/quickstart": "It builds first. MainJobTests, ArticleTests and RotationTests check what it shows.",
         "Tools/simulate": "It makes a release build. SimulationTests runs the same simulators.",
-        "Tools/torture": "It makes a release build. Tools/test --rest runs the debug build of the same program.",
+        "Tools/torture": "It takes minutes. Tools/soak runs it.",
         "Tools/fuzz": "It needs a build with sanitizers. Tools/soak runs it.",
         "Tools/package": "It makes a release build. Packages runs it with --debug.",
         "Tools/freeze": "It writes a release's records into the repository.",
