@@ -110,7 +110,7 @@ let targets: [Target] = [
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "Model", "Platform", "Wire", "Worker"),
-    module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
+    module("Sources/Agent/Containers", "DockerJSON", "Model", "Text", "Wire"),
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
     module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/Gateways", "Model", "Wire"),
@@ -144,7 +144,7 @@ let targets: [Target] = [
         "TaskHelper", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model", "Wire"),
-    module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
+    module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform", "Wire"),
     module("Sources/Host/HTTPServing", "Bytes", "CMicroHTTP", "Linux", "Platform"),
     module(
         "Sources/Host/Transport", "Bytes", "Cryptography", "Identity", "Link", "Logging", "Model", "Platform",
@@ -240,7 +240,7 @@ let targets: [Target] = [
     tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Text", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
     tests("Consumers", "Bytes", "Consumers", "Model", "Text"),
-    tests("Containers", "Containers", "Model", "Text", "Wire"),
+    tests("Containers", "Bytes", "Containers", "Model", "TestSupport", "Text", "Wire"),
     tests("Cryptography", "Bytes", "Cryptography", "TestSupport"),
     tests("Dispatching", "Bytes", "Dispatching", "Model", "Store", "TestSupport", "Wire"),
     tests("DockerJSON", "Bytes", "DockerJSON", "Model", "Text", "Wire"),

@@ -13,6 +13,7 @@ extension TaskStatus {
         status.health = health?.outline
         if !nextDigest.isEmpty, !ImageName.isDigest(nextDigest) { status.nextDigest = "" }
         status.nextError = state.hasEnded ? "" : nextError.abridged(to: Limits.sentenceBytes / 2)
+        status.volumeNotice = state.hasEnded ? "" : volumeNotice.abridged(to: Limits.sentenceBytes / 2)
         status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
         status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
         // The warning shares the room of unknown fields, among which an earlier version keeps it.

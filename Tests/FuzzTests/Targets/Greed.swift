@@ -174,7 +174,8 @@ private struct JoinedCores {
             toAgent.append(.runner(task, .actionEnded(generation: generation, CommandResult())))
         case .awaitWithdrawal(let task): toAgent.append(.withdrawn(task))
         case .awaitIdle(let task, _): toAgent.append(.runner(task, .idle))
-        case .fetchImage(let next, _): toAgent.append(.runner(next.taskID, .imageFetched(next.revision, digest: nil)))
+        case .prove(let next, _): toAgent.append(.runner(next.taskID, .proved(next.revision, digest: nil)))
+        case .watchPlaces: break
         case .hangUp, .discard, .forget, .remember, .wakeAt, .view, .releaseHost: break
         }
     }

@@ -121,6 +121,8 @@ public struct TaskChange: Message {
     public var drainMilliseconds: UInt64 = 0
     /// The task's node is the home of its volumes. Level 11.
     public var recordsHomes = false
+    /// Sets `StoredTask.successorNode`. Level 12.
+    public var successorNode = NodeID.none
     public var unknown = UnknownFields()
 
     @inlinable
@@ -136,6 +138,7 @@ public struct TaskChange: Message {
         try coder.uint64(7, "renewed", &renewed)
         try coder.uint64(8, "drain_ms", &drainMilliseconds)
         try coder.bool(9, "records_homes", &recordsHomes)
+        try coder.bytes(10, "successor_node", &successorNode)
         try coder.unknown(&unknown)
     }
 }

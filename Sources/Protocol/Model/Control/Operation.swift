@@ -331,6 +331,7 @@ extension ServiceSpec {
 
     private var levelOfParts: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        if task.isAttached { return FeatureLevel.steps }
         if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
         if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
         if self.task.nodeLevel > 0 { return self.task.nodeLevel }

@@ -33,6 +33,8 @@ public struct ShownVolume: Message {
     public var services: [String] = []
     /// Why a task could not use it now; empty: one could.
     public var obstacle = ""
+    /// For an unnamed volume: what its nodes say about it.
+    public var kept: [KeptVolume] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -44,6 +46,7 @@ public struct ShownVolume: Message {
         try coder.strings(3, "nodes", &nodes)
         try coder.strings(4, "services", &services)
         try coder.string(5, "obstacle", &obstacle)
+        try coder.messages(6, "kept", &kept)
         try coder.unknown(&unknown)
     }
 }

@@ -161,6 +161,8 @@ public struct Cluster: Message {
     public var managersRevision = Index.zero
     /// The problems that operators have accepted, oldest first. Level 11.
     public var acceptances: [Acceptance] = []
+    /// The entry that last gave a volume another home on request. Level 12.
+    public var volumeMoved = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -187,6 +189,7 @@ public struct Cluster: Message {
         try coder.message(18, "lock", &_lock)
         try coder.uint64(19, "managers_revision", &managersRevision)
         try coder.messages(20, "acceptances", &acceptances)
+        try coder.uint64(21, "volume_moved", &volumeMoved)
         try coder.unknown(&unknown)
     }
 }

@@ -5,7 +5,8 @@
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
 /// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
 /// homes of volumes, rollbacks to what has worked, ordered deploys, drivers that reach services, and address pools.
-/// Level 12 is that of release 0.10.0. `proto/README.md`, "Levels".
+/// Level 12 has homes for bind mounts, migrations as steps, and registry logins outside releases.
+/// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
     package static let own: UInt32 = 12
@@ -44,4 +45,10 @@ package enum FeatureLevel {
     package static let users: UInt32 = 11
     /// A certificate authority, and sources that ask for a rest.
     package static let certificates: UInt32 = 11
+    /// Writable bind mounts have homes, and a home knows its data from another folder of the same name.
+    package static let places: UInt32 = 12
+    /// A migration is a step of a deploy, a one-off task has its client's streams, and a rollback undoes pruning.
+    package static let steps: UInt32 = 12
+    /// A successor is proved before its predecessor stops, a registry login has no rollout, and a restart keeps its image.
+    package static let successors: UInt32 = 12
 }

@@ -61,6 +61,8 @@ public struct NodeDescription: Message {
     @Boxed public var lock: NodeLock?
     /// Whether the node answers a `NextImage`.
     public var fetchesAhead = false
+    /// Absent: its version examines none.
+    @Boxed public var places: NodePlaces?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -88,6 +90,7 @@ public struct NodeDescription: Message {
         try coder.message(18, "hooks", &_hooks)
         try coder.message(19, "lock", &_lock)
         try coder.bool(20, "fetches_ahead", &fetchesAhead)
+        try coder.message(21, "places", &_places)
         try coder.unknown(&unknown)
     }
 }

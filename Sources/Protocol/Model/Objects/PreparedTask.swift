@@ -12,6 +12,8 @@ public struct PreparedTask: Equatable, Sendable {
     public var health: HealthCheck?
     /// Whether the image declares a volume.
     public var hasImageVolume = false
+    /// As in `TaskStatus`.
+    package var volumeNotice = ""
 
     public init() {}
 }

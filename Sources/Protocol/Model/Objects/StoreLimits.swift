@@ -93,6 +93,10 @@ package enum StoreLimits {
     package static let descriptionBytes = 16_384
     /// The names of a node's volumes, which are a part of its description.
     package static let volumeListBytes = 8192
+    /// The names in `WatchedPlaces`; a node's answer must fit into its description.
+    package static let watchedPlacesBytes = 8192
+    /// The slots of one service whose places are watched, if each has its own.
+    package static let watchedSlots: UInt64 = 32
     /// Homes of volumes. Further volumes are found only by the nodes' reports.
     package static let volumeHomes = 65_536
     /// The slots of a new service whose volumes a command looks for.

@@ -37,6 +37,10 @@ public struct TaskStatus: Message {
     public var nextDigest = ""
     /// Why that image could not be pulled; empty if it could, or if the node itself is at fault.
     public var nextError = ""
+    /// Why data that the task writes may not reach its successor; given by a slot's first task on a node.
+    public var volumeNotice = ""
+    /// `nextError` is about a mount or a network, not about the image.
+    public var nextIsNoPull = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -62,6 +66,8 @@ public struct TaskStatus: Message {
         try coder.uint64(16, "next_revision", &nextRevision)
         try coder.string(17, "next_digest", &nextDigest)
         try coder.string(18, "next_error", &nextError)
+        try coder.string(19, "volume_notice", &volumeNotice)
+        try coder.bool(20, "next_is_no_pull", &nextIsNoPull)
         try coder.unknown(&unknown)
     }
 }
@@ -111,6 +117,17 @@ public struct StoredTask: Message {
     public var drainMilliseconds: UInt64 = 0
     /// Copied from the service.
     public var firstLevel: UInt32 = 0
+    /// Other services await its completion, as for a migration. Level 12.
+    public var isStep = false
+    /// Level 12.
+    @Boxed public var earlierImage: EarlierImage?
+    /// The node that proves the task's successor, and gets the successor's registry login for that. None: its own node
+    /// does, with its own login. Level 12.
+    public var successorNode = NodeID.none
+    /// Only in an assignment: its service has other replicas.
+    public var hasPeers = false
+    /// Only in an assignment: its own places, each with the identity that it must have.
+    public var places: [PlaceFacts] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -142,6 +159,11 @@ public struct StoredTask: Message {
         try coder.uint64(22, "renewed", &renewed)
         try coder.uint64(23, "drain_ms", &drainMilliseconds)
         try coder.uint32(24, "first_level", &firstLevel)
+        try coder.bool(25, "is_step", &isStep)
+        try coder.message(26, "earlier_image", &_earlierImage)
+        try coder.bytes(27, "successor_node", &successorNode)
+        try coder.bool(28, "has_peers", &hasPeers)
+        try coder.messages(29, "places", &places)
         try coder.unknown(&unknown)
     }
 }

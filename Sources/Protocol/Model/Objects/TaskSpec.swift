@@ -136,6 +136,8 @@ public struct TaskSpec: Message {
     @Boxed public var grant: GrantSpec?
     /// Level 9.
     public var dockerAPI = DockerAPILevel.unspecified
+    /// For a one-off job: the program starts once a client has attached to its streams. Level 12.
+    public var isAttached = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -157,6 +159,7 @@ public struct TaskSpec: Message {
         try coder.message(13, "logging", &_logging)
         try coder.message(14, "grant", &_grant)
         try coder.enumeration(15, "docker_api", &dockerAPI)
+        try coder.bool(16, "is_attached", &isAttached)
         try coder.unknown(&unknown)
     }
 }

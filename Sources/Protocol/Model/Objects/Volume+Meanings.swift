@@ -11,10 +11,13 @@ package enum VolumePolicy: String, CaseIterable, Sendable {
 }
 
 extension Service {
-    /// `nil`: the service is older than the policy, and moves until its owner chooses.
-    package var volumePolicy: VolumePolicy? {
+    /// Also true while it is scaled to zero.
+    package var hasOneReplica: Bool { spec?.replicated.map { $0.replicas <= 1 } ?? false }
+
+    /// `nil`: the service is older than the policy for this kind of place, and moves until its owner chooses.
+    package func volumePolicy(for place: String) -> VolumePolicy? {
         spec?.labels[VolumePolicy.label].flatMap(VolumePolicy.init)
-            ?? (firstLevel >= FeatureLevel.volumes ? .wait : nil)
+            ?? (firstLevel >= (PlaceName(place).isPath ? FeatureLevel.places : FeatureLevel.volumes) ? .wait : nil)
     }
 }
 
@@ -48,7 +51,10 @@ extension Node {
     /// The volumes that the node has last reported; `nil`: it never has.
     package var volumes: NodeVolumes? { description?.volumes ?? earlierVolumes }
 
-    package func hasVolume(_ name: String) -> Bool { volumes?.local.contains(name) == true }
+    /// Whether the node has a volume of the name, or anything at the path.
+    package func hasPlace(_ name: String) -> Bool {
+        PlaceName(name).isPath ? facts(of: name)?.exists == true : volumes?.local.contains(name) == true
+    }
 }
 
 extension VolumeHome {

@@ -63,6 +63,12 @@ public struct VolumeHome: Message {
     public var isMissing = false
     /// The service's stack.
     public var stack = ""
+    /// The `PlaceFacts.identity` of the data; 0: not known yet. Level 12.
+    public var identity: UInt64 = 0
+    /// Its service was removed, and no later one has run there. Level 12.
+    public var isLeft = false
+    /// The entry that recreated the cluster, after which no task has run there; 0: there is none. Level 12.
+    public var doubtedAt = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -78,6 +84,9 @@ public struct VolumeHome: Message {
         try coder.message(7, "left_behind", &leftBehind)
         try coder.bool(8, "is_missing", &isMissing)
         try coder.string(9, "stack", &stack)
+        try coder.uint64(10, "identity", &identity)
+        try coder.bool(11, "is_left", &isLeft)
+        try coder.uint64(12, "doubted_at", &doubtedAt)
         try coder.unknown(&unknown)
     }
 }

@@ -61,6 +61,10 @@ extension Problem {
         "the last backup can't take the workers back, since keys were rotated or a manager left after it",
         try: "conclave backup create")
 
+    package static let backupBeforeMove = Problem(
+        .backupOutdated, .cluster, "the last backup has a volume's earlier home, since the volume was moved after it",
+        try: "conclave backup create")
+
     package static let noLeader = Problem(
         .noLeader, .cluster, "the cluster has no leader: tasks keep running, but nothing can change",
         try: "start more than half of the managers; conclave status on a manager shows what each needs")

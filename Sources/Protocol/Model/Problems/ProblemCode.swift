@@ -103,6 +103,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A task has moved, and the data of its volume has stayed on the previous node.
     /// - Remedy: [Choose the node whose data to use](../Users/Services/Volumes.md).
     case volumeLeftBehind = "volume-left-behind"
+    /// A migration fills a volume on one node, and tasks on other nodes have their own, empty volume of that name.
+    /// - Remedy: Keep those services on one node with a constraint, or put the files into the image.
+    case volumeNotShared = "volume-not-shared"
     /// A schedule generates new values for a seed or for a secret with `x-generate`, but no server learns those values.
     /// - Remedy: Remove the schedule, or give the secret a hook or a driver.
     case seedScheduled = "seed-scheduled"
@@ -184,7 +187,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
     /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
-    /// The last backup lacks the cluster's current keys.
+    /// The last backup lacks the cluster's current keys, or a volume was moved after it.
     /// - Remedy: [Take a backup](../Users/Cluster/Backups.md).
     case backupOutdated = "backup-outdated"
     /// The unlock key has changed, and nobody has read the new one.
@@ -208,7 +211,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
-            .authorityHeld, .unlockCommandFailed, .unclassified:
+            .authorityHeld, .unlockCommandFailed, .volumeNotShared, .unclassified:
             .warning
         }
     }

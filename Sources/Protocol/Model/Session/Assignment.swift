@@ -105,6 +105,7 @@ public indirect enum AssignedThing: OneOf {
     case grantRefusals(GrantRefusals)
     case withdrawal(Withdrawal)
     case nextImage(NextImage)
+    case watchedPlaces(WatchedPlaces)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -140,6 +141,9 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(11, "next_image", &value, Self.nextImage) {
             if case .nextImage(let message) = $0 { message } else { nil }
+        }
+        try coder.message(12, "watched_places", &value, Self.watchedPlaces) {
+            if case .watchedPlaces(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -21,6 +21,9 @@ public struct ExecStart: Message {
     public var detached = false
     /// The user for whom a gateway asks; believed only from root and the gateway's account.
     public var caller: Actor?
+    /// Instead of running a program, joins the streams of a task that waits for that. The exit code then only says
+    /// whether all output has come. Level 12.
+    public var attaches = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -40,6 +43,7 @@ public struct ExecStart: Message {
         try coder.message(11, "actor", &actor)
         try coder.bool(12, "detached", &detached)
         try coder.message(13, "caller", &caller)
+        try coder.bool(14, "attaches", &attaches)
         try coder.unknown(&unknown)
     }
 }

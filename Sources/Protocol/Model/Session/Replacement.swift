@@ -47,13 +47,18 @@ extension Withdrawal {
 @frozen
 public struct NextImage: Message {
     public var taskID = TaskID.none
-    /// Of the service's spec that names the image.
+    /// The entry that last changed the successor: its spec, its versions or its login.
     public var revision = Index.zero
     public var image = ""
     /// As in `ContainerSpec`.
     public var lookup: UInt64 = 0
     /// Whether the task's own login to its registry is used; its value comes again in the same assignment.
     public var usesLogin = false
+    /// As much of the successor as the node must prove: its image, bind mounts and new networks. From level 12 on, when
+    /// the node need not hold `taskID`.
+    @Boxed public var successor: StoredTask?
+    /// The successor's login to its registry, whose value comes in the same assignment.
+    @Boxed public var login: SourceVersion?
 
     @inlinable
     public init() {}
@@ -64,6 +69,26 @@ public struct NextImage: Message {
         try coder.string(3, "image", &image)
         try coder.uint64(4, "lookup", &lookup)
         try coder.bool(5, "uses_login", &usesLogin)
+        try coder.message(6, "successor", &_successor)
+        try coder.message(7, "login", &_login)
+        coder.dropUnknown()
+    }
+}
+
+/// The places that a node is to report on; replaces its earlier list. Level 12. `WatchedPlaces` in
+/// `proto/session.proto`.
+@frozen
+public struct WatchedPlaces: Message {
+    public var names: [String] = []
+    /// The services have more than fit into the list.
+    public var isCut = false
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.strings(1, "names", &names)
+        try coder.bool(2, "is_cut", &isCut)
         coder.dropUnknown()
     }
 }

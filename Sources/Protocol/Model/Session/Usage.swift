@@ -8,6 +8,11 @@ public struct GetUsage: Message {
     public var task = ""
     /// The user who asks; set by the manager that was asked. Level 11.
     public var actor: Actor?
+    /// Asks only for `TaskUsage.tagHasMoved`; the task may have ended.
+    public var asksTag = false
+    /// For that question the leader fills in the image's name, and the task's `TaskStatus.imageDigest`.
+    public var tag = ""
+    public var imageDigest = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -17,6 +22,9 @@ public struct GetUsage: Message {
         try coder.bytes(1, "task_id", &taskID)
         try coder.string(2, "task", &task)
         try coder.message(3, "actor", &actor)
+        try coder.bool(4, "asks_tag", &asksTag)
+        try coder.string(5, "tag", &tag)
+        try coder.string(6, "image_digest", &imageDigest)
         try coder.unknown(&unknown)
     }
 }
@@ -37,6 +45,8 @@ public struct TaskUsage: Message {
     public var processes: UInt64?
     /// Present when the usage could not be read.
     @Boxed public var failure: Failure?
+    /// On the task's node, its image's tag now names another image.
+    public var tagHasMoved = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -48,6 +58,7 @@ public struct TaskUsage: Message {
         try coder.uint64(3, "memory_bytes", &memoryBytes)
         try coder.uint64(4, "processes", &processes)
         try coder.message(5, "failure", &_failure)
+        try coder.bool(6, "tag_has_moved", &tagHasMoved)
         try coder.unknown(&unknown)
     }
 }

@@ -1,9 +1,9 @@
 import Wire
 
 extension Service {
-    /// The image that a task's node should fetch before a stop-first update stops the task; `nil`: there is none.
+    /// The image that a node of an earlier release fetches before it stops a task; `nil`: there is none.
     ///
-    /// A node gets no secret that its tasks don't name, so an image that needs another login is not fetched ahead.
+    /// Such a node gets no secret that its tasks don't name, so an image that needs another login is not fetched ahead.
     package func nextImage(for task: StoredTask) -> NextImage? {
         guard let revision = meta?.specRevision, revision != task.serviceRevision, kind == .service, task.isActive,
             spec?.startsFirst == false, updateStatus?.isPaused != true, let own = task.spec?.container,
@@ -19,4 +19,16 @@ extension Service {
 extension ServiceSpec {
     /// Whether an update starts a task's successor before it stops the task.
     package var startsFirst: Bool { job == nil && update?.order == .startFirst }
+}
+
+extension StoredTask {
+    /// A step that has begun runs to its end, whatever a deploy or a rotation changes meanwhile.
+    package var isBegunStep: Bool { isStep && nodeID != .none }
+}
+
+extension Node {
+    /// Whether the node answers a `NextImage` with a `successor`.
+    package var provesSuccessors: Bool {
+        description?.fetchesAhead == true && description?.level ?? 0 >= FeatureLevel.successors
+    }
 }
