@@ -443,7 +443,7 @@ static void child(const struct cl_spawn_arguments *request, int report, pid_t pa
     if (setsid() < 0) refuse(report, CL_SESSION);
 
     // High numbers first, so that no number that the child wants is overwritten before it is copied.
-    int high[16];
+    int high[24];
     report = fcntl(report, F_DUPFD_CLOEXEC, 100);
     if (report < 0) _exit(127);
     for (int each = 0; each < request->fd_count; each++)
@@ -467,7 +467,7 @@ static void child(const struct cl_spawn_arguments *request, int report, pid_t pa
 
 int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *report_end) {
     int report[2];
-    if (request->fd_count > 16) return -E2BIG;
+    if (request->fd_count > 24) return -E2BIG;
     if (pipe2(report, O_CLOEXEC) != 0) return -errno;
     // A handler of ours must not run in the child, on a copy of our memory.
     sigset_t all, before;

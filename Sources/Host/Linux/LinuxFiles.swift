@@ -1,7 +1,9 @@
 import Bytes
 import CLinux
 import Glibc
+import Model
 import Platform
+import Wire
 
 /// Files by path on the host.
 package final class LinuxFiles: Files {
@@ -92,6 +94,18 @@ package final class LinuxFiles: Files {
         return FileStatus(
             kind: kind, mode: status.st_mode & 0o7777, uid: status.st_uid, gid: status.st_gid,
             size: UInt64(status.st_size))
+    }
+
+    package func examinePlace(_ path: String) -> PlaceFacts {
+        var (facts, found) = (PlaceFacts { $0.name = path }, cl_place())
+        let error = unsafe cl_examine_place(path, &found)
+        facts.exists = error != -ENOENT && error != -ENOTDIR
+        guard error == 0 else { return facts }
+        (facts.isFile, facts.hasContent) = (found.is_file != 0, found.has_content != 0)
+        facts.isElsewhere = found.is_elsewhere != 0 || facts.isFile && path.hasPrefix("/etc/")
+        // Editors replace a file, and it stays the same data.
+        facts.identity = facts.isFile ? 1 : found.birth
+        return facts
     }
 
     @discardableResult

@@ -6,7 +6,7 @@ import Synchronization
 
 extension Loop: Processes {
     package func spawn(_ request: SpawnRequest) throws(SystemError) -> any ProcessHandle {
-        precondition(request.descriptors.count <= 16, "\(request.descriptors.count) descriptors, the bound is 16")
+        precondition(request.descriptors.count <= 24, "\(request.descriptors.count) descriptors, the bound is 24")
         let arguments = CStrings(request.arguments)
         let environment = CStrings(request.environment)
         let program = CStrings([request.program, request.directory ?? ""])

@@ -1,4 +1,5 @@
 import Bytes
+import Model
 
 /// The kind, mode, owner and size of the file at a path.
 package struct FileStatus: Hashable, Sendable {
@@ -18,7 +19,7 @@ package struct FileStatus: Hashable, Sendable {
     }
 }
 
-/// Files by path, synchronously, from any thread. Only `read` follows a link in the last component of a path.
+/// Files by path, synchronously, from any thread. Only `read` and `examinePlace` follow a link in the last component of a path.
 package protocol Files: AnyObject, Sendable {
     /// - Throws: `EFBIG` when the file is longer than `limit` bytes.
     func read(_ path: String, limit: Int) throws(SystemError) -> Bytes
@@ -34,6 +35,8 @@ package protocol Files: AnyObject, Sendable {
     func list(_ path: String) throws(SystemError) -> [String]
     /// The status of `path`; `nil`: it does not exist.
     func status(_ path: String) throws(SystemError) -> FileStatus?
+    /// What a bind mount of `path` would show. May block for long on a network file system.
+    func examinePlace(_ path: String) -> PlaceFacts
     /// The bytes that `path` occupies on its disk, without holes, and the bytes that are free there for any user.
     /// `nil`: the path does not exist, or the file system does not report them.
     func space(of path: String) -> (taken: UInt64, free: UInt64)?

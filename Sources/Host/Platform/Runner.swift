@@ -26,6 +26,9 @@ package struct TaskLaunch: Equatable, Sendable {
     package var networkNamespace: String?
     /// Whether the container gets its engine's log driver, since its service is new enough and names none.
     package var usesEngineLogs = false
+    package var earlierImage: EarlierImage?
+    /// `nil`: its unnamed volumes end with it.
+    package var keeping: VolumeKeeping?
     /// The signal that asks the task to stop.
     package var stopSignal: Int32 = 15
     /// The task's own file system in memory on the host; its directory is seen at `/run/secrets`.
@@ -39,6 +42,29 @@ package struct TaskLaunch: Equatable, Sendable {
     package var maskedPaths: [String] = []
     /// The socket of the task's gateway: the only path in those directories that a mount may show.
     package var gatewaySocket: String?
+    package init() {}
+
+    /// The operation of the error with which `proveTask` fails for a network.
+    package static let networkProof = "set up a network"
+}
+
+/// Which of the unnamed volumes of a service's replica outlive it.
+package struct VolumeKeeping: Equatable, Sendable {
+    /// Whether the service has other replicas. Then only the volumes below `places` are kept.
+    package var hasPeers = false
+    /// Whether those that lie below no place go to the next task of the same image.
+    package var handsOnAll = false
+    /// The task's own places, as they were just before its start.
+    package var places: [PlaceFacts] = []
+    package init() {}
+}
+
+/// What a container engine knows about places.
+package struct EnginePlaces: Sendable {
+    /// The folder of each local volume.
+    package var folders: [String: String] = [:]
+    /// For volumes and paths: a running container that is not ours, and has it mounted writable.
+    package var writers: [String: String] = [:]
     package init() {}
 }
 
@@ -123,6 +149,8 @@ package protocol Runner: AnyObject {
     var attributes: [(name: String, value: String)] { get }
     /// The named volumes of the runner's engine; `nil`: it has none, or has not listed them yet.
     var volumes: NodeVolumes? { get }
+    /// The unnamed volumes that outlive their containers.
+    var keptVolumes: [KeptVolume] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
     var showsStaged: Bool { get }
     /// Whether a task's processes open its files themselves, as far as this kernel sees.
@@ -137,9 +165,17 @@ package protocol Runner: AnyObject {
     /// - Parameter credentials: for the image's registry, in the engine's format; not kept.
     func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
-    /// Fetches the image that `launch` names, and nothing else.
-    func fetchImage(
-        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
+    /// Asks the engine afresh; `nil`: there is none, or it does not answer. May answer inside the call.
+    func listPlaces(done: @escaping (EnginePlaces?) -> Void)
+    /// Whether `tag` now names another image than `image` on this node. May answer inside the call.
+    func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void)
+    /// Joins the standard streams of a prepared task, before its start. `ended` says that all output has come.
+    func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)?
+    /// Changes `VolumeKeeping.hasPeers`.
+    func notePeers(of task: TaskID, _ hasPeers: Bool)
+    /// Fetches the image that `launch` names and tries its networks. Nothing but the image is left.
+    func proveTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
     /// Starts a prepared task. `events` receives all its later events.
     func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// Finds a task that an earlier agent started; reports `started`, or `ended` when it ended meanwhile, or `failed`
@@ -181,8 +217,14 @@ extension Runner {
 
     package var showsOpeners: Bool { true }
 
-    package func fetchImage(
-        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    package var keptVolumes: [KeptVolume] { [] }
+    package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { done(nil) }
+    package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) { done(false) }
+    package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? { nil }
+    package func notePeers(of task: TaskID, _ hasPeers: Bool) {}
+
+    package func proveTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         done(.success(PreparedTask()))
     }

@@ -121,6 +121,15 @@ cl_work_item cl_exchange_work_item(cl_work_item work_item);
 // From now on a thread that traps, aborts or faults in a work item appends a record to the file at `path`. Once per process.
 int cl_record_crashes(const char *path);
 
+// What lies at the source of a bind mount.
+typedef struct {
+    // `is_elsewhere`: it is neither a folder nor a regular file, or is on a network or cluster file system.
+    int is_file, has_content, is_elsewhere;
+    // Its creation time in nanoseconds or, where that is not kept, its inode.
+    uint64_t birth;
+} cl_place;
+int cl_examine_place(const char *path, cl_place *place);
+
 // Makes a fanotify group that only reports, and never holds a process up.
 int cl_opens_create(void);
 // Reports each open of the file at `path`.

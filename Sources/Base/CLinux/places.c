@@ -1,0 +1,47 @@
+#include "CLinux.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+
+static int is_shared_file_system(const char *path) {
+    enum { GFS2 = 0x01161970, LUSTRE = 0x0BD00BD0 };
+    static const uint32_t kinds[] = {NFS_SUPER_MAGIC,  SMB_SUPER_MAGIC,   CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC, CEPH_SUPER_MAGIC,
+                                     FUSE_SUPER_MAGIC, OCFS2_SUPER_MAGIC, AFS_FS_MAGIC,     GFS2,             LUSTRE};
+    struct statfs system;
+    if (statfs(path, &system) != 0) return 0;
+    for (size_t each = 0; each < sizeof kinds / sizeof *kinds; each++)
+        if ((uint32_t)system.f_type == kinds[each]) return 1;
+    return 0;
+}
+
+// A new file system and a fresh checkout have entries that are no data.
+static int has_content(const char *path) {
+    static const char *const fillers[] = {".", "..", "lost+found", ".gitkeep", ".gitignore", ".keep", 0};
+    DIR *folder = opendir(path);
+    if (folder == 0) return 0;
+    int found = 0;
+    for (struct dirent *entry; !found && (entry = readdir(folder)) != 0;) {
+        const char *const *filler = fillers;
+        while (*filler != 0 && strcmp(*filler, entry->d_name) != 0) filler++;
+        found = *filler == 0;
+    }
+    closedir(folder);
+    return found;
+}
+
+int cl_examine_place(const char *path, cl_place *place) {
+    struct statx status;
+    if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME, &status) != 0) return -errno;
+    place->is_file = S_ISREG(status.stx_mode);
+    place->is_elsewhere = !(place->is_file || S_ISDIR(status.stx_mode)) || is_shared_file_system(path);
+    if (place->is_elsewhere) return 0;
+    place->has_content = place->is_file || has_content(path);
+    int has_birth = (status.stx_mask & STATX_BTIME) != 0 && status.stx_btime.tv_sec != 0;
+    place->birth = has_birth ? (uint64_t)status.stx_btime.tv_sec * 1000000000 + status.stx_btime.tv_nsec : status.stx_ino;
+    return 0;
+}
