@@ -2,7 +2,7 @@ import Model
 import Store
 
 /// Decides whether a manager's folder needs a backup at once, because its newest one lacks the keys that workers need
-/// to reconnect.
+/// to reconnect, or a volume's new home.
 ///
 /// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
 /// counts if it appeared in the folder after the rotation, and the cluster has recorded one that is new enough.
@@ -23,10 +23,11 @@ package struct BackupCoverage {
             self.index = index
         }
 
-        /// Whether the store has rotated a key since. A store that still replays its log has older keys, not newer.
+        /// Whether the store has rotated a key or moved a volume since. A store that still replays its log has done neither.
         package func areOutdated(in store: ReplicatedStore) -> Bool {
             guard let cluster = store.cluster else { return false }
             return cluster.linkEpoch > link || cluster.rootEpoch > root || cluster.keyState?.turned ?? .zero > index
+                || cluster.volumeMoved > index
         }
     }
 

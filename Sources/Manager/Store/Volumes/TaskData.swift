@@ -1,36 +1,41 @@
 import Model
 import Wire
 
-/// The data that a task keeps on its node's disk.
+/// The data that a task keeps on its node's disk. A *place* is a local named volume or, from level 12 on, the source of a
+/// writable bind mount.
 package struct TaskData {
-    /// The local volumes that belong to this one task: its service has one replica, or their names depend on the slot.
-    package private(set) var ownVolumes: [String] = []
-    /// The local volumes that the service's other tasks name too.
-    package private(set) var sharedVolumes: [String] = []
+    /// The places that belong to this one task: its service has one replica, or their names depend on the slot.
+    package private(set) var ownPlaces: [String] = []
+    /// The local volumes that the service's other tasks name too, and the places of a job.
+    package private(set) var sharedPlaces: [String] = []
     /// Whether it writes to a path of its host.
     package private(set) var writesToHost = false
     package private(set) var hasSlotVolumes = false
 
     /// - Parameter spec: the task's own, which may be older than the service's.
-    package init(_ spec: TaskSpec?, slot: UInt64, of service: Service) {
+    package init(_ spec: TaskSpec?, slot: UInt64, of service: Service, level: UInt32) {
         for mount in spec?.program?.mounts ?? [] where mount.storage != .elsewhere {
-            guard mount.storage == .localVolume, let name = Self.name(of: mount, slot: slot, service) else {
+            let isPath = mount.storage == .host
+            guard !isPath || level >= FeatureLevel.places, let name = Self.name(of: mount, slot: slot, service) else {
                 writesToHost = writesToHost || !mount.readOnly
                 continue
             }
+            writesToHost = writesToHost || isPath
             let isOfSlot = name != Self.name(of: mount, slot: slot &+ 1, service)
             hasSlotVolumes = hasSlotVolumes || isOfSlot
-            guard !ownVolumes.contains(name), !sharedVolumes.contains(name) else { continue }
-            let isOwn = slot > 0 && service.kind == .service && (isOfSlot || service.hasOneReplica)
-            if isOwn { ownVolumes.append(name) } else { sharedVolumes.append(name) }
+            guard !ownPlaces.contains(name), !sharedPlaces.contains(name) else { continue }
+            if slot > 0, service.kind == .service, isOfSlot || service.hasOneReplica {
+                ownPlaces.append(name)
+            } else if !isPath || service.kind == .job {
+                sharedPlaces.append(name)
+            }
         }
     }
 
-    package init(of task: StoredTask, _ service: Service) { self.init(task.spec, slot: task.slot, of: service) }
-
-    /// `nil`: the name depends on the node or on the task's ID, so no successor elsewhere has the same.
+    /// `nil`: the mount is no place, or its name depends on the node or on the task's ID, so that no successor elsewhere
+    /// has the same.
     private static func name(of mount: Mount, slot: UInt64, _ service: Service) -> String? {
-        guard Placeholders.isTemplate(mount.source) else { return mount.source }
+        guard Placeholders.isTemplate(mount.source) else { return mount.place }
         let names = [UInt64(1), 2].map { sample -> String? in
             var task = StoredTask()
             (task.id, task.nodeID) = (TaskID(high: sample, low: sample), NodeID(high: sample, low: sample))
@@ -38,28 +43,46 @@ package struct TaskData {
             var placeholders = Placeholders(task, service, on: Node { $0.name = "node\(sample)" })
             return try? placeholders.fill(mount.source, "")
         }
-        return names[0] == names[1] && names[0].map(Names.isVolume) == true ? names[0] : nil
+        guard let name = names[0], name == names[1], mount.type == .bind || Names.isVolume(name) else { return nil }
+        var filled = mount
+        filled.source = name
+        return filled.place
     }
 }
 
 extension Service {
-    /// Also true while it is scaled to zero.
-    package var hasOneReplica: Bool { spec?.replicated.map { $0.replicas <= 1 } ?? false }
-
     /// Whether the spec has a mount that may tie a task to a node.
     package var hasMounts: Bool { spec?.task?.program?.mounts.isEmpty == false }
 }
 
 extension ReplicatedStore {
+    package func data(of task: StoredTask, _ service: Service) -> TaskData {
+        TaskData(task.spec, slot: task.slot, of: service, level: level)
+    }
+
+    /// The data of a task that is made from the service's present spec.
+    package func data(at slot: UInt64, of service: Service) -> TaskData {
+        TaskData(service.spec?.task, slot: slot, of: service, level: level)
+    }
+
+    /// The places on which the nodes report for a service's sake.
+    package func watchedPlaces(of service: Service) -> [String] {
+        guard level >= FeatureLevel.places, service.kind == .service, let mode = service.spec?.replicated else {
+            return []
+        }
+        return [service, service.whileHeld].compactMap(\.self).filter(\.hasMounts).flatMap { version in
+            let slots = data(at: 1, of: version).hasSlotVolumes ? min(mode.replicas, StoreLimits.watchedSlots) : 1
+            return (1...max(1, slots)).flatMap { data(at: $0, of: version).ownPlaces }
+        }
+    }
+
     /// The data of each slot that a service has, or will get first; once if all slots name the same volumes.
     package func slotData(of service: Service) -> [TaskData] {
         guard service.hasMounts else { return [] }
-        let first = TaskData(service.spec?.task, slot: service.spec?.global == nil ? 1 : 0, of: service)
+        let first = data(at: service.spec?.global == nil ? 1 : 0, of: service)
         guard first.hasSlotVolumes else { return [first] }
         let slots = Set(sharedTasks(of: service.id).filter { $0.value.desired != .remove }.map(\.value.slot))
         let wanted = min(service.spec?.replicated?.replicas ?? 1, StoreLimits.shownSlots)
-        return (slots.isEmpty ? Array(1...max(1, wanted)) : slots.sorted()).map {
-            TaskData(service.spec?.task, slot: $0, of: service)
-        }
+        return (slots.isEmpty ? Array(1...max(1, wanted)) : slots.sorted()).map { data(at: $0, of: service) }
     }
 }

@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Wire
 
-/// Finds the node that has the data of a service's volume: by the recorded homes and, without one, by the nodes'
+/// Finds the node that has the data of a service's place: by the recorded homes and, without one, by the nodes'
 /// reports.
 package struct VolumeFinder {
     package enum Location {
@@ -13,12 +13,16 @@ package struct VolumeFinder {
         case onRemoved(String)
         /// The home no longer reports the volume.
         case missing(from: Node)
-        /// No home is recorded, and these nodes have a volume of the name.
+        /// The home has something else under the name than the data that it had.
+        case replaced(on: Node)
+        /// No home is recorded, or none that can be trusted, and these nodes have data under the name.
         case several([Node])
+        /// A node's report is needed, and on its way.
+        case unreported
     }
 
-    private let store: ReplicatedStore
-    private let service: Service
+    let store: ReplicatedStore
+    let service: Service
     private let constraints: [Constraint]
 
     package init(_ store: ReplicatedStore, for service: Service) {
@@ -29,7 +33,7 @@ package struct VolumeFinder {
 
     package func locate(_ volume: String) -> Location {
         guard !store.isRemote(volume) else { return .anywhere }
-        let homes = store.volumeHomes.rows(under: volume)
+        let homes = store.volumeHomes.rows(under: volume).filter { !isAbandoned($0) }
         if let own = homes.first(where: { $0.service == service.name }), !own.isOpen {
             if binds(own) { return location(of: own) }
         } else if let shared = homes.filter({ !$0.isOpen && suits($0) }).max(by: { $0.since < $1.since }) {
@@ -37,8 +41,26 @@ package struct VolumeFinder {
         } else if homes.contains(where: \.isOpen) {
             return .anywhere
         }
-        let holders = store.nodes(withVolume: volume).filter(suits)
-        return holders.count > 1 ? .several(holders) : holders.first.map(Location.on) ?? .anywhere
+        guard !awaitsReport(on: volume) else { return .unreported }
+        let holders = store.nodes(holding: volume).filter(suits)
+        guard holders.count > 1 else { return holders.first.map(Location.on) ?? .anywhere }
+        return areRivals(holders, for: volume) ? .several(holders) : .anywhere
+    }
+
+    /// The same file on several nodes is most likely a setting that was copied to each.
+    private func areRivals(_ holders: [Node], for place: String) -> Bool {
+        holders.count > 1 && !holders.allSatisfy { $0.facts(of: place)?.isFile == true }
+    }
+
+    /// Whether a folder was removed after its service.
+    private func isAbandoned(_ home: VolumeHome) -> Bool {
+        home.isLeft && PlaceName(home.volume).isPath && store.node(at: home)?.facts(of: home.volume)?.exists == false
+    }
+
+    private func awaitsReport(on place: String) -> Bool {
+        service.volumePolicy(for: place) == .wait
+            && store.nodes.contains { _, node in node.owesFacts(of: place) && suits(node) }
+            && store.watchedPlaces(of: service).contains(place)
     }
 
     /// The node with data of the volume that the service's constraints keep it from; `nil`: there is none.
@@ -49,7 +71,7 @@ package struct VolumeFinder {
             return own.isOpen || binds(own) ? nil : own.place?.nodeName
         }
         guard case .anywhere = locate(volume), !homes.contains(where: \.isOpen) else { return nil }
-        return homes.first?.place?.nodeName ?? store.nodes(withVolume: volume).first?.name
+        return homes.first?.place?.nodeName ?? store.nodes(holding: volume).first?.name
     }
 
     package func suits(_ node: Node) -> Bool { constraints.allSatisfy { $0.matches(node) } }
@@ -70,86 +92,28 @@ package struct VolumeFinder {
 
     private func location(of home: VolumeHome) -> Location {
         guard let node = store.node(at: home) else { return .onRemoved(home.place?.nodeName ?? "") }
-        guard !node.hasVolume(home.volume) else { return .on(node) }
+        if let doubt = doubt(about: home, on: node) { return doubt }
+        guard !PlaceName(home.volume).isPath, !node.hasPlace(home.volume) else { return .on(node) }
         // A host that has joined again may have been installed anew.
         let isUnconfirmed =
             node.id != home.place?.nodeID && node.description?.level ?? 0 >= FeatureLevel.volumes
             && node.volumes?.isCut != true
         return home.isMissing || isUnconfirmed ? .missing(from: node) : .on(node)
     }
-}
 
-// MARK: - Tasks that must wait
-
-extension VolumeFinder {
-    /// Where a task must run for its own volumes.
-    package enum Demand {
-        case none
-        case node(Node, volume: String)
-        /// It can run nowhere for now.
-        case blocked(Fault)
-    }
-
-    package func demand(of volumes: [String]) -> Demand {
-        guard service.volumePolicy == .wait else { return .none }
-        var demand = Demand.none
-        for volume in volumes {
-            let location = locate(volume)
-            if let fault = obstacle(to: volume, at: location) { return .blocked(fault) }
-            guard case .on(let node) = location else { continue }
-            if case .node(let other, let first) = demand, other.id != node.id {
-                return .blocked(
-                    Fault(
-                        .volumeAway,
-                        text: "volume \(first) is on node \(other.name), but volume \(volume) is on node \(node.name); "
-                            + "copy one of them, then: conclave volume move \(volume) \(other.name)"))
-            }
-            demand = .node(node, volume: volume)
+    /// Why the home's node may not have the data, although it may have something of the right name.
+    private func doubt(about home: VolumeHome, on node: Node) -> Location? {
+        guard store.level >= FeatureLevel.places else { return nil }
+        let (place, isRestored) = (home.volume, home.doubtedAt != .zero)
+        if home.isLeft || isRestored, awaitsReport(on: place) { return .unreported }
+        if isRestored {
+            let isUnheard = { (node: Node) in node.status?.mayHoldLease == true && node.status?.state != .ready }
+            guard !store.nodes.contains(where: { isUnheard($1) && suits($1) }) else { return .unreported }
+            let others = store.nodes(holding: place).filter { $0.id != node.id && suits($0) }
+            if areRivals([node] + others, for: place), node.hasData(in: place) { return .several([node] + others) }
         }
-        return demand
-    }
-
-    /// Names the volume, the node and the possible fixes; `nil`: a task can use the volume.
-    package func obstacle(to volume: String, at location: Location) -> Fault? {
-        let waysOut = Self.waysOut(volume)
-        let text: String
-        switch location {
-        case .anywhere: return nil
-        case .on(let node):
-            guard let (state, remedy) = absence(of: node) else { return nil }
-            text = "volume \(volume) is on node \(node.name), which \(state); \(remedy), or \(waysOut)"
-        case .onRemoved(let name):
-            text = "volume \(volume) is on node \(name), which was removed; let that host join again, or \(waysOut)"
-        case .missing(let node):
-            text = "volume \(volume) is no longer on node \(node.name); restore it there, or \(waysOut)"
-        case .several(let nodes):
-            text =
-                "volume \(volume) is on several nodes (\(Names.list(nodes.map(\.name).sorted()))); "
-                + "name the one with the data: conclave volume move \(volume) NODE"
-        }
-        return Fault(.volumeAway, text: text)
-    }
-
-    /// Why a task waits although its volume's node takes tasks.
-    package static func refusal(by node: Node, of volume: String, _ reason: FaultReason, _ why: String) -> Fault {
-        Fault(
-            reason,
-            text:
-                "volume \(volume) is on node \(node.name), which can't take the task (\(why)); fix that, or \(waysOut(volume))"
-        )
-    }
-
-    private static func waysOut(_ volume: String) -> String {
-        "copy the data and run conclave volume move \(volume) NODE, "
-            + "or start without it: conclave volume move --empty \(volume)"
-    }
-
-    private func absence(of node: Node) -> (state: String, remedy: String)? {
-        if node.spec?.availability != .active {
-            return (node.spec?.availability == .drain ? "is drained" : "is paused", "make it active")
-        }
-        guard node.takesTasks else { return ("is down", "bring it back") }
-        return suits(node) ? nil : ("no longer meets the constraints", "give it its labels back")
+        guard let facts = node.facts(of: place), facts.isOther(than: home.identity) else { return nil }
+        return facts.exists ? .replaced(on: node) : .missing(from: node)
     }
 }
 
@@ -162,7 +126,7 @@ extension Optional<TaskSpec> {
 }
 
 extension ReplicatedStore {
-    package func nodes(withVolume volume: String) -> [Node] {
+    package func nodes(holding volume: String) -> [Node] {
         nodes.values(of: indexes.nodes.byVolume.secondKeys(of: volume, from: NodeID.none))
     }
 
@@ -177,6 +141,6 @@ extension ReplicatedStore {
         guard let place = home.place, !home.isOpen else { return nil }
         if let node = nodes[place.nodeID] { return node }
         let named = nodes.values(of: indexes.nodes.byName.secondKeys(of: place.nodeName.folded, from: NodeID.none))
-        return named.first { $0.hasVolume(home.volume) } ?? named.first
+        return named.first { $0.hasPlace(home.volume) } ?? named.first
     }
 }

@@ -1,0 +1,70 @@
+import Model
+import Wire
+
+extension ReplicatedStore {
+    mutating func moveVolume(_ command: MoveVolume, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let (volume, node) = (command.volume, nodes[command.nodeID])
+        guard node != nil || command.nodeID == .none else { throw Self.notFound("node", command.nodeID) }
+        let owners = services(owning: volume)
+        var homes = volumeHomes.rows(under: volume)
+        guard !homes.isEmpty || !owners.isEmpty || !nodes(holding: volume).isEmpty else {
+            throw Failure(.notFound, "volume \(volume.quoted) not found", try: "conclave volume ls")
+        }
+        if owners.isEmpty, let user = shownVolumes.first(where: { $0.name == volume })?.services.first {
+            throw Failure(
+                .conflict, "volume \(volume) has no home", why: "it belongs to no single task of service \(user)",
+                try: "a constraint, to choose that service's nodes")
+        }
+        let excluded = owners.filter { owner in node.map(VolumeFinder(self, for: owner).suits) == false }
+        if let node, let owner = excluded.first, excluded.count == owners.count {
+            throw Failure(
+                .conflict, "node \(node.name) does not meet the constraints of service \(owner.name)",
+                try: "change the constraints, or the node's labels")
+        }
+        let moved = owners.filter { owner in !excluded.contains { $0.id == owner.id } }
+        let elsewhere = moved.flatMap { owner in
+            tasks(of: owner.id).filter {
+                $0.isPlaced && $0.nodeID != command.nodeID && data(of: $0, owner).ownPlaces.contains(volume)
+            }
+        }
+        if node == nil, let task = elsewhere.first {
+            throw Failure(
+                .conflict, "task \(task.name) uses \(PlaceName(volume)) on node \(nodes[task.nodeID]?.name ?? "")",
+                try: "name the node that it should move to")
+        }
+        homes.removeAll { home in excluded.contains { $0.name == home.service } }
+        if homes.isEmpty {
+            homes = [VolumeHome { $0.volume = volume }]
+        } else if at.level >= FeatureLevel.places {
+            homes += moved.filter { owner in !homes.contains { $0.service == owner.name } }.map { owner in
+                VolumeHome { ($0.service, $0.stack) = (owner.name, owner.stack) }
+            }
+        }
+        if at.level >= FeatureLevel.places, homes.contains(where: { $0.place?.nodeID != command.nodeID }) {
+            cluster?.volumeMoved = at.index
+        }
+        for old in homes {
+            var home = VolumeHome { ($0.volume, $0.service, $0.since) = (volume, old.service, at.time) }
+            home.stack = old.stack
+            home.place = VolumePlace {
+                ($0.nodeID, $0.nodeName) = (command.nodeID, node?.name ?? "")
+                $0.constraints = (owners.first { $0.name == old.service }?.spec?.task).constraintsHash
+            }
+            putSilently(home)
+        }
+        for var task in elsewhere {
+            task.desired = .shutdown
+            put(task, at)
+        }
+        // The planner and the watchers learn of the new home by the services' revisions.
+        for owner in moved { put(owner, at) }
+        return Outcome { $0.revision = at.index }
+    }
+
+    /// The services of which one task has the volume to itself.
+    package func services(owning volume: String) -> [Service] {
+        services.compactMap { _, service in
+            slotData(of: service).contains { $0.ownPlaces.contains(volume) } ? service : nil
+        }
+    }
+}
