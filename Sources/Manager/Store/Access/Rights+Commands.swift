@@ -127,7 +127,8 @@ extension Rights {
     }
 
     private func check(_ move: MoveVolume) throws(Failure) {
-        let stacks = store.stacks(using: Wildcard(move.volume)).sorted()
+        let owners = PlaceName(move.volume).isPath ? store.services(owning: move.volume) : []
+        let stacks = store.stacks(using: Wildcard(move.volume)).union(owners.map(\.stack)).sorted()
         guard !stacks.isEmpty, stacks.allSatisfy({ grantedRole(on: $0) >= .view }) else {
             throw needsAdmin(
                 to: "move volume \(move.volume)", because: "it does not belong to the stacks of \(name) alone")

@@ -20,8 +20,10 @@ extension Rights {
         has(.view, on: network.meta?.stack ?? "") || isAllowed { $0.allows(network: network.name) }
     }
 
-    package func sees(volume name: String) -> Bool {
-        store.stacks(using: Wildcard(name)).contains { has(.view, on: $0) }
+    package func sees(_ volume: ShownVolume) -> Bool {
+        store.stacks(using: Wildcard(volume.name)).contains { has(.view, on: $0) }
+            || PlaceName(volume.name).isPath && volume.services.contains { sees(serviceNamed: $0) }
+            || volume.kept.contains { sees(taskNamed: $0.task) }
     }
 
     /// - Parameter name: such as `web.1`.

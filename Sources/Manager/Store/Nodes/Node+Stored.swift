@@ -38,7 +38,7 @@ struct NodeIndexes: Sendable {
     var userWidths: [UInt32: Int] = [:]
     var byMember: [MemberID: NodeID] = [:]
     var conditions: [NodeID: (isDown: Bool, isDrained: Bool)] = [:]
-    /// By the names of the local volumes that they report.
+    /// By the local volumes that they report, and the paths at which they have data.
     var byVolume = OrderedMap<CompositeKey<String, NodeID>, Present>()
     /// The number of nodes on which a volume leads elsewhere.
     var remoteVolumes: [String: Int] = [:]
@@ -48,8 +48,11 @@ struct NodeIndexes: Sendable {
 
 extension NodeIndexes {
     fileprivate mutating func countVolumes(of node: Node, _ sign: Int) {
-        for name in node.volumes?.local ?? [] { byVolume[CompositeKey(name, node.id)] = sign > 0 ? Present() : nil }
-        for name in node.volumes?.remote ?? [] { remoteVolumes.addCount(sign, of: name) }
+        let folders = node.folders
+        for name in (node.volumes?.local ?? []) + folders.local {
+            byVolume[CompositeKey(name, node.id)] = sign > 0 ? Present() : nil
+        }
+        for name in (node.volumes?.remote ?? []) + folders.remote { remoteVolumes.addCount(sign, of: name) }
     }
 }
 
@@ -58,7 +61,7 @@ extension Indexes {
         if let old { nodes.byName[CompositeKey(old.name.folded, old.id)] = nil }
         if let new { nodes.byName[CompositeKey(new.name.folded, new.id)] = Present() }
         footprint.replace(spec: old?.spec, new?.spec)
-        if old?.volumes != new?.volumes {
+        if old?.volumes != new?.volumes || old?.description?.places != new?.description?.places {
             if let old { nodes.countVolumes(of: old, -1) }
             if let new { nodes.countVolumes(of: new, 1) }
         }

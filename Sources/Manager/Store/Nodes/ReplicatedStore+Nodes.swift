@@ -159,6 +159,7 @@ extension ReplicatedStore {
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
             if at.level >= FeatureLevel.volumes { noticeVolumes(of: &node, after: before) }
+            if at.level >= FeatureLevel.places { noticePlaces(of: node, after: before) }
             if node != before { put(node, at) }
             if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }
             if at.level >= FeatureLevel.returns { takeBackTasks(observation.keptTasks, from: node, at) }

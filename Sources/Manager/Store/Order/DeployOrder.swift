@@ -71,7 +71,7 @@ package struct DeployOrder {
         {
             return HoldReason(failure, other.name, hasFailed: true)
         }
-        if dependency.awaitsCompletion { return hasCompleted(other) ? nil : waiting }
+        if dependency.awaitsCompletion { return hasCompleted(other) ? nil : earlierRun(of: other) ?? waiting }
         guard wantedReplicas(of: other) != 0 else {
             return HoldReason("service \(other.name) has no replicas", other.name, hasFailed: true)
         }
@@ -81,6 +81,15 @@ package struct DeployOrder {
     }
 
     // The optimiser of Swift 6.3 crashes on the function above if these are part of it.
+
+    @inline(never)
+    private func earlierRun(of step: Service) -> HoldReason? {
+        guard store.tasks(of: step.id).contains(where: { $0.isBegunStep && $0.isActive && !isCurrent($0, of: step) })
+        else { return nil }
+        return HoldReason(
+            "an earlier run of \(step.name) has not ended yet; to stop it: conclave service update --force \(step.name)",
+            step.name)
+    }
 
     @inline(never)
     private func wantedReplicas(of service: Service) -> Int? {

@@ -10,20 +10,6 @@ extension ReplicatedStore {
 
     package var hasHeldServices: Bool { !indexes.services.held.isEmpty }
 
-    /// Whether another service's deploys wait for this one to complete, as for a migration.
-    package func isAwaited(_ service: Service) -> Bool {
-        services.contains { _, other in
-            other.spec?.dependencies.contains { $0.awaitsCompletion && $0.service == service.name } == true
-        }
-    }
-
-    /// Whether a service or job runs once as a step of a deploy, and has yet to complete.
-    func isOpenStep(_ service: Service) -> Bool {
-        guard service.spec?.job.map({ !$0.isScheduled }) ?? (service.spec?.task).isMeantToEnd else { return false }
-        return service.hold != nil
-            || isAwaited(service) && !DeployOrder(self, Observations(), at: .zero).hasCompleted(service)
-    }
-
     /// Holds back the services of a deploy that get new tasks or files, and have something to wait for.
     ///
     /// - Parameters:
@@ -38,6 +24,11 @@ extension ReplicatedStore {
         let fetched = Set((asked + asked.flatMap(members)).map(\.source))
         let moving = fetched.union(
             changed.filter { versioned($0).flatMap { activeRollout(of: $0) }?.attempt == at.index })
+        if at.level >= FeatureLevel.steps {
+            // A file that only completed steps read has its new version at once, without a rollout.
+            let renewed = changed.filter { currentVersion(of: $0) != before.currentVersion(of: $0) }
+            try repeatSteps(among: named, moving: moving.union(renewed), after: before, at)
+        }
         for var service in named.compactMap({ services[$0] }) {
             let old = before.services[service.id]
             let sources = Set((service.spec?.task).references(following: moving).map(\.source))
@@ -58,32 +49,10 @@ extension ReplicatedStore {
             try checkFootprint(of: service, at)
             put(service, at)
         }
-        try repeatFailedJobs(awaitedBy: named, after: before, at)
+        if at.level < FeatureLevel.steps { try repeatFailedJobs(awaitedBy: named, after: before, at) }
     }
 
-    /// A migration that has failed for good runs again with each deploy that waits for it: the cause may have been
-    /// fixed.
-    private mutating func repeatFailedJobs(
-        awaitedBy named: [ServiceID], after before: ReplicatedStore, _ at: ApplyContext
-    ) throws(Failure) {
-        let held = named.compactMap { services[$0] }.filter { $0.hold != nil }
-        let names = Set(held.flatMap { $0.spec?.dependencies ?? [] }.filter(\.awaitsCompletion).map(\.service))
-        for job in names.sorted().compactMap(service(named:)) where named.contains(job.id) && job.hold == nil {
-            if !job.replacesTasks(of: before.services[job.id]), hasFailedForGood(job, at: at.time) {
-                try runAgain(job, at)
-            }
-        }
-    }
-
-    package func hasFailedForGood(_ job: Service, at time: Timestamp) -> Bool {
-        DeployOrder(self, Observations(), at: time).hasGivenUp(job)
-    }
-
-    private mutating func runAgain(_ job: Service, _ at: ApplyContext) throws(Failure) {
-        var spec = job.spec
-        spec?.task?.forceUpdate &+= 1
-        _ = try updateService(UpdateService { ($0.id, $0.spec) = (job.id, spec) }, at)
-    }
+    private func currentVersion(of source: Source) -> UInt64? { versioned(source).map { currentVersion(of: $0) } }
 
     /// Lets a deploy go on. New tasks start with the files that were deployed with them.
     mutating func endHold(of held: Service, _ at: ApplyContext) {

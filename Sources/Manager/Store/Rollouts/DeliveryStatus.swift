@@ -56,9 +56,14 @@ extension ReplicatedStore {
                 failure = line?.fault ?? Fault()
             } else if let frozen = task.frozen[source], frozen.version != due.version {
                 let state = services.read(task.serviceID) { $0.updateStatus?.state }
-                let isStuck = task.isActive && (state == .paused || state == .rollbackPaused)
+                let isStuck = task.isActive && !task.isStep && (state == .paused || state == .rollbackPaused)
                 if isStuck { failure = "it can't be restarted while the update of its service is paused" }
-                deliveryStatus = .behind("it has to be restarted")
+                deliveryStatus = .behind(
+                    task.isStep ? "it is a migration, and keeps its files until it ends" : "it has to be restarted")
+                if !task.isStep, status.nextRevision >= due.attempt, !status.nextError.isEmpty {
+                    failure = Fault(
+                        text: "it was left running, since its successor could not start: \(status.nextError)")
+                }
             } else if line?.confirmed != true {
                 deliveryStatus = .behind(.file(name: name, version: due.version, stage: line?.stage))
             }

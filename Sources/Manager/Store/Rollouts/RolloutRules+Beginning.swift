@@ -28,16 +28,24 @@ extension RolloutRules {
     mutating func rollOut(_ targets: [SourceVersion], _ spec: RolloutSpec?, _ at: ApplyContext)
         -> (rollout: RolloutID, isUnchanged: Bool)
     {
-        let objects = targets.compactMap { target in
+        var objects = targets.compactMap { target in
             versioned(target.source).map { (object: $0, to: target.version) }
         }
         guard let spec else {
             for (object, to) in objects where object.standing != nil { completeVersion(to, of: object.source, nil, at) }
             return (.none, false)
         }
+        let logins = objects.filter { !spec.stage && isPlainLogin($0.object, at) && $0.to != $0.object.completed }
+        for (login, to) in logins {
+            completeVersion(to, of: login.source, Rollout { $0.spec = spec }, at)
+            amend(login.source, at) { _ in }
+            recordExposures(to: login.source)
+            objects.removeAll { $0.object.source == login.source }
+        }
         let moving = objects.filter { !isHeading($0.object, for: $0.to, spec) }
         guard !moving.isEmpty else {
-            return (objects.lazy.compactMap { [self] in activeRollout($0.object.standing)?.id }.first ?? .none, true)
+            let active = objects.lazy.compactMap { [self] in activeRollout($0.object.standing)?.id }.first
+            return (active ?? .none, logins.isEmpty)
         }
         if var rollout = activeRollout(moving[0].object.standing), rollout.state.isForward,
             rollout.steps.count == 1 || spec.rollback && at.level >= FeatureLevel.sets,
@@ -60,6 +68,13 @@ extension RolloutRules {
             return (.none, false)
         }
         return (beginRollout(to: moving.map { SourceVersion($0.object.source, $0.to) }, spec, at), false)
+    }
+
+    /// No program sees a registry login, so it takes effect at once, and is not rolled back with a release's files.
+    private func isPlainLogin(_ object: any Versioned, _ at: ApplyContext) -> Bool {
+        guard at.level >= FeatureLevel.successors, let secret = object as? Secret, secret.spec?.isRegistryLogin == true
+        else { return false }
+        return secret.hook.isEmpty && !secret.isObtained && activeRollout(secret.standing) == nil
     }
 
     /// Whether a version needs a rollout, since a credential, another rollout or a task is concerned.

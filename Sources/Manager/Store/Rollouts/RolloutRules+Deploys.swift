@@ -99,7 +99,7 @@ extension RolloutRules {
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.
     mutating func unfreezeVersions(of rollout: Rollout, except lasting: Set<ServiceID> = [], _ at: ApplyContext) {
         for var task in affectedTasks(of: rollout)
-        where !task.frozen.isEmpty && !task.spec.restartsOnChange && !lasting.contains(task.serviceID) {
+        where !task.frozen.isEmpty && !task.spec.restartsOnChange && !task.isStep && !lasting.contains(task.serviceID) {
             for step in rollout.steps { task.frozen[step.source] = nil }
             put(task, at)
         }

@@ -129,12 +129,14 @@ extension ReplicatedStore {
     }
 
     /// Fixes the versions whose change restarts a task. A set changes as a whole, so that includes all its members.
+    /// A step keeps all its versions, and so its credentials stay valid until it ends.
     ///
     /// - Parameter set: sources whose rollout is about to begin.
     func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
         let followed = reactingFiles(of: task.spec).filter { $0.pin == 0 }
         var fixed = Set(
-            followed.filter { $0.reaction?.restart == true && !isUpdatedByDriver(task, of: $0.source) }.map(\.source))
+            followed.filter { task.isStep || $0.reaction?.restart == true && !isUpdatedByDriver(task, of: $0.source) }
+                .map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
             fixed.formUnion(versioned(source).flatMap { activeRollout(of: $0) }?.steps.map(\.source) ?? [])

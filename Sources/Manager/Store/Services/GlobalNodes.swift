@@ -30,6 +30,8 @@ extension TaskSpec {
 extension ReplicatedStore {
     /// The level that a node must have to run a task of `spec`; 0: any node can.
     package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
+        // An earlier node would run the program without its input.
+        if spec?.isAttached == true, spec?.program?.openInput == true { return FeatureLevel.steps }
         let gateway = spec?.dockerAPI == .discover ? FeatureLevel.gateway : 0
         let level = max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
         // Earlier nodes report no level, and tasks with earlier options run on them.

@@ -12,6 +12,9 @@ extension ReplicatedStore {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
         try TaskRules.checkTaskSpec(task)
+        guard at.level < FeatureLevel.steps || !task.isAttached || spec.job?.isOneOff == true else {
+            throw Failure(.invalid, "only a one-off job can wait for a client's streams")
+        }
         // A log may hold such a spec. Earlier versions refused it after the checks above, and the code is hashed.
         guard spec.task.nodeLevel <= at.level else {
             throw Failure(.invalid, "variables, and verify beside a restart, need level \(FeatureLevel.consumers)")

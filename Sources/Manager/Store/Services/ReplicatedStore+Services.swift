@@ -85,7 +85,9 @@ extension ReplicatedStore {
             return outcome
         }
         try checkFootprint(of: service, at)
+        let isForced = !at.defersCrossChecks && spec.task?.forceUpdate != services[service.id]?.spec?.task?.forceUpdate
         putConnected(try connecting(service, at), at)
+        if isForced { stopBegunSteps(of: service.id, at) }
         return Self.successOutcome(service.id, at)
     }
 
@@ -146,8 +148,10 @@ extension ReplicatedStore {
     /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
     mutating func removeService(_ command: RemoveService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
+        if at.level >= FeatureLevel.places { leaveHomes(of: service) }
         removeObject(service, at)
         forgetDeployedChange(of: service.id.description, in: service.meta)
+        forgetPrunedServices(ofEmpty: service.stack)
         for var task in tasks(of: service.id) {
             if task.hasEnded || task.nodeID == .none {
                 removeObject(task, at)

@@ -7,13 +7,14 @@ extension ReplicatedStore {
     /// Notes what a deploy has changed, in place of the last deploy's changes. While one of those has not worked, they
     /// are kept, so that a rollback returns to the state before both.
     mutating func recordDeploy(
-        of stack: String, _ named: [ServiceID], _ targets: [SourceVersion], after before: ReplicatedStore
+        of stack: String, _ named: [ServiceID], _ targets: [SourceVersion], pruned: [Service],
+        after before: ReplicatedStore
     ) {
         let earlier = deployedChanges.rows(under: stack)
         let changes =
             (named.isEmpty ? [] : earlier.compactMap { adoptedDriverChange($0, after: before) })
             + named.compactMap { deployedChange(ofService: $0, after: before) }
-            + targets.compactMap { deployedChange(of: $0, after: before) }
+            + targets.compactMap { deployedChange(of: $0, after: before) } + pruned.map(Self.deployedChange)
         guard !changes.isEmpty else { return }
         let isUnfinished = earlier.contains { $0.spec != nil && before.services[$0.serviceID]?.isUnproven == true }
         if !isUnfinished {
@@ -57,13 +58,33 @@ extension ReplicatedStore {
         return change
     }
 
+    private static func deployedChange(ofPruned service: Service) -> DeployedChange {
+        var change = DeployedChange { $0.serviceID = service.id }
+        (change.spec, change.imageDigest) =
+            service.isUnproven && service.canRollBack
+            ? (service.previousSpec, service.previousImageDigest) : (service.spec, service.imageDigest)
+        return change
+    }
+
     private func deployedChange(of target: SourceVersion, after before: ReplicatedStore) -> DeployedChange? {
-        guard let old = before.versioned(target.source), before.currentVersion(of: old) != target.version else {
-            return nil
-        }
+        guard let old = before.versioned(target.source), before.currentVersion(of: old) != target.version,
+            !isOutsideReleases(old)
+        else { return nil }
         var step = RolloutStep { $0.source = target.source }
         (step.name, step.from, step.to) = (old.name, old.completed, target.version)
         return DeployedChange { $0.step = step }
+    }
+
+    /// A rollback keeps the newest login to a registry: the earlier one has probably expired.
+    fileprivate func isOutsideReleases(_ object: any Versioned) -> Bool {
+        level >= FeatureLevel.successors && (object as? Secret)?.spec?.isRegistryLogin == true
+    }
+
+    /// A stack that has been removed is not brought back by a rollback.
+    mutating func forgetPrunedServices(ofEmpty stack: String) {
+        let pruned = deployedChanges.rows(under: stack).filter { $0.step == nil && services[$0.serviceID] == nil }
+        guard !pruned.isEmpty, !services.contains(where: { $1.stack == stack }) else { return }
+        for change in pruned { removeSilently(change) }
     }
 
     mutating func forgetDeployedChange(of id: String, in meta: Meta?) {
@@ -76,6 +97,8 @@ extension ReplicatedStore {
 /// The objects that a rollback of a stack reverts, and those that it leaves unchanged.
 package struct StackRollback {
     fileprivate var services: [DeployedChange] = []
+    /// The services that the deploy has removed.
+    fileprivate var pruned: [DeployedChange] = []
     /// The services and jobs that run once, and have not completed.
     fileprivate var withdrawn: [ServiceID] = []
     /// The steps of the deploy whose versions are rolled back.
@@ -91,7 +114,7 @@ package struct StackRollback {
     }
 
     private mutating func addService(_ change: DeployedChange, _ store: ReplicatedStore) {
-        guard let service = store.services[change.serviceID] else { return }
+        guard let service = store.services[change.serviceID] else { return addPrunedService(change, store) }
         // A service that was rolled back alone may be failing on the new files, which says nothing against the old
         // ones.
         let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
@@ -112,9 +135,20 @@ package struct StackRollback {
         }
     }
 
+    private mutating func addPrunedService(_ change: DeployedChange, _ store: ReplicatedStore) {
+        guard let spec = change.spec, store.service(named: spec.name) == nil else { return }
+        if spec.job.map({ !$0.isScheduled }) ?? spec.task.isMeantToEnd {
+            kept.append("\(spec.workload) stays removed, so that its program does not run again")
+        } else if (try? store.checkPresent(spec.task, previousOf: spec.name)) == nil {
+            kept.append("\(spec.workload) stays removed, since a secret or config that it used is gone")
+        } else {
+            pruned.append(change)
+        }
+    }
+
     private mutating func addFile(_ step: RolloutStep, _ store: ReplicatedStore) {
         guard let object = store.versioned(step.source), case let current = store.currentVersion(of: object),
-            current != step.from
+            current != step.from, !store.isOutsideReleases(object)
         else { return }
         let why: String? =
             if (object as? Secret)?.isObtained == true || object.hasCredential(current) {
@@ -135,7 +169,8 @@ extension ReplicatedStore {
     /// All or nothing, like a deploy.
     mutating func undoDeploy(_ command: UndoDeploy, _ at: ApplyContext) throws(Failure) -> Outcome {
         let rollback = StackRollback(of: command.stack, in: self)
-        guard !rollback.services.isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty else {
+        guard !(rollback.services + rollback.pruned).isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty
+        else {
             throw Failure(
                 .notFound, "stack \(command.stack.quoted) has no deploy to roll back",
                 why: (["nothing is left that could be rolled back"] + rollback.kept.prefix(3)).joined(separator: "; "),
@@ -153,7 +188,8 @@ extension ReplicatedStore {
             (service.isWithdrawn, service.hold) = (true, nil)
             draft.put(service, at)
         }
-        let returned = rollback.services.map(\.serviceID)
+        var returned = rollback.services.map(\.serviceID)
+        for change in rollback.pruned { returned.append(try draft.restoreService(change, at)) }
         draft.rolloutRules.joinRollout(outcome.rolloutID, to: returned, after: rolloutRules, areReturning: true, at)
         for service in returned.compactMap({ draft.services[$0] }) { try draft.addressRules.checkPortsAreFree(service) }
         for target in targets {
@@ -162,6 +198,19 @@ extension ReplicatedStore {
         }
         self = draft
         return outcome
+    }
+
+    /// The service gets a new ID, since tasks with the old one may still be stopping.
+    private mutating func restoreService(_ change: DeployedChange, _ at: ApplyContext) throws(Failure) -> ServiceID {
+        var hash = RollingHash(change.serviceID.high)
+        hash.fold(at.index.rawValue)
+        let id = ServiceID(high: hash.value | 1, low: change.serviceID.low)
+        _ = try createService(CreateService { ($0.id, $0.spec) = (id, change.spec) }, at)
+        removeSilently(change)
+        guard var service = services[id] else { return id }
+        service.imageDigest = change.imageDigest
+        putSilently(service)
+        return id
     }
 
     private mutating func returnService(to change: DeployedChange, _ at: ApplyContext) throws(Failure) {

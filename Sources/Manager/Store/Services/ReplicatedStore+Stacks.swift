@@ -117,7 +117,7 @@ extension ReplicatedStore {
         }
         rolloutRules.joinRollout(
             rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before.rolloutRules, at)
-        if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
+        let pruned = command.prune && !command.set ? try pruneServices(command.stack, keeping: named, at) : []
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try addressRules.checkPortsAreFree(service)
@@ -133,7 +133,9 @@ extension ReplicatedStore {
         }
         if at.level >= FeatureLevel.provenSpecs, !command.set {
             noteChangedDrivers(among: secretIDs, of: command.stack, after: before)
-            recordDeploy(of: command.stack, named.sorted(), targets, after: before)
+            recordDeploy(
+                of: command.stack, named.sorted(), targets, pruned: at.level >= FeatureLevel.steps ? pruned : [],
+                after: before)
         }
         return (rollout, isUnchanged && command.set)
     }
@@ -256,15 +258,16 @@ extension ReplicatedStore {
         return held.id
     }
 
+    /// - Returns: the removed services.
     private mutating func pruneServices(
         _ stack: String, keeping named: Set<ServiceID>, _ at: ApplyContext
-    ) throws(Failure) {
-        let surplus = services.filter { pair in
-            pair.value.spec?.labels[StackLabel.namespace] == stack && !named.contains(pair.key)
+    ) throws(Failure) -> [Service] {
+        let surplus = services.map(\.value).filter { service in
+            service.spec?.labels[StackLabel.namespace] == stack && !named.contains(service.id)
+                && (at.level < FeatureLevel.steps || service.spec?.job?.isOneOff != true)
         }
-        for pair in surplus {
-            _ = try removeService(RemoveService { $0.id = pair.key }, at)
-        }
+        for service in surplus { _ = try removeService(RemoveService { $0.id = service.id }, at) }
+        return surplus
     }
 
     private static func checkOwner(

@@ -66,7 +66,7 @@ enum TaskRules {
         let asked: [(String, Bool)] = [
             ("the network none or bridge", task.networks.contains { ["none", "bridge"].contains($0.network) }),
             ("a volume", program.mounts.contains { $0.type == .volume }),
-            ("a terminal", program.terminal), ("an open standard input", program.openInput),
+            ("a terminal", program.terminal), ("an open standard input", program.openInput && !task.isAttached),
             ("no init", program.usesInit == false), ("a capability", !program.capabilitiesAdded.isEmpty),
         ]
         for (what, isAsked) in asked where isAsked {

@@ -82,6 +82,7 @@ extension ReplicatedStore {
             putSilently(node)
         }
         suspendUsers()
+        doubtHomes()
         cluster.lastMember = founder
         cluster.managersRevision = index
         cluster.certificateEpoch = epoch
@@ -126,6 +127,11 @@ extension ReplicatedStore {
         guard let record = cluster?.backups, record.stored != .zero, record.storedIndex < keyState?.turned ?? .zero
         else { return false }
         return indexes.nodes.workerRows > 0
+    }
+
+    /// Whether the last stored backup would send a task to a copy of its data that was left behind.
+    package var isLastBackupBeforeMove: Bool {
+        cluster?.backups.map { $0.stored != .zero && $0.storedIndex < cluster?.volumeMoved ?? .zero } == true
     }
 
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.

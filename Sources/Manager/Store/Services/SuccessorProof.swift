@@ -1,0 +1,149 @@
+import Model
+import Wire
+
+/// What a node must show before a running task is stopped for its successor: that it has the image, the sources of the
+/// mounts, and the networks. It is the same for an update, a rollback, and a rotation that restarts.
+package struct SuccessorProof {
+    /// The node that is expected to get the successor.
+    package let node: Node
+    package let question: NextImage
+    /// Whether the node gets more than the old task entitles it to, so that `StoredTask.successorNode` must name it first.
+    package let needsAssignment: Bool
+}
+
+extension ReplicatedStore {
+    /// `nil`: the task stays, or starts its successor first, or nothing needs to be proved, or no node can do that.
+    ///
+    /// - Parameter status: the task's current status.
+    package func successorProof(for task: StoredTask, _ status: TaskStatus?) -> SuccessorProof? {
+        guard task.isPlaced, !task.isStep, task.kind == .service, let stored = services[task.serviceID],
+            let service = stored.hold == nil ? stored : stored.whileHeld,
+            task.serviceRevision != service.meta?.specRevision || !task.frozen.isEmpty, let own = nodes[task.nodeID]
+        else { return nil }
+        guard own.provesSuccessors else { return earlierProof(for: task, service, on: own) }
+        guard let spec = service.spec?.task, service.stopsFirst, service.updateStatus?.isPaused != true,
+            isOutdated(task) || service.hold == nil && !isOfSpec(task, status, service, on: own),
+            let node = successorNode(of: task, service), node.provesSuccessors
+        else { return nil }
+        var question = NextImage { ($0.taskID, $0.revision) = (task.id, successorRevision(of: task, service)) }
+        let successor = outline(ofSuccessor: task, status, service, on: node)
+        let isSameImage =
+            task.spec?.isOfSameImage(as: spec) == true
+            && (!service.imageDigest.isEmpty || successor.earlierImage != nil)
+        let needsImage = spec.container != nil && (node.id != own.id || !isSameImage)
+        guard needsImage || successor.spec?.program?.mounts.isEmpty == false || !successor.networks.isEmpty else {
+            return nil
+        }
+        (question.image, question.lookup) = (service.image ?? "", spec.container?.lookup ?? 0)
+        question.successor = successor
+        let login = spec.container?.registry
+        question.login = login.flatMap { login in
+            completedVersion(of: .secret(login.secretID)).map {
+                SourceVersion(.secret(login.secretID), login.version == 0 ? $0 : login.version)
+            }
+        }
+        let hasOtherLogin = login != nil && login?.secretID != task.spec?.container?.registry?.secretID
+        guard node.id == own.id && !hasOtherLogin || level >= FeatureLevel.successors else { return nil }
+        return SuccessorProof(node: node, question: question, needsAssignment: node.id != own.id || hasOtherLogin)
+    }
+
+    /// Whether an update that goes on has yet to replace the task.
+    package func isBeingReplaced(_ task: StoredTask) -> Bool {
+        services.read(task.serviceID) { service in
+            service.meta?.specRevision != task.serviceRevision
+                && [.updating, .rollbackStarted].contains(service.updateStatus?.state)
+        } == true
+    }
+
+    /// A node of an earlier release only fetches the image, and with the old task's version of the login.
+    private func earlierProof(for task: StoredTask, _ service: Service, on node: Node) -> SuccessorProof? {
+        guard node.description?.fetchesAhead == true, service.hold == nil, let question = service.nextImage(for: task),
+            service.spec?.task?.constraints.allSatisfy({ $0.matches(node) }) == true
+        else { return nil }
+        if let login = service.spec?.task?.container?.registry {
+            let source = Source.secret(login.secretID)
+            guard task.frozen[source] == nil, task.spec?.container?.registry?.version == login.version else {
+                return nil
+            }
+        }
+        return SuccessorProof(node: node, question: question, needsAssignment: false)
+    }
+
+    private func isOfSpec(_ task: StoredTask, _ status: TaskStatus?, _ service: Service, on node: Node) -> Bool {
+        task.serviceRevision == service.meta?.specRevision
+            || service.isRun(by: task, status) && VolumeFinder(self, for: service).suits(node)
+    }
+
+    /// An answer holds until the successor's spec, versions or login change.
+    private func successorRevision(of task: StoredTask, _ service: Service) -> Revision {
+        let login = (service.spec?.task?.container?.registry).flatMap { secrets[$0.secretID]?.meta?.revision }
+        let attempts = task.frozen.compactMap { dueVersion(of: $0.source, for: task)?.attempt }
+        return attempts.reduce(max(service.meta?.specRevision ?? .zero, login ?? .zero), max)
+    }
+
+    /// When a task's service, or a rollout that restarts it, last changed.
+    package func successorChanged(of task: StoredTask) -> Timestamp {
+        let rollouts = task.frozen.compactMap { versioned($0.source).flatMap { activeRollout(of: $0) }?.meta?.updated }
+        return rollouts.reduce(services[task.serviceID]?.meta?.updated ?? .zero, max)
+    }
+
+    /// The node with the task's data; else its own node, if that can take the successor; else another one.
+    private func successorNode(of task: StoredTask, _ service: Service) -> Node? {
+        guard let spec = service.spec?.task else { return nil }
+        let finder = VolumeFinder(self, for: service)
+        func takes(_ node: Node) -> Bool { node.takesTasks && node.hasRunner(for: spec) && finder.suits(node) }
+        switch finder.demand(of: data(at: task.slot, of: service).ownPlaces) {
+        case .node(let home, _): return takes(home) ? home : nil
+        case .blocked, .unknown: return nil
+        case .none: break
+        }
+        if let kept = [task.nodeID, task.successorNode].lazy.compactMap({ nodes[$0] }).first(where: takes) {
+            return kept
+        }
+        let others = task.slot == 0 ? [] : allNodes.filter(takes)
+        return others.isEmpty ? nil : others[Int(task.slot % UInt64(others.count))]
+    }
+
+    private func outline(ofSuccessor task: StoredTask, _ status: TaskStatus?, _ service: Service, on node: Node)
+        -> StoredTask
+    {
+        var successor = StoredTask { ($0.serviceID, $0.serviceName, $0.slot) = (service.id, service.name, task.slot) }
+        (successor.id, successor.nodeID, successor.imageDigest) = (task.id, node.id, service.imageDigest)
+        successor.earlierImage = service.earlierImage(after: task, status) ?? service.fallbackImage
+        let spec = service.spec?.task ?? TaskSpec()
+        var placeholders = Placeholders(successor, service, on: node)
+        // A socket's source may be replaced by a gateway, and a path with the task's ID is not known yet.
+        let binds = (spec.program?.mounts ?? []).filter {
+            $0.type == .bind && !$0.source.hasSuffix(".sock") && !$0.source.contains(".Task.ID")
+                && !$0.source.contains(".Task.Name")
+        }
+        let mounts = binds.compactMap { try? placeholders.fill($0.source, "") }.map { source in
+            Mount { ($0.type, $0.source) = (.bind, source) }
+        }
+        successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts } }
+        guard let container = spec.container else { return successor }
+        successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
+        let joined = node.id == task.nodeID ? task.networks.compactMap(\.network?.id) : []
+        successor.networks = networks(of: spec).filter { !joined.contains($0.id) }.map { network in
+            TaskNetwork { $0.network = network.forNodes }
+        }
+        return successor
+    }
+
+    /// Entitles a node to the login with which it proves a task's successor.
+    mutating func assignSuccessor(of task: inout StoredTask, to node: NodeID) {
+        guard level >= FeatureLevel.successors, task.isPlaced, nodes[node] != nil else { return }
+        task.successorNode = node
+        var entitled = StoredTask { ($0.nodeID, $0.desired, $0.status) = (node, task.desired, task.status) }
+        entitled.spec = TaskSpec { $0.container = services[task.serviceID]?.spec?.task?.container }
+        recordExposures(of: entitled)
+    }
+}
+
+extension Service {
+    /// Whether the update or rollback in hand stops a task before it starts its successor.
+    fileprivate var stopsFirst: Bool {
+        let isRollback = [.rollbackStarted, .rollbackPaused, .rollbackCompleted].contains(updateStatus?.state)
+        return (isRollback ? spec?.rollback : spec?.update)?.order != .startFirst
+    }
+}
