@@ -60,6 +60,18 @@ struct OrderTests {
         #expect(world.releases("app") == [3] && pages(world) == [2] && world.problems.isEmpty)
     }
 
+    @Test func `a migration runs again when only its own file changes`() {
+        var world = World.withStacks()
+        var migrate = World.part("migrate", .ends, configs: ["sql"])
+        migrate.task?.restart = RestartPolicy { $0.condition = .none }
+        let runs = [1, 1, 2].map { (version: UInt8) in
+            world.deploy([World.part("app", completed: ["migrate"]), migrate], configs: ["sql": version])
+            world.pass(milliseconds: 6000)
+            return world.store.tasks(of: world.service("migrate").id).count { $0.state == .complete }
+        }
+        #expect(runs == [1, 1, 2])
+    }
+
     @Test func `a crashed task of a held service is restarted at once, as the old version`() {
         var world = Self.afterFailedMigration()
         let crashed = world.running("app")

@@ -144,7 +144,8 @@ struct VolumeTests {
         var moving = World.database()
         moving.labels[VolumePolicy.label] = "move"
         let specs = [
-            World.database("/srv/data"), World.database(""), World.database(replicas: 2),
+            World.database("/srv/data") { $0.readOnly = true }, World.database("/var/log/app"), World.database(""),
+            World.database(replicas: 2),
             World.database("d-{{.Node.Hostname}}"),
             World.database { $0.volumeDriver = "rexray" },
             World.database { $0.volumeOptions = ["type": "nfs", "device": ":/x"] },

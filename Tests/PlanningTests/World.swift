@@ -130,7 +130,7 @@ struct World {
         }
         do {
             let outcome = try store.apply(
-                Entry(term: Term(1), index: store.index.next, body: proposal.encoded())
+                Entry(term: max(store.term, Term(1)), index: store.index.next, body: proposal.encoded())
             ).outcome
             if store.allTasks.count < Self.maxCheckedTasks { store.checkInvariants() }
             if let state = store.service(Self.service)?.updateStatus?.state, state != states.last {

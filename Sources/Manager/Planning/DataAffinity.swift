@@ -8,40 +8,48 @@ struct DataAffinity {
     private(set) var preferred: [NodeID] = []
     /// Come first among the nodes that the spread leaves equal.
     private(set) var familiar: Set<NodeID> = []
-    private(set) var ownVolumes: [String] = []
+    private(set) var ownPlaces: [String] = []
 
     init() {}
 
-    /// Notes the node that has fetched the task's image ahead. A node with the task's data takes precedence.
-    mutating func addImage(on node: NodeID) { if familiar.isEmpty { familiar = [node] } }
+    /// Notes the node that has proved that it can start the task. A node with the task's data takes precedence.
+    mutating func addProof(by node: NodeID) { if familiar.isEmpty || familiar.contains(node) { familiar = [node] } }
 
     /// - Parameter claimed: the homes that the plan has given to volumes so far.
     init(
         _ task: StoredTask, _ service: Service, _ slots: ServiceSlots, claimed: [String: Node],
         in store: ReplicatedStore
     ) {
-        let (data, finder) = (TaskData(of: task, service), VolumeFinder(store, for: service))
-        ownVolumes = data.ownVolumes
-        demand = finder.demand(of: ownVolumes)
+        let (data, finder) = (store.data(of: task, service), VolumeFinder(store, for: service))
+        ownPlaces = data.ownPlaces
+        demand = finder.demand(of: ownPlaces)
+        // For each folder without a home, the nodes on which a task could mount it.
+        var withSource: [Set<NodeID>] = []
         // A job, such as a backup, works on other services' data.
-        for volume in ownVolumes + (service.kind == .job ? data.sharedVolumes : []) {
+        for volume in ownPlaces + (service.kind == .job ? data.sharedPlaces : []) {
             switch finder.locate(volume) {
             case .on(let node): preferred.append(node.id)
+            case .several(let nodes) where PlaceName(volume).isPath: withSource.append(Set(nodes.map(\.id)))
             case .several(let nodes): preferred += nodes.map(\.id)
             case .anywhere:
+                if PlaceName(volume).isPath {
+                    withSource.append(Set(store.allNodes.filter { $0.hasPlace(volume) }.map(\.id)))
+                }
                 guard let node = claimed[volume], task.spec?.constraints.allSatisfy({ $0.matches(node) }) == true else {
                     break
                 }
                 preferred.append(node.id)
-                if case .none = demand, service.volumePolicy == .wait, service.kind == .service {
+                if case .none = demand, service.volumePolicy(for: volume) == .wait, service.kind == .service {
                     demand = .node(node, volume: volume)
                 }
-            case .onRemoved, .missing: break
+            case .replaced(let node): preferred.append(node.id)
+            case .onRemoved, .missing, .unreported: break
             }
         }
-        familiar = Set(data.sharedVolumes.flatMap(store.nodes(withVolume:)).map(\.id))
+        familiar = Set(data.sharedPlaces.flatMap(store.nodes(holding:)).map(\.id))
+        if let first = withSource.first { familiar.formUnion(withSource.reduce(first) { $0.intersection($1) }) }
         guard service.kind == .service, let last = slots.lastPlaced[task.slot]?.value.nodeID else { return }
-        let hasLocalVolume = data.sharedVolumes.contains { !store.isRemote($0) }
+        let hasLocalVolume = data.sharedPlaces.contains { !store.isRemote($0) }
         if hasLocalVolume && slots.staying[last] == nil || data.writesToHost && service.hasOneReplica {
             preferred.append(last)
         } else if data.writesToHost {

@@ -39,6 +39,7 @@ struct JobSupervisor {
 
     /// Whether a task that has not ended must give way.
     func mustStop(_ task: StoredTask) -> Bool {
+        guard !task.isBegunStep else { return false }
         guard service.isOfLatestRun(task) else {
             // A task from before the labels made the service a job may finish, until the first run begins.
             return status.started != .zero || !task.spec.isMeantToEnd

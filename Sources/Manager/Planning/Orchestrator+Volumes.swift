@@ -7,7 +7,7 @@ extension Orchestrator {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return }
         let placed = positions.flatMap(\.active).filter(\.isPlaced)
         func isUsed(_ volume: String, on node: NodeID) -> Bool {
-            placed.contains { $0.nodeID == node && TaskData(of: $0, service).ownVolumes.contains(volume) }
+            placed.contains { $0.nodeID == node && view.store.data(of: $0, service).ownPlaces.contains(volume) }
         }
         for task in placed where !plan.isFull && view.store.lacksHomes(task, of: service, isUsed: isUsed) {
             if view.runs(task) { plan.editChange(task.id) { $0.recordsHomes = true } } else { awaitsTasks = true }
@@ -16,7 +16,7 @@ extension Orchestrator {
 
     /// Whether each slot has volumes of its own, so that its number matters.
     func hasSlotVolumes(_ service: Service) -> Bool {
-        view.store.level >= FeatureLevel.volumes && TaskData(service.spec?.task, slot: 1, of: service).hasSlotVolumes
+        view.store.level >= FeatureLevel.volumes && view.store.data(at: 1, of: service).hasSlotVolumes
     }
 
     /// The slots to remove where the volumes decide that; `nil`: they do not.
@@ -24,7 +24,7 @@ extension Orchestrator {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return nil }
         if hasSlotVolumes(service) { return Array(held.suffix(count).reversed()) }
         // The last replica is the one that has the data from the time when there was only one.
-        guard held.count - count == 1, let volume = TaskData(service.spec?.task, slot: 1, of: service).ownVolumes.first,
+        guard held.count - count == 1, let volume = view.store.data(at: 1, of: service).ownPlaces.first,
             case .on(let home) = VolumeFinder(view.store, for: service).locate(volume),
             let kept = held.first(where: { $0.active.contains { $0.nodeID == home.id } })
         else { return nil }

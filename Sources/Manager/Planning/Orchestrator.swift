@@ -34,6 +34,8 @@ struct Orchestrator {
     var folderRooms: [NodeID: FolderRoom] = [:]
     /// Whether any service can discover the cluster; `nil`: this plan has not needed to know.
     var hasProxy: Bool?
+    /// What the new tasks of the service in hand have in common; `nil`: it has got none yet.
+    var newTask: NewTaskTraits?
     /// The tasks that must leave their node but serve on for now.
     private(set) var displaced: [TaskID: Displacement] = [:]
 
@@ -47,7 +49,7 @@ struct Orchestrator {
 
     /// Plans one service; false: the batch is full, and the service must be planned again.
     mutating func planService(_ id: ServiceID) -> Bool {
-        (awaitsTasks, awaitedTask) = (false, nil)
+        (awaitsTasks, awaitedTask, newTask) = (false, nil, nil)
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         if service.hold != nil { return planHeldService(service) }
         if service.isWithdrawn { return planWithoutNewTasks(service) }
@@ -199,7 +201,9 @@ extension Orchestrator {
         // Adds no more slots than fit into a batch: the rest follow in the next one.
         while wanted.count < min(limit, held.count + PlanLimits.changes) {
             let occupied = positions[next]
-            if occupied == nil || occupied?.isLeaving == true && occupied?.isVacant == true {
+            // A single replica keeps its name, and with that its unnamed volumes.
+            let isReused = occupied?.isVacant == true || count == 1 && !hasSlotVolumes(service)
+            if occupied == nil || occupied?.isLeaving == true && isReused {
                 // The slot counts as new: its earlier tasks are ignored.
                 positions[next] = Occupied(next)
                 wanted.append(next)
@@ -290,26 +294,6 @@ extension Orchestrator {
     }
 }
 
-// MARK: - Images
-
-extension Orchestrator {
-    /// The first node that fetched the service's image decides which digest its tag means for all nodes.
-    private mutating func pinImage(_ service: Service) {
-        guard service.awaitsDigest, let revision = service.meta?.specRevision else { return }
-        for task in view.store.tasks(of: service.id) {
-            let status = view.status(task)
-            let ahead = status.nextRevision == revision && !status.nextDigest.isEmpty ? status.nextDigest : nil
-            guard let digest = task.serviceRevision == revision ? status.fetchedDigest : ahead else { continue }
-            let pin = ImagePin {
-                $0.serviceID = service.id
-                $0.specRevision = revision
-                $0.digest = digest
-            }
-            return plan.pins.append(pin)
-        }
-    }
-}
-
 // MARK: - Updates
 
 extension Orchestrator {
@@ -329,6 +313,9 @@ extension Orchestrator {
         }
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
+        for (task, node) in decision.successorNodes where !plan.isFull {
+            plan.editChange(task) { $0.successorNode = node }
+        }
         var batches = decision.batches
         let proof = decision.progress == nil ? supervisor.proveSpec(positions, &batches, awaited: &awaitedTask) : nil
         if let wake = batches.wakeAt { plan.wake(at: wake) }
@@ -387,6 +374,7 @@ extension Orchestrator {
         task.jobIteration = service.jobStatus?.iteration ?? 0
         task.failures = failures
         task.startAfter = start
+        addTraits(to: &task, of: service, after: occupied.tasks)
         plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
         task.spec = service.spec?.task

@@ -90,7 +90,8 @@ struct RolloutSupervisor {
         )
         var ailing: [RolloutSlot] = []
         for slot in slots where rollout.batch(of: slot.position) == nil && !hasOnlyLateJobTasks(slot) {
-            guard !isOnSickNode(slot) else {
+            // A step holds its batch until it ends, so it comes last too.
+            guard !isOnSickNode(slot), !slot.affected.contains(where: { $0.value.isStep && $0.value.isPlaced }) else {
                 ailing.append(slot)
                 continue
             }

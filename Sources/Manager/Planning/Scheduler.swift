@@ -48,10 +48,13 @@ struct Scheduler {
         if let service, task.spec?.program?.mounts.isEmpty == false {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
-        if service != nil, task.spec?.container != nil, let last = slots(of: task).lastPlaced[task.slot]?.value,
-            last.status?.nextRevision == task.serviceRevision
-        {
-            affinity.addImage(on: last.nodeID)
+        if case .unknown = affinity.demand { return }
+        if service != nil, let last = slots(of: task).lastPlaced[task.slot]?.value {
+            if last.successorNode != .none {
+                affinity.addProof(by: last.successorNode)
+            } else if last.status?.nextRevision ?? .zero >= task.serviceRevision {
+                affinity.addProof(by: last.nodeID)
+            }
         }
         var choice: Result<Int, Obstacle>?
         if let service, service.kind == .service, service.spec?.startsFirst == false {
@@ -65,7 +68,7 @@ struct Scheduler {
             let id = nodes[node].id
             if task.slot > 0 { slots[task.serviceID]?.countPlacement(on: id) }
             groups[SchedulingGroup.Key(task)]?.countPlacement(on: node)
-            for volume in affinity.ownVolumes { claimed[volume] = nodes[node] }
+            for volume in affinity.ownPlaces { claimed[volume] = nodes[node] }
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
         case .failure(let obstacle):
             explainPending(obstacle.fault, task, &plan)
@@ -117,7 +120,7 @@ struct Scheduler {
             return tryNode(home.id, for: task).mapError { refusals in
                 Obstacle(fault: VolumeFinder.refusal(by: home, of: volume, refusals.fault.reason, refusals.reasons))
             }
-        case .none: break
+        case .none, .unknown: break
         }
         for node in affinity.preferred where !faulty(for: task).contains(node) {
             if case .success(let index) = tryNode(node, for: task) { return .success(index) }

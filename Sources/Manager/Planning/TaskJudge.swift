@@ -50,6 +50,7 @@ struct TaskJudge {
     /// The verdict on a task that has ended, or was asked to. Only the store is read.
     static func verdict(onEndOf task: StoredTask) -> TaskVerdict {
         let status = task.status ?? TaskStatus()
+        if task.isStep, status.state == .complete { return .sound }
         if status.nodeFault != nil || status.reason == .endedWithEngine { return .notItsFault(status.nodeFault) }
         if let fault = status.fault { return .failed(fault) }
         return RestartSupervisor.endedByItself(task) ? .failed(Fault()) : .notItsFault(nil)

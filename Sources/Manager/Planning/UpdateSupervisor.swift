@@ -18,6 +18,8 @@ struct UpdateSupervisor {
         var progress: UpdateProgress?
         /// Positions whose task is to be replaced.
         var replace: [Position] = []
+        /// The tasks whose successors other nodes are to prove, or their own nodes with another login.
+        var successorNodes: [(task: TaskID, node: NodeID)] = []
         var batches: Batches
         /// Whether the progress of tasks can change the decision too.
         var awaitsTasks = false
@@ -39,7 +41,7 @@ struct UpdateSupervisor {
     let spec: TaskSpec
     let config: UpdateConfig
     let view: PlanView
-    private let revision: Revision
+    let revision: Revision
     private let isRollback: Bool
 
     init?(_ service: Service, _ view: PlanView) {
@@ -68,11 +70,13 @@ struct UpdateSupervisor {
     }
 
     private func isFailedMigration(_ task: StoredTask) -> Bool {
-        task.state == .failed && spec.restart?.condition == RestartCondition.none && view.store.isAwaited(service)
+        guard !task.isStep else { return task.hasEnded }
+        return task.state == .failed && spec.restart?.condition == RestartCondition.none
+            && view.store.isAwaited(service)
     }
 
     /// Whether a task matches the spec. A changed placement matters only if the task's node no longer suits it.
-    private func isOfSpec(_ task: StoredTask) -> Bool {
+    func isOfSpec(_ task: StoredTask) -> Bool {
         // While a deploy is held back, no task is replaced for its spec.
         if task.serviceRevision == revision || task.spec == spec || service.hold != nil { return true }
         guard let node = view.store.node(task.nodeID), service.isRun(by: task, view.status(task)) else { return false }
@@ -102,11 +106,17 @@ struct UpdateSupervisor {
 
     func decideUpdate(_ positions: [Occupied]) -> Decision {
         var decision = Decision(batches: Batches(config, at: view.time))
+        // A step's position gets its next task once it is vacant.
+        let positions = positions.filter { !$0.active.contains { $0.isBegunStep && !isCurrent($0) } }
         // Without an update or an old task, no position can be dirty.
         guard isRunning || positions.contains(where: { !$0.active.allSatisfy(isCurrent) }) else { return decision }
         decision.isOnTrial = judge.awaitsTrial(of: trials(positions), &decision.batches)
         guard !isPaused else { return decision }
-        let positions = withoutRoomless(positions)
+        return advance(withoutRoomless(positions), decision)
+    }
+
+    private func advance(_ positions: [Occupied], _ begun: Decision) -> Decision {
+        var decision = begun
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty
@@ -138,6 +148,7 @@ struct UpdateSupervisor {
             // A task gives way only if its successor could reach the same data.
             switch volumeDemand(at: positions[index].position) {
             case .none: break
+            case .unknown: return false
             case .node(let home, _): return home.fault(hindering: spec) == nil
             case .blocked(let fault):
                 if state == .updating { decision.progress = progress(.paused, "update paused due to \(fault)", fault) }
@@ -149,26 +160,14 @@ struct UpdateSupervisor {
         }
         guard decision.progress?.status?.isPaused != true else { return decision }
         let due = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
-        decision.replace = due.filter { !awaitsImage(positions[$0], &decision.batches) }.map { positions[$0].position }
+        decision.replace = due.filter { !awaitsProof(positions[$0], &decision) }.map { positions[$0].position }
         return decision
-    }
-
-    /// Whether a position's task serves on while its node fetches the successor's image.
-    private func awaitsImage(_ occupied: Occupied, _ batches: inout Batches) -> Bool {
-        occupied.active.contains { task in
-            guard service.nextImage(for: task) != nil, view.mayServe(task), view.status(task).nextRevision != revision,
-                view.store.sharedNode(task.nodeID)?.value.description?.fetchesAhead == true
-            else { return false }
-            let changed = service.meta?.updated ?? .zero
-            let begin = view.isAhead(changed) ? view.begun : max(changed, view.begun)
-            return batches.isBefore(begin.adding(milliseconds: PlanLimits.preparingMilliseconds))
-        }
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return .none }
         return VolumeFinder(view.store, for: service).demand(
-            of: TaskData(spec, slot: position.slot, of: service).ownVolumes)
+            of: view.store.data(at: position.slot, of: service).ownPlaces)
     }
 
     private func findSoundNode() -> Bool {
@@ -339,22 +338,8 @@ struct UpdateSupervisor {
             fault.subject = task.id.description
             return fault
         }
-        if let fault = occupied.active.lazy.compactMap(failedPull).first { return fault }
+        if let fault = occupied.active.lazy.compactMap(failedProof).first { return fault }
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
-    }
-
-    /// Why the node of an old task could not pull the new image. The successor would go to that node and fail there, so
-    /// stopping the task would gain nothing.
-    @inline(never)
-    private func failedPull(beside task: StoredTask) -> Fault? {
-        let status = view.status(task)
-        guard !status.nextError.isEmpty, status.nextRevision == revision, !isCurrent(task),
-            view.store.hasLoginOfSuccessor(task, in: service), let node = view.store.node(task.nodeID),
-            spec.constraints.allSatisfy({ $0.matches(node) })
-        else { return nil }
-        let name = view.store.shownName(node)
-        return Fault(
-            text: "a failed pull on node \(name), where task \(task.name) was left running: \(status.nextError)")
     }
 
     /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.
