@@ -26,7 +26,7 @@ import Wire
         "ChangeVolume": "node accepts_empty | volume",
         "ServiceSpec": "replicated global update rollback job dns_round_robin | name labels task dependencies",
         "Dependency": "awaits_completion | service",
-        "TaskSpec": "limits reservations restart placement force_update on_partition memory"
+        "TaskSpec": "limits reservations restart placement force_update on_partition memory is_attached"
             + " | program container networks ports logging grant docker_api",
         "ContainerSpec": "image lookup unpinned | labels registry",
         "ProgramSpec":
@@ -58,9 +58,9 @@ import Wire
         "JobSpec": "max_concurrent schedule time_zone skip_running from_labels is_one_off |",
         "RolloutSpec": "pace canary overlap_ms stage rollback | retires_untold",
         "ExecStart":
-            "command environment directory terminal input rows columns detached | task user task_id actor caller",
+            "command environment directory terminal input rows columns detached attaches | task user task_id actor caller",
         "LogsStart": "follow tail since | reference is_of_stack known task_id actor",
-        "GetUsage": "| task task_id actor",
+        "GetUsage": "asks_tag | task task_id actor tag image_digest",
         "LogsPosition": "next time | task_id", "Actor": "| kind uid gid host name user_id key_id",
     ]
 

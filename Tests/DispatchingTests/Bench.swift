@@ -244,6 +244,7 @@ extension Assignment {
             case .grantRefusals: "grantRefusals"
             case .withdrawal: "withdrawal"
             case .nextImage: "nextImage"
+            case .watchedPlaces: "watchedPlaces"
             case nil: "nothing"
             }
         }

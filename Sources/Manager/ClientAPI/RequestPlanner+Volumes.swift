@@ -6,7 +6,7 @@ extension RequestPlanner {
     func listVolumes(_ list: ListObjects, _ page: inout Page) throws(Failure) -> VolumeList {
         let filters = try Filters(list.filters, known: ["name"])
         var all = OrderedMap<PageID, ShownVolume>()
-        for volume in store.shownVolumes where rights?.sees(volume: volume.name) != false {
+        for volume in store.shownVolumes where rights?.sees(volume) != false {
             all[ReplicatedStore.pageID(ofName: volume.name)] = volume
         }
         var answer = VolumeList()
@@ -29,10 +29,11 @@ extension RequestPlanner {
     }
 
     func plan(_ change: ChangeVolume) throws(Failure) -> Planned {
-        guard Names.isVolume(change.volume) else {
+        let isPath = PlaceName(change.volume).isPath && store.level >= FeatureLevel.places
+        guard isPath || Names.isVolume(change.volume) else {
             throw Failure(.invalid, "\(change.volume.quoted) is not the name of a volume", try: "conclave volume ls")
         }
-        var command = MoveVolume { $0.volume = change.volume }
+        var command = MoveVolume { $0.volume = isPath ? PlaceName.normalised(path: change.volume) : change.volume }
         guard !change.node.isEmpty else {
             guard change.acceptsEmpty else {
                 throw Failure(
@@ -42,9 +43,9 @@ extension RequestPlanner {
             return Planned(command: .moveVolume(command))
         }
         let node = try store.findNode(change.node)
-        guard change.acceptsEmpty || node.hasVolume(change.volume) else {
+        guard change.acceptsEmpty || node.hasData(in: command.volume) else {
             throw Failure(
-                .conflict, "node \(node.name) does not report volume \(change.volume)",
+                .conflict, "node \(node.name) does not report \(isPath ? "data in " : "")\(PlaceName(command.volume))",
                 why: "Conclave copies no data, so a task would start there on an empty volume",
                 try: "copy the data there first, or accept an empty volume with --empty")
         }

@@ -19,10 +19,12 @@ struct AssignmentPlan {
     private let sent: WorkerSession.Content
     private let sealKey: Bytes
     private let store: ReplicatedStore
+    /// Whether the node's version checks a task's places, and keeps its unnamed volumes.
+    private let keepsPlaces: Bool
     /// The content that the node will hold.
     private(set) var content = WorkerSession.Content()
     /// Tasks that the node does not get, with the reason.
-    private(set) var refused: [(task: TaskID, reason: String)] = []
+    private(set) var refused: [(task: TaskID, fault: Fault)] = []
     /// New versions that running tasks do not get, with the reason.
     private(set) var withheld: [HeldVersion] = []
     /// The folders that are sent their grant's spec again.
@@ -43,16 +45,19 @@ struct AssignmentPlan {
     /// for files thus leaves half to programs.
     private static let shareOfMemory: UInt64 = 8
 
-    /// - Parameter observed: the tasks that their nodes have reported.
+    /// - Parameters:
+    ///   - observed: the tasks that their nodes have reported.
+    ///   - guests: the tasks whose `successorNode` is this node.
     init(
         for node: NodeID, _ session: WorkerSession, _ store: ReplicatedStore, observed: [TaskID: TaskStatus],
-        allowance: Int, _ quarantine: CrashQuarantine
+        guests: Set<TaskID>, allowance: Int, _ quarantine: CrashQuarantine
     ) {
         self.allowance = allowance
         self.node = node
         sent = session.sent
         sealKey = session.sealKey
         self.store = store
+        keepsPlaces = session.claims.description?.value.places != nil
         let live = store.taskIDs(on: node).compactMap(store.sharedTask).filter { !$0.value.hasEnded }
         for row in live where !row.value.networks.isEmpty { networks.formUnion(row.value.addresses.map(\.networkID)) }
         func isThere(_ task: TaskID) -> Bool { session.sent.tasks[task] != nil || observed[task]?.state != nil }
@@ -76,12 +81,17 @@ struct AssignmentPlan {
                 holdBack(
                     task, isThere(task.id),
                     "the secrets and configs of the node's tasks would take more than \(room) bytes of its memory")
+            } else if !isThere(task.id), task.needsValues, store.predatesDoubt(task) {
+                refused.append((task.id, Fault(.volumeAway, text: "it was placed before the cluster was restored")))
             } else {
                 quarantine.during(workItem) {
                     if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
-                    if fetchesAhead { addNextImage(for: task, after: observed[task.id]) }
+                    if fetchesAhead, content.tasks[task.id] != nil { addProof(beside: task, observed[task.id]) }
                 }
             }
+        }
+        for guest in guests.sorted().compactMap(store.task) where guest.nodeID != node {
+            addProof(beside: guest, observed[guest.id])
         }
     }
 
@@ -90,11 +100,12 @@ struct AssignmentPlan {
         guard allowance > 0 else { return isPartial = true }
         allowance -= task.encodedSize
         do throws(Failure) {
-            let filled = try task.filled(store, charging: &allowance)
+            var filled = try task.filled(store, charging: &allowance)
+            if keepsPlaces { filled.places = store.expectedPlaces(of: task) }
             addFiles(of: task)
             add(filled)
         } catch {
-            refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
+            refused.append((task.id, Fault(text: error.why.isEmpty ? error.message : "\(error.message): \(error.why)")))
         }
     }
 
@@ -106,19 +117,22 @@ struct AssignmentPlan {
         add(task, withSpec: false)
     }
 
-    /// The agent has dropped the registry's login after its one use, so that is sent again.
-    private mutating func addNextImage(for task: StoredTask, after observed: TaskStatus?) {
-        guard content.tasks[task.id] != nil, task.spec?.container != nil,
-            let next = store.service(task.serviceID)?.nextImage(for: task)
+    /// Asks the node to prove a task's successor. An agent drops a registry's login after its one use, so that is sent again.
+    private mutating func addProof(beside task: StoredTask, _ observed: TaskStatus?) {
+        guard let proof = store.successorProof(for: task, observed), proof.node.id == node,
+            !proof.needsAssignment || task.successorNode == node
         else { return }
-        content.images[task.id] = next.revision
-        guard sent.images[task.id] != next.revision, observed?.nextRevision != next.revision else { return }
-        directions.append(.ready(AssignmentChange(.nextImage(next))))
-        guard next.usesLogin, let login = task.spec?.container?.registry?.secretID,
-            let version = due[task.id]?[.secret(login)]?.version
-        else { return }
-        let key = WorkerSession.ValueKey(task: task.id, secret: login, version: version)
-        if sent.values.contains(key) { sendValue(key) }
+        let question = proof.question
+        content.successors[task.id] = question.revision
+        guard sent.successors[task.id] != question.revision, observed?.nextRevision ?? .zero < question.revision else {
+            return
+        }
+        directions.append(.ready(AssignmentChange(.nextImage(question))))
+        let own =
+            question.usesLogin ? task.spec?.container?.registry.flatMap { due[task.id]?[.secret($0.secretID)] } : nil
+        guard let login = question.login ?? own else { return }
+        let key = WorkerSession.ValueKey(task: task.id, secret: login.secretID, version: login.version)
+        if sent.values.contains(key) || !content.values.contains(key) { sendValue(key) }
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {
@@ -141,9 +155,13 @@ struct AssignmentPlan {
             content.revisions[task.id] = withSpec ? task.serviceRevision : sent.revisions[task.id]
         }
         content.tasks[task.id] = task.desired
-        if withSpec || sent.tasks[task.id] != task.desired {
-            tasks.append(.task(withSpec ? task : task.withoutSpec))
-        }
+        let hadPeers = sent.peered.contains(task.id)
+        let hasPeers = keepsPlaces && (task.desired == .remove ? hadPeers : store.hasPeers(task))
+        if hasPeers { content.peered.insert(task.id) }
+        guard withSpec || sent.tasks[task.id] != task.desired || hasPeers != hadPeers else { return }
+        var given = withSpec ? task : task.withoutSpec
+        given.hasPeers = hasPeers
+        tasks.append(.task(given))
     }
 
     private mutating func addFiles(of task: StoredTask) {
@@ -167,7 +185,7 @@ struct AssignmentPlan {
 
     /// Refuses a new task. A task that is already on its node keeps its current values, and can still be stopped.
     private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
-        guard isThere else { return refused.append((task.id, reason)) }
+        guard isThere else { return refused.append((task.id, Fault(text: reason))) }
         add(task, withSpec: false)
         let sent = sent.versions[task.id]
         if let sent { addContents(sent, of: task.id) }

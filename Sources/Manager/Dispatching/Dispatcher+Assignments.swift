@@ -45,16 +45,6 @@ extension Dispatcher {
         unsettled.insert(node)
     }
 
-    /// Notes the nodes that should fetch the image of a changed service ahead.
-    mutating func noticeImages(among objects: [Change.Object], _ store: ReplicatedStore) {
-        for case .service(let id) in objects {
-            guard let service = store.service(id), service.spec?.task?.container != nil else { continue }
-            for row in store.sharedTasks(of: id) where service.nextImage(for: row.value) != nil {
-                markDirty(row.value.nodeID)
-            }
-        }
-    }
-
     /// Notes the tasks that may be due other versions; `takeVersionChanges` looks at them when their nodes have their turn.
     private mutating func noticeVersions(_ store: ReplicatedStore) {
         for (task, node) in pacing.takePlacements(store.placements(using:)) {
@@ -77,6 +67,7 @@ extension Dispatcher {
     private func hasVersionChange(for task: StoredTask, on node: NodeID, _ store: ReplicatedStore) -> Bool {
         task.needsValues
             && store.versions(for: task).needsSending(after: sessions[node]?.sent.versions[task.id], for: task)
+            || !task.frozen.isEmpty && store.successorProof(for: task, observed[task.id]) != nil
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.
@@ -115,7 +106,8 @@ extension Dispatcher {
         _ effects: inout [Effect]
     ) -> [AssignmentPlan.Step] {
         let plan = AssignmentPlan(
-            for: node, session, store, observed: observed, allowance: pacing.allowance, quarantine)
+            for: node, session, store, observed: observed, guests: successors.guests[node] ?? [],
+            allowance: pacing.allowance, quarantine)
         pacing.allowance = plan.allowance
         rejectTasks(plan.refused, of: node, session.id, time, &effects)
         let withheld = plan.withheld.filter { !isShown($0) }
@@ -130,7 +122,7 @@ extension Dispatcher {
         session.feed?.follow(plan.networks, reaching: isManager ? directory.reached : [], in: directory)
         if session.number == 0 || !steps.isEmpty { session.sent = plan.content }
         dropRemovedFiles(of: plan.changedFolders)
-        return steps + takeRefusals(&session, of: node, store)
+        return steps + takeRefusals(&session, of: node, store) + takePlaces(&session, store)
     }
 
     private func isShown(_ version: HeldVersion) -> Bool {
@@ -181,7 +173,13 @@ extension Dispatcher {
                 guard let outcome = session.sealed[request.key] else { return changes }
                 // The store may have moved on since the plan: only what the task still needs is sent (D1).
                 let task = store.sharedTask(request.task)?.value
-                if let task, task.kind == .grant, !task.spec.secretIDs.contains(request.secret) {
+                if let task, isLogin(request, ofSuccessor: task, store) {
+                    change = outcome.map { AssignmentChange(.value($0)) }
+                } else if let task, task.nodeID != node || !task.spec.secretIDs.contains(request.secret),
+                    session.sent.successors[task.id] != nil
+                {
+                    break
+                } else if let task, task.kind == .grant, !task.spec.secretIDs.contains(request.secret) {
                     session.sent.values.remove(request.key)
                 } else if let task, task.needsValues {
                     precondition(task.nodeID == node, "D1: node \(node) is sent a value of task \(task.id)")
@@ -220,29 +218,30 @@ extension Dispatcher {
         guard sessions[node]?.id == id, let failed = sessions[node]?.takeSealed(values, within: Self.partBytes) else {
             return
         }
-        let refused = failed.map {
-            ($0.task, "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened")
+        let refused = failed.filter { store.task($0.task)?.nodeID == node }.map {
+            ($0.task, Fault(text: "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened"))
         }
         rejectTasks(refused, of: node, id, time, &effects)
     }
 
     private func rejectTasks(
-        _ refused: [(task: TaskID, reason: String)], of node: NodeID, _ session: SessionID, _ time: Timestamp,
+        _ refused: [(task: TaskID, fault: Fault)], of node: NodeID, _ session: SessionID, _ time: Timestamp,
         _ effects: inout [Effect]
     ) {
         guard !refused.isEmpty else { return }
         commitTaskChanges(
-            refused.map { Self.rejection($0.task, $0.reason, time) }, of: node, session, report: 0, &effects)
+            refused.map { Self.rejection($0.task, $0.fault, time) }, of: node, session, report: 0, &effects)
         effects.append(.replan)
     }
 
     /// The change that rejects a task without sending it to its node.
-    private static func rejection(_ task: TaskID, _ reason: String, _ time: Timestamp) -> TaskChange {
+    private static func rejection(_ task: TaskID, _ fault: Fault, _ time: Timestamp) -> TaskChange {
         let status = TaskStatus {
             $0.state = .rejected
             $0.since = time
             $0.message = "preparing"
-            $0.error = reason.abridged
+            $0.error = fault.text.abridged
+            if fault.reason != .unspecified { $0.recordedFault = fault }
         }
         return TaskChange {
             $0.id = task

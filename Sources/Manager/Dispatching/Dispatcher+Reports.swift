@@ -28,10 +28,14 @@ extension Dispatcher {
         // A task ends only once, however often its node reports that.
         var ended: Set<TaskID> = []
         for report in reports where !ended.contains(report.taskID) {
+            if let answer = report.status, answer.state == .unspecified {
+                recordProof(answer.bounded, beside: report.taskID, by: node)
+            }
             guard let task = store.task(report.taskID), task.nodeID == node, var status = report.status?.bounded,
                 status.state.isReported
             else { continue }
             if task.kind != .grant || status.state.hasEnded { status.folder = nil }
+            if let answer = successors.answers[task.id] { status.takeProof(from: answer) }
             let known = observed[task.id]
             // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }

@@ -132,6 +132,8 @@ package struct Dispatcher {
     var viewers: Set<NodeID> = []
     /// The tasks that are leaving names and ports: each one's node, and the nodes that have yet to drop it.
     var withdrawals: [TaskID: (node: NodeID, asked: Set<NodeID>)] = [:]
+    var successors: SuccessorTable
+    var places: PlaceList
     /// Values that each node was sent: for tests and the simulator; bounded.
     package internal(set) var trace = DeliveryTrace()
 
@@ -147,6 +149,8 @@ package struct Dispatcher {
         seenAt = now
         self.generator = generator
         directory = NetworkDirectory(store)
+        successors = SuccessorTable(store)
+        places = PlaceList(store)
         let timeout = store.wasJustForced ? max(lease * 2, .seconds(60)) : lease * 2
         for (id, node) in store.nodes where node.status?.mayHoldLease == true { awaited[id] = now + timeout }
         firstLapse = awaited.isEmpty ? nil : now + timeout
@@ -198,7 +202,8 @@ package struct Dispatcher {
         case .objectsChanged(let objects):
             noticeObjects(objects, store)
             noticeGrants(among: objects, store)
-            noticeImages(among: objects, store)
+            noticeSuccessors(among: objects, store)
+            noticePlaces(among: objects, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
             unsettled.insert(node)

@@ -23,13 +23,17 @@ struct WorkerSession: Sendable {
         var versions: [TaskID: [SourceVersion]] = [:]
         /// The spec revisions of grants' folders.
         var revisions: [TaskID: Revision] = [:]
-        /// The revisions whose images tasks' nodes fetch ahead.
-        var images: [TaskID: Revision] = [:]
+        /// The revisions of the successors that the node proves.
+        var successors: [TaskID: Revision] = [:]
+        /// The tasks whose services have other replicas.
+        var peered: Set<TaskID> = []
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }
 
     let id: SessionID
+    /// The places that the node was last asked to report on.
+    var places: WatchedPlaces?
     var channel: ChannelID?
     /// The public key that the agent drew at its start; 32 bytes.
     let sealKey: Bytes

@@ -171,7 +171,11 @@ extension Relays {
         switch opening {
         case .logs(let start): return try addReader(start, on: asker, with: right, view)
         case .exec(var start):
-            (start.taskID, session) = try Self.runningTask(start.task, view)
+            (start.taskID, session) = try Self.reachTask(start.task, in: start.attaches ? .ready : .running, view)
+            let node = view.store.task(start.taskID).flatMap { view.store.node($0.nodeID) }
+            guard !start.attaches || node?.description?.level ?? 0 >= FeatureLevel.steps else {
+                throw Failure(.conflict, "the node of task \(start.task) is of an earlier release")
+            }
             pending[asker]?.opening = .exec(start)
             if view.store.level >= FeatureLevel.audit {
                 // A path can be padded at its beginning, so its end is kept.
@@ -184,7 +188,11 @@ extension Relays {
                         }, by: start.actor))
             }
         case .usage(var start):
-            (start.taskID, session) = try Self.runningTask(start.task, view)
+            (start.taskID, session) = try Self.reachTask(start.task, in: start.asksTag ? nil : .running, view)
+            if start.asksTag, let task = view.store.task(start.taskID) {
+                start.tag = task.spec?.container?.image ?? ""
+                start.imageDigest = task.status(observed: view.observedStatus(of: task.id)).imageDigest
+            }
             pending[asker]?.opening = .usage(start)
         case .paths(var check):
             session = try check.route(view)
@@ -194,9 +202,11 @@ extension Relays {
         pending[asker]?.wait = .connection(dial, isToLeader: false)
     }
 
-    /// The running task that a person means by `reference`, and the channel of its node's session.
-    private static func runningTask(
-        _ reference: String, _ view: some ManagerView
+    /// The task that a person means by `reference`, and the channel of its node's session.
+    ///
+    /// - Parameter state: the one that the task must be in; `nil`: any.
+    private static func reachTask(
+        _ reference: String, in state: TaskState?, _ view: some ManagerView
     ) throws(Failure) -> (TaskID, ChannelID) {
         let task = try view.store.findTask(reference)
         guard task.kind != .grant else {
@@ -207,7 +217,7 @@ extension Relays {
         if session == nil, task.nodeID != .none, task.state <= .running || task.state == .orphaned {
             throw Failure(.unavailable, "the node of task \(reference) can't be reached", try: "conclave node ls")
         }
-        guard (view.observedStatus(of: task.id) ?? task.status)?.state == .running, let session else {
+        guard state == nil || (view.observedStatus(of: task.id) ?? task.status)?.state == state, let session else {
             throw Failure(.conflict, "task \(reference) is not running", try: "conclave service ps \(task.serviceName)")
         }
         return (task.id, session)

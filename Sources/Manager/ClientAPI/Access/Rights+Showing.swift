@@ -101,6 +101,7 @@ extension Rights {
     private func cut(_ shown: ShownVolume) -> ShownVolume {
         var cut = ShownVolume { ($0.name, $0.nodes) = (shown.name, shown.nodes) }
         cut.services = shown.services.filter(sees(serviceOrTaskOf:))
+        cut.kept = shown.kept.filter { sees(taskNamed: $0.task) }
         cut.homes = shown.homes.filter { $0.service.isEmpty || has(.view, on: $0.stack) }
         if cut.services == shown.services { cut.obstacle = shown.obstacle }
         return cut

@@ -42,7 +42,11 @@ package struct ProblemFinder {
                     "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over",
                     try: "export them with conclave audit"))
         }
-        if store.isLastBackupOutdated { found.append(.backupOutdated) }
+        if store.isLastBackupOutdated {
+            found.append(.backupOutdated)
+        } else if store.isLastBackupBeforeMove {
+            found.append(.backupBeforeMove)
+        }
         if let lock = store.cluster?.lock, lock.unseen || !lock.previousKey.isEmpty {
             let fault: Fault =
                 lock.unseen

@@ -1,0 +1,84 @@
+import Model
+import Store
+
+/// The tasks whose successors are proved by the nodes that they name, and those nodes' answers.
+struct SuccessorTable {
+    /// By `StoredTask.successorNode`.
+    private(set) var guests: [NodeID: Set<TaskID>] = [:]
+    private var nodes: [TaskID: NodeID] = [:]
+    var answers: [TaskID: TaskStatus] = [:]
+    /// The tasks for which a question may become due without a change of their service.
+    var awaited: Set<TaskID> = []
+
+    init(_ store: ReplicatedStore) {
+        for id in store.tasks.map(\.key) { _ = update(id, store) }
+    }
+
+    /// - Returns: the task's node for the proof, if that is new.
+    mutating func update(_ id: TaskID, _ store: ReplicatedStore) -> NodeID? {
+        let row = store.sharedTask(id)
+        let node = row.flatMap { $0.value.successorNode == .none || $0.value.hasEnded ? nil : $0.value.successorNode }
+        guard node != nodes[id] else { return nil }
+        if let old = nodes[id], guests[old]?.remove(id) != nil, guests[old]?.isEmpty == true { guests[old] = nil }
+        if let node { guests[node, default: []].insert(id) }
+        (nodes[id], answers[id]) = (node, nil)
+        return node
+    }
+}
+
+extension Dispatcher {
+    /// Notes the nodes that have a successor to prove, or whose task has become a single replica or has ceased to be one.
+    mutating func noticeSuccessors(among objects: [Change.Object], _ store: ReplicatedStore) {
+        for case .task(let id) in objects {
+            if let node = successors.update(id, store) { markDirty(node) }
+        }
+        // A proof may have waited for a node's report, or may be due again for a new login.
+        if objects.contains(where: { $0.kind == .node || $0.kind == .secret }) {
+            for task in exchange(&successors.awaited, with: []).sorted().compactMap(store.task) {
+                noticeSuccessor(of: task, store)
+            }
+        }
+        for case .service(let id) in objects {
+            for row in store.sharedTasks(of: id) { noticeSuccessor(of: row.value, store) }
+        }
+    }
+
+    private mutating func noticeSuccessor(of task: StoredTask, _ store: ReplicatedStore) {
+        guard task.isPlaced else { return }
+        if let session = sessions[task.nodeID], session.claims.description?.value.places != nil,
+            session.sent.peered.contains(task.id) != store.hasPeers(task)
+        {
+            markDirty(task.nodeID)
+        }
+        guard let proof = store.successorProof(for: task, observed[task.id]) else {
+            if store.isBeingReplaced(task) { successors.awaited.insert(task.id) }
+            return
+        }
+        successors.awaited.insert(task.id)
+        if sessions[proof.node.id]?.sent.successors[task.id] != proof.question.revision { markDirty(proof.node.id) }
+    }
+
+    /// Records the answer of a node that does not hold the task, if it was asked.
+    mutating func recordProof(_ answer: TaskStatus, beside task: TaskID, by node: NodeID) {
+        guard successors.guests[node]?.contains(task) == true,
+            sessions[node]?.sent.successors[task] == answer.nextRevision
+        else { return }
+        successors.answers[task] = answer
+        observed[task]?.takeProof(from: answer)
+        changedTasks.insert(task)
+    }
+
+    /// Whether a value is the login that its node needs for a proof, and is entitled to (D1).
+    func isLogin(_ request: SealRequest, ofSuccessor task: StoredTask, _ store: ReplicatedStore) -> Bool {
+        task.successorNode == request.node && task.isPlaced
+            && store.successorProof(for: task, observed[task.id])?.question.login?.secretID == request.secret
+    }
+}
+
+extension TaskStatus {
+    mutating func takeProof(from answer: TaskStatus) {
+        guard answer.nextRevision > nextRevision else { return }
+        (nextRevision, nextDigest) = (answer.nextRevision, answer.nextDigest)
+        (nextError, nextIsNoPull) = (answer.nextError, answer.nextIsNoPull)
+    }
+}
