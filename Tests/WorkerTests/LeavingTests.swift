@@ -67,15 +67,15 @@ import Wire
         bench.run(task)
         let next = NextImage { ($0.taskID, $0.revision, $0.usesLogin) = (task.id, Index(9), true) }
         let changes = [bench.value(task), AssignmentChange { $0.thing = .nextImage(next) }]
-        #expect(!bench.step(bench.assignment(2, .incremental, changes)).names.contains("fetchImage"))
+        #expect(!bench.step(bench.assignment(2, .incremental, changes)).names.contains("prove"))
         let effects = bench.step(.opened(task.id, bench.secret, version: 1, Bench.secretBox()))
-        #expect(effects.contains { if case .fetchImage(next, .some) = $0 { true } else { false } })
+        #expect(effects.contains { if case .prove(next, .some) = $0 { true } else { false } })
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
-        _ = bench.step(.runner(task.id, .imageFetched(Index(9), digest: nil)))
+        _ = bench.step(.runner(task.id, .proved(Index(9), digest: nil)))
         #expect(bench.agent.task(task.id)?.status.nextRevision == Index(9))
         for (revision, reason, error) in [(10, FaultReason.unspecified, "no"), (11, .engineFailed, "")] {
             let fault = Fault(reason, text: "no")
-            _ = bench.step(.runner(task.id, .imageFetched(Index(UInt64(revision)), digest: nil, fault: fault)))
+            _ = bench.step(.runner(task.id, .proved(Index(UInt64(revision)), digest: nil, fault: fault)))
             #expect(bench.agent.task(task.id)?.status.nextError == error)
         }
     }

@@ -71,6 +71,8 @@ extension ContainerLifecycle {
         /// Jobs of `LocalNetworks`, which all tasks of a node share.
         case ensureNetworks([NetworkRecipe])
         case leaveNetworks
+        /// Answered with `Volumes`, the names of the earlier containers' volumes by target, and a `Notice` for the user.
+        case findVolumes(targets: [String], image: String)
         /// Refuses the mounts that Podman would silently get wrong.
         case checkMounts([Mount])
         /// Answered with the one of a Podman image's digests that is valid on all platforms; `null`: it is not known.
@@ -102,6 +104,8 @@ extension ContainerLifecycle {
         case engine(EngineError)
         /// Somebody has removed the container or a network that was just made.
         case pruned(EngineError)
+        /// In a proof: a network can't be made.
+        case network(EngineError)
         case recordNotWritten
         /// The task was cleaned up before it was ready.
         case abandoned

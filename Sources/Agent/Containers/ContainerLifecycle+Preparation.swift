@@ -1,10 +1,11 @@
 import Model
+import Text
 
 // MARK: - Preparation
 //
-//     image ──▶ networks ──▶ mounts, volumes ──▶ record ──▶ container ──▶ further networks ──▶ ready
-//                                                  ▲            │ the name is taken, once
-//                                                  └─ leftover ◀┘
+//     image ──▶ unnamed volumes ──▶ networks ──▶ mounts, volumes ──▶ record ──▶ container ──▶ further networks ──▶ ready
+//                                                                      ▲            │ the name is taken, once
+//                                                                      └─ leftover ◀┘
 //
 // Each thing that a container needs from its node is a field of `ContainerNeeds` and a step here, and is given back by
 // a `RemovalStep`. A failure undoes nothing: the agent cleans up every task.
@@ -12,6 +13,7 @@ import Model
 extension ContainerLifecycle {
     enum PreparationStep {
         case fetchingImage(ImageFetch)
+        case findingVolumes
         case ensuringNetworks
         case checkingMounts
         case creatingVolume(Mount, rest: ArraySlice<Mount>, isRetry: Bool)
@@ -37,6 +39,10 @@ extension ContainerLifecycle {
     {
         switch (step, answer) {
         case (.fetchingImage(let fetch), _): continueFetch(fetch, work, answer)
+        case (.findingVolumes, .success(let found)): takeVolumes(found, work)
+        case (.ensuringNetworks, .success) where work.needs.isProof: endProof(work)
+        case (.ensuringNetworks, .failure(let error)) where work.needs.isProof && !error.isMissing:
+            failPreparation(.network(error))
         case (.ensuringNetworks, .success): checkMounts(work)
         case (.checkingMounts, .success):
             createVolumes((work.needs.mounts ?? []).filter { $0.type == .volume && !$0.source.isEmpty }[...], work)
@@ -53,7 +59,7 @@ extension ContainerLifecycle {
             (.joiningNetwork, .failure(let error)) where error.isRemoved:
             failPreparation(.pruned(error))
         case (.ensuringNetworks, .failure(let error)), (.checkingMounts, .failure(let error)),
-            (.joiningNetwork, .failure(let error)):
+            (.joiningNetwork, .failure(let error)), (.findingVolumes, .failure(let error)):
             failPreparation(.engine(error))
         case (.creatingRecord, _): preconditionFailure("the driver of task \(task) owes `recordCreated`")
         }
@@ -65,19 +71,36 @@ extension ContainerLifecycle {
         switch fetch.takeAnswer(answer) {
         case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: fetch.operation)
         case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
-        case .success(let image) where work.needs.isImageOnly:
-            state = .idle
-            return [.dropCredentials, .reportPrepared(.success(image))]
         case .success(let image):
             work.result = image
             work.needs.insertStarter(before: fetch.command)
-            let recipes = work.needs.networks.map { joined in
-                var plain = NetworkRecipe(joined.network)
-                if work.needs.isForPodman { plain.dialect = .podman }
-                return work.needs.recipes.first { $0.name == joined.network } ?? plain
-            }
-            return [.dropCredentials] + enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(recipes))
+            if let other = fetch.otherImage { work.needs.replaceImage(by: other) }
+            let targets = work.needs.inheritsVolumes ? work.needs.unnamedTargets(ofImage: fetch.volumes) : []
+            guard !targets.isEmpty else { return [.dropCredentials] + ensureNetworks(work) }
+            let operation = Operation.findVolumes(targets: targets, image: fetch.imageID)
+            return [.dropCredentials] + enter(.preparing(.findingVolumes, work), awaiting: operation)
         }
+    }
+
+    private mutating func takeVolumes(_ found: JSON, _ work: Preparation) -> [Effect] {
+        var work = work
+        work.needs.mountVolumes(found["Volumes"]?.object ?? JSONObject())
+        work.result.volumeNotice = found["Notice"]?.string ?? ""
+        return ensureNetworks(work)
+    }
+
+    private mutating func ensureNetworks(_ work: Preparation) -> [Effect] {
+        let recipes = work.needs.networks.map { joined in
+            var plain = NetworkRecipe(joined.network)
+            if work.needs.isForPodman { plain.dialect = .podman }
+            return work.needs.recipes.first { $0.name == joined.network } ?? plain
+        }
+        return enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(recipes))
+    }
+
+    private mutating func endProof(_ work: Preparation) -> [Effect] {
+        state = .idle
+        return [.reportPrepared(.success(work.result))]
     }
 
     private mutating func checkMounts(_ work: Preparation) -> [Effect] {

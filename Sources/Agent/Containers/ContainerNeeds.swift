@@ -7,8 +7,11 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var image: ImageName
     /// Whether the image's tag is looked up at the registry even if the node has the image.
     package var resolvesTag = false
-    /// Whether the preparation ends with the image.
-    package var isImageOnly = false
+    package var earlierImage: EarlierImage?
+    /// Whether the preparation ends with the image and the networks.
+    package var isProof = false
+    /// Whether the container may get unnamed volumes that an earlier one has left.
+    package var inheritsVolumes = false
     package var isForPodman = false
     /// The named networks, in the order in which they are joined.
     package var networks: [NetworkAttachment] = []
@@ -28,4 +31,47 @@ package struct ContainerNeeds: Equatable, Sendable {
         self.name = name
         self.image = image
     }
+}
+
+extension ContainerNeeds {
+    /// The container's paths that get an unnamed volume, because the service or the image asks for one.
+    func unnamedTargets(ofImage declared: [String]) -> [String] {
+        let mounts = body["HostConfig"]?["Mounts"]?.array ?? []
+        let binds = (body["HostConfig"]?["Binds"]?.array ?? []).compactMap {
+            $0.string?.split(separator: ":").dropFirst().first
+        }
+        let covered =
+            (mounts.filter { !Self.isUnnamed($0) }.map(Self.target)
+                + binds.map { PlaceName.normalised(path: String($0)) })
+        let all = mounts.filter(Self.isUnnamed).map(Self.target) + declared.map(PlaceName.normalised)
+        return Set(all).subtracting(covered).sorted()
+    }
+
+    /// - Parameter volumes: the engine's names by target.
+    mutating func mountVolumes(_ volumes: JSONObject) {
+        guard var whole = body.object, var host = whole["HostConfig"]?.object else { return }
+        var mounts = host["Mounts"]?.array ?? []
+        for target in volumes.keys {
+            let index = mounts.firstIndex { Self.target(of: $0) == target }
+            var mount = index.flatMap { mounts[$0].object } ?? ["Type": "volume", "Target": JSON(target)]
+            mount["Source"] = volumes[target]
+            if let index { mounts[index] = .object(mount) } else { mounts.append(.object(mount)) }
+        }
+        host["Mounts"] = .array(mounts)
+        whole["HostConfig"] = .object(host)
+        body = .object(whole)
+    }
+
+    /// Runs another image than the one that `image` names now.
+    mutating func replaceImage(by other: ImageName) {
+        guard var whole = body.object else { return }
+        whole["Image"] = JSON(other.reference)
+        body = .object(whole)
+    }
+
+    private static func isUnnamed(_ mount: JSON) -> Bool {
+        mount["Type"]?.string == "volume" && (mount["Source"]?.string ?? "").isEmpty
+    }
+
+    private static func target(of mount: JSON) -> String { PlaceName.normalised(path: mount["Target"]?.string ?? "") }
 }

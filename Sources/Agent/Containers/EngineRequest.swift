@@ -13,6 +13,9 @@ package enum EngineRequest: Equatable, Sendable {
     case createVolume(Mount)
 
     case listVolumes
+    /// Refused while a container has the volume.
+    case removeVolume(String)
+    case listRunning
     /// The containers that have `label`, given as `name=value`, in any state.
     case listContainers(label: String)
     /// The containers in a network, started or not.
@@ -22,8 +25,8 @@ package enum EngineRequest: Equatable, Sendable {
     case startContainer(String)
     case inspectContainer(String)
     case unpauseContainer(String)
-    /// Removes a container in any state, by ID or name, with its anonymous volumes.
-    case removeContainer(String)
+    /// Removes a container in any state, by ID or name.
+    case removeContainer(String, keepsVolumes: Bool = false)
 
     /// Refused if several networks have the name.
     case inspectNetwork(String)

@@ -8,12 +8,15 @@ import Text
 ///         │ present     │ failed, but present │
 ///         └─────────────┴─────────────────────┴──▶ inspectingAtPodman ──▶ findingIndex, among several digests
 ///
-/// With Docker it is done before the last two steps.
+/// With Docker it is done before the last two steps. `seeking` looks for one image under its other names: before a pull
+/// for the image that the task is to keep, and after a failed pull for the digest that then stays.
 struct ImageFetch {
     typealias Outcome = Result<PreparedTask, EngineError>
 
     private enum State {
         case inspecting
+        /// `local`: the image that the name means now. `failure`: of the pull that was tried first.
+        case seeking(String, names: ArraySlice<ImageName>, local: JSON?, failure: EngineError?)
         /// `local`: the image that the node already has.
         case pulling(local: JSON?)
         /// `digest`: the one that the pull reported for the tag; Podman reports none.
@@ -26,23 +29,32 @@ struct ImageFetch {
     private let name: ImageName
     private let resolvesTag: Bool
     private let isForPodman: Bool
+    private let earlier: EarlierImage?
     private var state = State.inspecting
     private var prepared = PreparedTask()
+    private var isKept = false
     private(set) var command = ContainerCommand(nil)
+    /// The name by which the image was found, if that is not the task's.
+    private(set) var otherImage: ImageName?
+    private(set) var imageID = ""
+    /// The paths at which the image declares volumes.
+    private(set) var volumes: [String] = []
 
     init(_ needs: ContainerNeeds) {
         name = needs.image
         // A digest always names the same image.
         resolvesTag = needs.resolvesTag && name.digest == nil
         isForPodman = needs.isForPodman
+        earlier = name.digest == nil ? needs.earlierImage : nil
     }
 
     /// The operation whose answer is needed next.
     var operation: ContainerLifecycle.Operation {
         switch state {
         case .inspecting, .inspectingPulled: .engine(.inspectImage(name))
+        case .seeking(_, let names, _, _): .engine(.inspectImage(names.first ?? name))
         case .pulling: .engine(.pullImage(name))
-        case .inspectingAtPodman: .engine(.inspectPodmanImage(name))
+        case .inspectingAtPodman: .engine(.inspectPodmanImage(otherImage ?? name))
         case .findingIndex(let image, let digests): .findIndex(image: image, digests: digests)
         }
     }
@@ -50,11 +62,25 @@ struct ImageFetch {
     /// Takes the answer to `operation`, and returns `nil` if there is another operation.
     mutating func takeAnswer(_ answer: EngineAnswer) -> Outcome? {
         switch (state, answer) {
-        case (.inspecting, .success(let image)) where resolvesTag: state = .pulling(local: image)
-        case (.inspecting, .success(let image)):
+        case (.inspecting, .success(let image)): return chooseImage(local: image)
+        case (.inspecting, .failure(let error)) where error.isMissing: return chooseImage(local: nil)
+        case (.seeking(let sought, let names, _, let failure), .success(let image)):
             takeImage(image)
+            (otherImage, prepared.imageDigest) = (names.first, sought)
+            if let failure {
+                prepared.imageFetched = true
+                prepared.imageWarning =
+                    "\(name.reference) was not resolved, so its earlier image runs: \(Self.explain(failure))"
+            }
             return finishUnlessPodman()
-        case (.inspecting, .failure(let error)) where error.isMissing: state = .pulling(local: nil)
+        case (.seeking(let sought, let names, let local, let failure), .failure(let error)) where error.isMissing:
+            guard names.count == 1 else {
+                state = .seeking(sought, names: names.dropFirst(), local: local, failure: failure)
+                return nil
+            }
+            return failure.map(failPull) ?? useOrPull(local: local)
+        case (.pulling, .failure(let error)) where earlier?.isFallback == true:
+            state = Self.seek(earlier?.image ?? "", local: nil, failure: error)
         case (.pulling, .success(let digest)): state = .inspectingPulled(digest: digest.string)
         // The node's own image is run, as in Swarm.
         case (.pulling(let local?), .failure(let error)):
@@ -62,8 +88,7 @@ struct ImageFetch {
             prepared.imageWarning =
                 "\(name.reference) was not resolved, so the node's own image runs: \(Self.explain(error))"
             return finishUnlessPodman()
-        case (.pulling(.none), .failure(let error)):
-            return .failure(Self.explain(error).prefixed("image \(name.reference) can't be fetched"))
+        case (.pulling(.none), .failure(let error)): return failPull(error)
         case (.inspectingPulled(let digest), .success(let image)):
             takeImage(image)
             prepared.imageFetched = name.digest == nil
@@ -73,7 +98,7 @@ struct ImageFetch {
         case (.inspectingAtPodman, .success(let image)):
             prepared.health = PreparedTask(dockerJSON: image, name: name).health
             let digests = Set((image["RepoDigests"]?.array ?? []).compactMap { ImageName($0.string ?? "").digest })
-            guard name.digest == nil, digests.count > 1 else { return .success(prepared) }
+            guard name.digest == nil, otherImage == nil, !isKept, digests.count > 1 else { return .success(prepared) }
             state = .findingIndex(image: image["Id"]?.string ?? "", digests: digests.sorted())
         case (.findingIndex, _):
             if let digest = (try? answer.get())?.string {
@@ -84,13 +109,48 @@ struct ImageFetch {
             }
             return .success(prepared)
         case (.inspecting, .failure(let error)), (.inspectingPulled, .failure(let error)),
-            (.inspectingAtPodman, .failure(let error)):
+            (.inspectingAtPodman, .failure(let error)), (.seeking, .failure(let error)):
             return .failure(error)
         }
         return nil
     }
 
+    private mutating func chooseImage(local: JSON?) -> Outcome? {
+        if let earlier, !earlier.isFallback {
+            guard let local, local.isImage(earlier.image) else {
+                state = Self.seek(earlier.image, local: local, failure: nil)
+                return nil
+            }
+            takeImage(local)
+            (isKept, prepared.imageDigest) = (true, earlier.image)
+            return finishUnlessPodman()
+        }
+        guard local == nil, let digest = name.digest, !isForPodman else { return useOrPull(local: local) }
+        state = .seeking(name.reference, names: [ImageName(digest)], local: nil, failure: nil)
+        return nil
+    }
+
+    /// Docker's containerd store forgets `NAME@DIGEST` when the tag moves, and still finds the image by the bare digest.
+    private static func seek(_ image: String, local: JSON?, failure: EngineError?) -> State {
+        let names = [image] + (ImageName(image).digest.map { [$0] } ?? [])
+        return .seeking(image, names: names.map { ImageName($0) }[...], local: local, failure: failure)
+    }
+
+    private mutating func useOrPull(local: JSON?) -> Outcome? {
+        guard let local, !resolvesTag else {
+            state = .pulling(local: local)
+            return nil
+        }
+        takeImage(local)
+        return finishUnlessPodman()
+    }
+
+    private func failPull(_ error: EngineError) -> Outcome {
+        .failure(Self.explain(error).prefixed("image \(name.reference) can't be fetched"))
+    }
+
     private mutating func takeImage(_ image: JSON) {
+        (imageID, volumes) = (image["Id"]?.string ?? "", Array(image["Config"]?["Volumes"]?.object?.keys ?? []))
         prepared = PreparedTask(dockerJSON: image, name: name)
         command = ContainerCommand(image["Config"])
     }

@@ -32,7 +32,8 @@ extension AgentDriver {
             link.openDelivery(value) { [weak self] opened in
                 self?.stepAgent(.opened(value.taskID, value.secretID, version: value.version, opened))
             }
-        case .prepare(let task, let files, let credentials): prepareTask(task, files, credentials)
+        case .prepare(let task, let files, let credentials):
+            checkPlaces(of: task) { [self] in prepareTask($0, files, credentials) }
         case .start(let id): startTask(id)
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
@@ -58,7 +59,8 @@ extension AgentDriver {
         case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
         case .awaitWithdrawal(let id): networks?.awaitRows { [weak self] in self?.stepAgent(.withdrawn(id)) }
         case .awaitIdle(let id, let quiet): awaitIdle(id, for: quiet)
-        case .fetchImage(let next, let credentials): fetchImage(next, credentials)
+        case .prove(let question, let credentials): proveSuccessor(question, credentials)
+        case .watchPlaces(let list): watchPlaces(list)
         case .remember(let managers): link.rememberManagers(managers)
         case .releaseHost: if let done = hostReleased.take() { environment.time.atEndOfTurn(done) }
         case .wakeAt: break  // `rearmTimer` handles it.
@@ -232,6 +234,7 @@ extension AgentDriver {
     private func cleanUpTask(_ id: TaskID, pause: Duration) {
         unshown[id] = nil
         staged[id] = nil
+        runner(of: id).notePeers(of: id, agent.task(id)?.task.hasPeers == true)
         runner(of: id).cleanUp(id) { [self] result in
             switch result {
             case .success:

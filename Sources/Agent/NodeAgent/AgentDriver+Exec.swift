@@ -27,7 +27,9 @@ extension AgentDriver {
         guard execs[frame.stream] == nil else { return endExec(frame.stream) }
         let (open, others) = (OpenExec(frame.stream, start, nodeName: nodeName), execs.count + detachedExecs)
         execs[frame.stream] = open
-        stepExec(open, .requested(isTaskRunning: agent.task(start.taskID)?.phase == .running, others: others))
+        let held = agent.task(start.taskID)
+        let isOpen = start.attaches ? held?.awaitsClient == true : held?.phase == .running
+        stepExec(open, .requested(isTaskRunning: isOpen, others: others))
     }
 
     package func receiveExecInput(_ frame: FramedMessage) {
@@ -69,7 +71,7 @@ extension AgentDriver {
         let stream = open.stream
         for effect in open.core.step(event) {
             switch effect {
-            case .launch: resolveUser(of: open)
+            case .launch: if open.start.attaches { attachClient(open) } else { resolveUser(of: open) }
             case .writeInput(let bytes): open.execution?.writeInput(bytes)
             case .signal(let number): open.execution?.signal(number)
             case .resize(let size):
@@ -92,6 +94,17 @@ extension AgentDriver {
                 link.closeStream(stream)
             }
         }
+    }
+
+    /// The task's program starts once its streams are joined, so that none of its output is lost.
+    private func attachClient(_ open: OpenExec) {
+        let id = open.start.taskID
+        open.execution = runner(of: id).attach(to: id) { [weak self] event in
+            guard let self else { return event.wipe() }
+            if case .started = event { stepAgent(.runner(id, .attached)) }
+            stepExec(open, .program(event))
+        }
+        stepExec(open, open.execution == nil ? .refused(Failure(.conflict, "the task's streams are taken")) : .launched)
     }
 
     private func resolveUser(of open: OpenExec) {

@@ -8,6 +8,8 @@ import Worker
 
 extension AgentDriver {
     private static let probePause = Duration.seconds(5)
+    /// Less than the dispatcher allows, which also counts the registrations after lost connections.
+    private static let (descriptionsAtOnce, descriptionPause) = (5, Duration.seconds(1))
     private static let longestRetrySeconds = 16
 
     /// Sends the leader the node's description, with its current faults.
@@ -19,10 +21,32 @@ extension AgentDriver {
             fault.since = known.first { $0.reason == fault.reason && $0.subject == fault.subject }?.since ?? now
             return fault
         }
+        if description.places != nil {
+            description.places = NodePlaces()
+            let room = StoreLimits.descriptionBytes - 128 - description.encodedSize
+            description.places = survey.report(
+                volumes: description.volumes, kept: runners.flatMap(\.keptVolumes), room: max(0, room))
+        }
         // The leader refuses a larger description; the faults that keep tasks away come first.
         while description.encodedSize > StoreLimits.descriptionBytes - 64, !description.recordedFaults.isEmpty {
             description.recordedFaults.removeLast()
         }
+        sendDescription()
+    }
+
+    /// The node registers again for each change, and the leader refuses a node that does so too often.
+    private func sendDescription() {
+        let now = environment.time.now
+        guard descriptionTimer == nil, description != sentDescription else { return }
+        guard describedUntil <= now + Self.descriptionPause * Self.descriptionsAtOnce else {
+            descriptionTimer = environment.time.after(Self.descriptionPause) { [weak self] in
+                self?.descriptionTimer = nil
+                self?.sendDescription()
+            }
+            return
+        }
+        describedUntil = max(describedUntil, now) + Self.descriptionPause
+        sentDescription = description
         stepAgent(.described(description))
     }
 

@@ -19,6 +19,12 @@ extension AgentDriver {
             return concludeUsage(
                 stream, task, Failure(.unavailable, "too many requests for this node's resource usage"))
         }
+        guard !start.asksTag else {
+            return runner(for: TaskSpec { $0.container = ContainerSpec() }).hasMoved(start.tag, from: start.imageDigest)
+            {
+                [weak self] hasMoved in self?.concludeUsage(stream, task, TaskUsage { $0.tagHasMoved = hasMoved })
+            }
+        }
         guard agent.task(task)?.phase == .running else {
             return concludeUsage(
                 stream, task, Failure(.notFound, "the task is not running on node \(nodeName)"))

@@ -99,6 +99,13 @@ package final class AgentDriver {
     /// The opens that count, and that have not been reported to the agent yet.
     var unreportedOpens: [TaskID: [SourceVersion]] = [:]
 
+    // The description.
+    var survey = PlaceSurvey()
+    var sentDescription: NodeDescription
+    /// Until when the descriptions so far use up the node's allowance, and the timer for one that waits.
+    var describedUntil = Moment.zero
+    var descriptionTimer: (any Platform.Timer)?
+
     // Faults of the node.
     /// How often in a row the node could not carry out each task's action.
     var retries: [TaskID: Int] = [:]
@@ -142,7 +149,7 @@ package final class AgentDriver {
         grants = runners.lazy.compactMap { $0 as? any GrantHolder }.first
         self.taskFiles = taskFiles
         self.nodeName = nodeName
-        self.description = description
+        (self.description, sentDescription) = (description, description)
         self.link = link
         plan = LaunchPlan(options: options)
         records = TaskRecords(environment, options)
@@ -219,6 +226,7 @@ package final class AgentDriver {
         isShut = true
         timer?.cancel()
         noteTimer?.cancel()
+        survey.timer?.cancel()
         networks?.shutDown()
         grants?.stopHolding()
         unlink()

@@ -58,6 +58,13 @@ struct LaunchPlan: Sendable {
         launch.limits = limits(task)
         launch.networks = task.networks
         launch.stopSignal = stopSignal
+        launch.earlierImage = task.earlierImage
+        if task.kind == .service, task.slot > 0, task.spec?.container != nil {
+            var keeping = VolumeKeeping()
+            (keeping.hasPeers, keeping.places) = (task.hasPeers, task.places)
+            keeping.handsOnAll = task.firstLevel >= FeatureLevel.places
+            launch.keeping = keeping
+        }
         launch.usesEngineLogs = task.firstLevel >= FeatureLevel.engineLogs && launch.spec.logging == nil
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs

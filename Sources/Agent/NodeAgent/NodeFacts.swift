@@ -21,6 +21,7 @@ package enum NodeFacts {
         description.memoryBytes = memory(files)
         description.version = version
         description.fetchesAhead = true
+        description.places = NodePlaces()
         describe(runners, in: &description)
         description.protection = taskFiles.protection
         return description

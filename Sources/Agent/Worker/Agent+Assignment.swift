@@ -70,7 +70,8 @@ extension Agent {
             configs[ConfigKey(config: removed.configID, version: removed.revision.rawValue)] = nil
         case .grantRefusals(let list): replaceRefusals(by: list.refusals)
         case .withdrawal(let withdrawal): followWithdrawal(withdrawal, &effects)
-        case .nextImage(let next): nextImages.append(next)
+        case .nextImage(let next): proofs.append((next, nil))
+        case .watchedPlaces(let list): effects.append(.watchPlaces(list))
         case .networkRow: break
         case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }
@@ -82,8 +83,10 @@ extension Agent {
     ) {
         // Otherwise the value belongs to a session that is over.
         guard opening.remove(OpeningKey(task: id, secret: secret, version: version)) != nil else { return }
+        let isOnlyForProof = takeLogin(value, secret, version, beside: id)
         // A task that ended meanwhile no longer needs the value, and is wiped only once (W2).
-        if let value, tasks[id]?.mayHoldValues == true, case let old = tasks[id]?.value(of: secret, version),
+        if let value, !isOnlyForProof, tasks[id]?.mayHoldValues == true,
+            case let old = tasks[id]?.value(of: secret, version),
             old != value
         {
             tasks[id]?.values.removeAll { $0.secretID == secret && $0.version == version }
@@ -98,7 +101,7 @@ extension Agent {
     /// All values of one assignment become visible to a task together, in one generation.
     private mutating func finishAssignment(at now: Moment, _ effects: inout [Effect]) {
         guard opening.isEmpty else { return }
-        fetchNextImages(&effects)
+        beginProofs(&effects)
         for id in order { advanceTask(id, at: now, &effects) }
         reportFolders(among: order)
         guard acknowledging != 0, case .active(let id) = session else { return }

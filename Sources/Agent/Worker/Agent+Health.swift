@@ -10,11 +10,13 @@ extension Agent {
         tasks[id]?.status.imageDigest = prepared.imageDigest
         tasks[id]?.status.imageFetched = prepared.imageFetched
         tasks[id]?.status.imageWarning = prepared.imageWarning
+        tasks[id]?.status.volumeNotice = prepared.volumeNotice
         tasks[id]?.values.removeAll { held.files.references(to: .secret($0.secretID)).isEmpty }
         // A database that fills a new volume answers its check from a temporary server, which it then restarts.
         let mounts = held.task.spec?.program?.mounts ?? []
         tasks[id]?.isCheckedEarly = !prepared.hasImageVolume && !mounts.contains { $0.type == .volume }
-        guard let image = prepared.health else { return }
+        // The image's check is meant for its server, which a step does not start.
+        guard let image = prepared.health, !held.task.isStep else { return }
         tasks[id]?.task.spec?.program?.health = (held.task.spec?.program?.health ?? HealthCheck()).withDefaults(image)
     }
 

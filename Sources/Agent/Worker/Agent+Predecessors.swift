@@ -23,14 +23,16 @@ extension Agent {
 }
 
 extension StoredTask {
-    /// Whether the two have the same slot or a named volume.
+    /// Whether the two have the same slot or a place.
     fileprivate func sharesWork(with other: StoredTask) -> Bool {
         // By name, since a stack that is deployed again has new services.
         if kind == .service, serviceName == other.serviceName, slot == other.slot { return true }
         let (own, others) = (spec?.program?.mounts ?? [], other.spec?.program?.mounts ?? [])
         return own.contains { mount in
-            mount.type == .volume && mount.storage != .elsewhere
-                && others.contains { $0.type == .volume && $0.source == mount.source }
+            guard mount.type == .volume else {
+                return mount.place != nil && others.contains { $0.place == mount.place }
+            }
+            return mount.storage != .elsewhere && others.contains { $0.type == .volume && $0.source == mount.source }
         }
     }
 

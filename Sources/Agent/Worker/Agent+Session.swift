@@ -39,7 +39,7 @@ extension Agent {
         acknowledging = 0
         parts = []
         opening = []
-        (nextImages, withdrawn) = ([], [])
+        (proofs, withdrawn) = ([], [])
         reporting = 0
         extendLease(milliseconds: answer.leaseMilliseconds)
         updateManagers(answer.managers, &effects)

@@ -66,6 +66,7 @@ extension Agent {
         } else if let known = tasks[task.id], task.desired >= known.task.desired {
             // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
+            tasks[task.id]?.task.hasPeers = task.hasPeers
             tasks[task.id]?.isRemoved = false
             changeFolder(to: task)
         }
@@ -101,8 +102,8 @@ extension Agent {
         case .ready:
             // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
             // running tasks continue, but no new one starts (D2).
-            guard held.task.desired >= .running, holdsLease(at: now), applied > 0,
-                opening.isEmpty
+            guard held.task.desired >= .running, holdsLease(at: now), applied > 0, opening.isEmpty,
+                held.isAttached || held.task.spec?.isAttached != true
             else { return }
             // Values that arrived during the image fetch are published first: many programs read their secrets only
             // once.
@@ -140,6 +141,9 @@ extension Agent {
     }
 
     mutating func handleRunnerEvent(_ id: TaskID, _ event: RunnerEvent, at now: Moment, _ effects: inout [Effect]) {
+        if case .proved(let revision, let digest, let fault, let isNoPull) = event {
+            recordProof(beside: id, revision, digest: digest, fault: fault, isNoPull: isNoPull)
+        }
         guard let held = tasks[id] else { return }
         switch event {
         case .prepared(let prepared):
@@ -172,8 +176,10 @@ extension Agent {
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .retry: advanceTask(id, at: now, &effects)
         case .idle: stopIdleTask(id, at: now, &effects)
-        case .imageFetched(let revision, let digest, let fault):
-            recordNextImage(of: id, revision, digest: digest, fault: fault)
+        case .proved: break
+        case .attached:
+            tasks[id]?.isAttached = true
+            advanceTask(id, at: now, &effects)
         case .opened(let versions):
             guard held.mayHoldValues else { return }
             var held = held
@@ -257,7 +263,7 @@ extension Agent {
     /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
     mutating func sendReport(_ effects: inout [Effect]) {
         guard case .active(let session) = session, reporting == 0,
-            !dirty.isEmpty || !dirtyHeld.isEmpty || !withdrawn.isEmpty || grants.owesDemands
+            !dirty.isEmpty || !dirtyHeld.isEmpty || !withdrawn.isEmpty || !guestProofs.isEmpty || grants.owesDemands
         else { return }
         // The leader hears of the shutdown first, or it might place a successor here.
         guard !(isShuttingDown && owesDescription) else { return }
@@ -270,6 +276,7 @@ extension Agent {
         grants.owesDemands = false
         report.withdrawals = exchange(&withdrawn, with: []).map { Withdrawal($0, .done) }
         (report.tasks, report.held) = takeUnreported()
+        report.tasks += guestProofs.takeFirst(fitting: Self.listBytes / 8)
         effects.append(.report(report))
     }
 

@@ -74,8 +74,10 @@ package struct Agent {
         case opensMissed(isLasting: Bool)
         /// The result of `awaitIdle`.
         case idle
-        /// The result of `fetchImage`, with the digest at which its tag was found, if it was looked up.
-        case imageFetched(Revision, digest: String?, fault: Fault? = nil)
+        /// The result of `prove`, with the digest at which the image's tag was found, if it was looked up.
+        case proved(Revision, digest: String?, fault: Fault? = nil, isNoPull: Bool = false)
+        /// A client has the streams of a task that waits for one.
+        case attached
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }
@@ -116,8 +118,10 @@ package struct Agent {
         case awaitWithdrawal(TaskID)
         /// Waits until a task has no client, and has had no new one for a while. If that can't be seen, there is no answer.
         case awaitIdle(TaskID, for: Duration)
-        /// The registry's credentials are used for this effect alone.
-        case fetchImage(NextImage, credentials: SecretBox?)
+        /// Tries what a task's successor needs. The registry's credentials are used for this effect alone.
+        case prove(NextImage, credentials: SecretBox?)
+        /// The places that the node's description is to report on.
+        case watchPlaces(WatchedPlaces)
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
         /// The answer to `hostShutsDown`: the daemon may end.
@@ -175,8 +179,8 @@ package struct Agent {
     /// The values that are being opened.
     var opening: Set<OpeningKey> = []
     var acknowledging: UInt64 = 0
-    /// The images to fetch ahead, once the values that came with them are open.
-    var nextImages: [NextImage] = []
+    /// The successors to prove once the values that came with them are open, each with its own login if it has one.
+    var proofs: [(question: NextImage, login: SecretBox?)] = []
 
     // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
@@ -197,6 +201,8 @@ package struct Agent {
     var dirty: [TaskID] = []
     var dirtyHeld: [HeldVersion] = []
     var withdrawn: [TaskID] = []
+    /// The proofs for tasks of other nodes.
+    var guestProofs: [TaskReport] = []
     var reportNumber: UInt64 = 0
     var reporting: UInt64 = 0
 

@@ -42,6 +42,8 @@ package struct HeldTask: Sendable {
     /// The first health check whose success confirms the last change; `nil`: none is awaited.
     var confirmingCheck: UInt64?
     var isStopping = false
+    /// Whether a client has its streams.
+    var isAttached = false
     /// `nil`: the task has no health check.
     var health: HealthWatch?
     /// Whether its health may be checked before the interval is over.
@@ -73,6 +75,9 @@ package struct HeldTask: Sendable {
         case .accepted, .preparing, .ready, .cleaning, .cleaned: false
         }
     }
+
+    /// Whether the task is prepared, and starts once a client has its streams.
+    package var awaitsClient: Bool { phase == .ready && task.spec?.isAttached == true && !isAttached }
 
     /// Whether the command that runs for its files is an on-change action rather than a verification.
     package var isRunningOnChange: Bool {
