@@ -28,6 +28,7 @@ struct ContainerPlan {
     var needs: ContainerNeeds {
         var needs = ContainerNeeds(name: name, image: image)
         needs.resolvesTag = container.lookup > 0
+        (needs.earlierImage, needs.inheritsVolumes) = (launch.earlierImage, launch.keeping != nil)
         needs.isForPodman = isForPodman
         needs.networks = networks
         needs.firstNetwork = mode
@@ -63,6 +64,10 @@ struct ContainerPlan {
         if !program.arguments.isEmpty { body["Cmd"] = program.arguments.dockerJSON }
         if mode != "host" { body["Hostname"] = JSON(launch.hostname) }
         body.addOptions(of: program, as: \.inConfig, showsUnset: false)
+        if launch.spec.isAttached {
+            (body["AttachStdout"], body["AttachStderr"]) = (true, true)
+            (body["AttachStdin"], body["StdinOnce"]) = (JSON(program.openInput), JSON(program.openInput))
+        }
         if let first = networks.first, first.network == mode {
             body["NetworkingConfig"] = [
                 "EndpointsConfig": .object([mode: first.engineEndpoint(address: addresses[mode])])

@@ -35,11 +35,11 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
-    /// A pull ahead of a replacement, which the tasks of one service share: registries count requests.
-    private struct SharedPull {
+    /// The proof of a successor, which the tasks of one service share: registries count requests.
+    private struct SharedProof {
         let key: String
         let credentials: SecretBox?
-        let fetcher: ContainerTask
+        let prover: ContainerTask
         var waiting: [(Result<PreparedTask, SystemError>) -> Void]
     }
 
@@ -50,8 +50,9 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let finder: EngineFinder
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
+    let unnamed: UnnamedVolumes
     package var tasks: [TaskID: ContainerTask] = [:]
-    private var pulls: [SharedPull] = []
+    private var proofs: [SharedProof] = []
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
@@ -65,6 +66,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let finder = finder ?? EngineFinder(host: host, options: options)
         self.finder = finder
         volumeWatch = VolumeWatch(finder: finder, time: host.time)
+        unnamed = UnnamedVolumes(host: host, stateDirectory: options.stateDirectory)
         doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
@@ -77,6 +79,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     package var volumes: NodeVolumes? { volumeWatch.volumes }
+    package var keptVolumes: [KeptVolume] { unnamed.ledger.rows }
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
     }
@@ -143,21 +146,46 @@ package final class ContainerRunner: Runner, TaskKeeper {
         task.prepare(credentials: credentials, done: done)
     }
 
-    package func fetchImage(
-        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    package func proveTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
-        let key = "\(launch.service) \(launch.spec.container?.lookup ?? 0) \(launch.spec.container?.image ?? "")"
+        let container = launch.spec.container ?? ContainerSpec()
+        let key = "\(launch.service) \(container.lookup) \(container.image) \(launch.networks.map(\.network?.id))"
         // A retry with another login must not inherit the refusal of the first.
-        if let place = pulls.firstIndex(where: { $0.key == key && $0.credentials == credentials }) {
-            return pulls[place].waiting.append(done)
+        if let place = proofs.firstIndex(where: { $0.key == key && $0.credentials == credentials }) {
+            return proofs[place].waiting.append(done)
         }
-        let fetcher = ContainerTask(launch, runner: self)
-        pulls.append(SharedPull(key: key, credentials: credentials, fetcher: fetcher, waiting: [done]))
-        fetcher.fetchImage(credentials: credentials) { [weak self, id = ObjectIdentifier(fetcher)] result in
-            guard let self, let place = pulls.firstIndex(where: { ObjectIdentifier($0.fetcher) == id }) else { return }
-            for done in pulls.remove(at: place).waiting { done(result) }
+        let prover = ContainerTask(launch, runner: self)
+        proofs.append(SharedProof(key: key, credentials: credentials, prover: prover, waiting: [done]))
+        prover.prove(credentials: credentials) { [weak self, unowned prover] result in
+            prover.cleanUp { [weak self, id = ObjectIdentifier(prover)] _ in
+                guard let self, let place = proofs.firstIndex(where: { ObjectIdentifier($0.prover) == id }) else {
+                    return
+                }
+                for done in proofs.remove(at: place).waiting { done(result) }
+            }
         }
     }
+
+    package func listPlaces(done: @escaping (EnginePlaces?) -> Void) {
+        guard unavailable == nil, let engine else { return done(nil) }
+        engine.send(.listVolumes) { [weak self] volumes in
+            guard case .success(let volumes) = volumes else { return done(nil) }
+            self?.volumeWatch.takeList(volumes)
+            engine.send(.listRunning) { done(EnginePlaces(volumes: volumes, containers: (try? $0.get()) ?? .null)) }
+        }
+    }
+
+    package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) {
+        guard let engine, ImageName(tag).isValid, !image.isEmpty else { return done(false) }
+        engine.send(.inspectImage(ImageName(tag))) { done((try? $0.get())?.isImage(image) == false) }
+    }
+
+    package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? {
+        tasks[task]?.attach(events: events)
+    }
+
+    package func notePeers(of task: TaskID, _ hasPeers: Bool) { tasks[task]?.notePeers(hasPeers) }
 
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         guard let task = tasks[launch.task] else { preconditionFailure("task \(launch.task) was not prepared") }
@@ -260,6 +288,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     private func sweepLater() {
         host.time.after(Self.sweepPause) { [weak self] in
             self?.sweepOrphans()
+            self?.sweepVolumes()
             for task in (self?.tasks ?? [:]).values { task.forbidSwap() }
             self?.sweepLater()
         }
@@ -278,6 +307,19 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
+    private func sweepVolumes() {
+        guard let engine, unavailable == nil else { return }
+        unnamed.sweep(engine) { [weak self] in
+            guard let all = self?.tasks.values.filter({ $0.keeping != nil }),
+                all.allSatisfy({ $0.unnamedVolumes != nil || $0.lifecycle.isRunning })
+            else { return nil }
+            // A task that an earlier daemon started has the latest volumes of its slot.
+            let adopted = Set(all.filter { $0.unnamedVolumes == nil }.map(\.launch.name))
+            let rows = self?.unnamed.ledger.rows.filter { adopted.contains($0.task) } ?? []
+            return Set(all.flatMap { $0.unnamedVolumes ?? [] } + rows.map(\.name))
+        }
+    }
+
     private func isOrphan(_ container: JSON) -> Bool {
         let task = container["Labels"]?[EngineLabel.task]?.string.flatMap { TaskID($0) }
         return task.map { tasks[$0] == nil && !kept.contains($0) } ?? true
@@ -286,6 +328,9 @@ package final class ContainerRunner: Runner, TaskKeeper {
     /// Networks are removed last: a network that still has a container can't be removed.
     private func removeOrphans(_ orphans: ArraySlice<String>, _ engine: Engine) {
         guard let id = orphans.first else { return networks.submitJob(.sweep, engine) { _ in } }
-        engine.send(.removeContainer(id)) { [weak self] _ in self?.removeOrphans(orphans.dropFirst(), engine) }
+        // Without its task nobody knows whether a volume has the only copy of some data.
+        engine.send(.removeContainer(id, keepsVolumes: true)) { [weak self] _ in
+            self?.removeOrphans(orphans.dropFirst(), engine)
+        }
     }
 }

@@ -15,7 +15,11 @@ package final class ContainerTask: KeptTask {
     let layout: ContainerLayout
     let mountedFiles: MountedFiles
     private(set) var lifecycle: ContainerLifecycle
-    private unowned let runner: ContainerRunner
+    unowned let runner: ContainerRunner
+    var keeping: VolumeKeeping?
+    /// The engine's names of its unnamed volumes; `nil`: not known yet.
+    var unnamedVolumes: [String]?
+    private var attachment: ContainerAttachment?
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
     private var systemdForbidsSwap = false
@@ -33,6 +37,7 @@ package final class ContainerTask: KeptTask {
     init(_ launch: TaskLaunch, runner: ContainerRunner) {
         self.launch = launch
         self.runner = runner
+        keeping = launch.keeping
         lifecycle = ContainerLifecycle(task: launch.task, boot: Boot.id, stopSignal: launch.stopSignal)
         layout = ContainerLayout(launch)
         mountedFiles = MountedFiles(layout.files, host: runner.host, options: runner.options)
@@ -66,15 +71,21 @@ package final class ContainerTask: KeptTask {
         stepCore(.prepare(plan.needs))
     }
 
-    /// Takes only the first step of a preparation, which leaves nothing to clean up.
-    func fetchImage(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
+    /// Takes only the first steps of a preparation; a cleanup gives the networks back.
+    func prove(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
         if let why = runner.unavailable ?? plan.refusal(credentials: credentials) {
             return done(.failure(SystemError("fetch an image", detail: why)))
         }
         (self.credentials, prepared) = (credentials, done)
         var needs = plan.needs
-        needs.isImageOnly = true
+        needs.isProof = true
         stepCore(.prepare(needs))
+    }
+
+    func attach(events: @escaping (ExecEvent) -> Void) -> (any Execution)? {
+        guard attachment == nil, let id = lifecycle.containerID, let engine = runner.engine else { return nil }
+        attachment = ContainerAttachment(to: id, of: self, engine, events: events)
+        return attachment
     }
 
     func startContainer(_ events: @escaping (TaskEvent) -> Void) {
@@ -94,6 +105,7 @@ package final class ContainerTask: KeptTask {
     func signal(_ number: Int32) -> Bool { lifecycle.hasProgram && sendSignal(number) }
 
     package func cleanUp(done: @escaping (Result<Void, SystemError>) -> Void) {
+        attachment?.taskEnded()
         cleaned.append(done)
         stepCore(.cleanUp(noEngine: runner.engine == nil ? runner.unavailable ?? "" : nil))
     }
@@ -114,7 +126,7 @@ package final class ContainerTask: KeptTask {
                 }
                 stepCore(.answered(number, answer))
             }
-        case .send(let request): runner.engine?.send(request) { _ in }
+        case .send(let request): perform(.engine(request)) { _ in }
         case .startTimer(let timer, let delay):
             timers[timer] = host.time.after(delay) { [weak self] in self?.stepCore(.timerFired(timer)) }
         case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
@@ -133,6 +145,7 @@ package final class ContainerTask: KeptTask {
             forbidSwap()
             program?.onExit { [weak self] _ in
                 self?.hasEndedWithEngine = self?.runner.fault != nil
+                self?.attachment?.programEnded()
                 self?.stepCore(.programExited)
             }
             if let program { mountedFiles.attachToProgram(program) }
@@ -144,6 +157,7 @@ package final class ContainerTask: KeptTask {
             fault.reason = .engineFailed
             events(.ended(code: code, reason: fault))
         case .report(let event):
+            if case .ended = event { attachment?.programEnded() }
             if case .started = event { runner.doubt?.containerStarted() }
             if case .started(let pid) = event, let command = plan.loopbackResolver(pid: pid) {
                 leadLoopbackResolver(command)
@@ -162,6 +176,14 @@ package final class ContainerTask: KeptTask {
 
     private func perform(_ operation: ContainerLifecycle.Operation, done: @escaping (EngineAnswer) -> Void) {
         switch (operation, runner.engine) {
+        case (.engine(.removeContainer(let id, _)), let engine?): removeContainer(id, engine, done: done)
+        case (.engine(.inspectContainer(let id)), let engine?) where hasUnknownVolumes:
+            engine.send(.inspectContainer(id)) { [weak self] answer in
+                if case .success(let container) = answer { self?.noteVolumes(of: container) }
+                done(answer)
+            }
+        case (.findVolumes(let targets, let image), let engine?):
+            findVolumes(at: targets, image: image, engine, done: done)
         case (.engine(let request), let engine?): engine.send(request, credentials: credentials, done: done)
         case (.ensureNetworks(let names), let engine?):
             runner.networks.submitJob(.ensure(names, launch.task), engine, done: done)
@@ -185,7 +207,7 @@ package final class ContainerTask: KeptTask {
             } done: {
                 done(.success(JSON($0)))
             }
-        case (.engine, nil), (.findIndex, nil), (.ensureNetworks, nil), (.saveOutput, nil):
+        case (.engine, nil), (.findIndex, nil), (.ensureNetworks, nil), (.saveOutput, nil), (.findVolumes, nil):
             done(.failure(.unreachable(runner.unavailable ?? "")))
         case (.checkMounts(let mounts), _): PodmanMounts.check(mounts, on: host, done: done)
         case (.wait(let delay), _): host.time.after(delay) { done(.done) }
@@ -198,6 +220,7 @@ package final class ContainerTask: KeptTask {
         switch failure {
         case .engine(let error): SystemError("start a task", reason: error.reason, detail: "\(error)")
         case .pruned(let error): SystemError("start a task", reason: .pruned, detail: "\(error)")
+        case .network(let error): SystemError(TaskLaunch.networkProof, reason: error.reason, detail: "\(error)")
         case .recordNotWritten:
             SystemError("write", recordPath, reason: .diskFailed, detail: "without it the container would not be found")
         case .abandoned: SystemError("start a task", detail: "\(RunnerError.gone)")
@@ -258,7 +281,10 @@ package final class ContainerTask: KeptTask {
 
     private func findProgram(_ pid: Int32) -> ContainerLifecycle.ProgramSearch {
         program = try? host.processes.adoptProcess(pid: pid, startTime: nil)
-        guard let program else { return .missing }
+        guard let program else {
+            attachment?.programEnded()
+            return .missing
+        }
         if let reason = MountTable.current(of: pid).flatMap(layout.covered) ?? layout.wrongFolderReason(in: pid) {
             return .wronglyMounted(reason)
         }

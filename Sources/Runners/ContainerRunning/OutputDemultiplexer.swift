@@ -21,6 +21,8 @@ struct OutputDemultiplexer {
 
     private static let complaintBytes = 4096
 
+    var isWithinFrame: Bool { left > 0 || !header.isEmpty }
+
     /// The error with which the engine has broken off the output.
     var engineError: String? { complaint.isEmpty ? nil : String(decoding: complaint, as: UTF8.self).asReason }
 

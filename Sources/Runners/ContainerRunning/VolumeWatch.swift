@@ -2,6 +2,7 @@ import Containers
 import DockerJSON
 import Model
 import Platform
+import Text
 
 /// Keeps the list of the engine's named volumes, by which the managers find a task's data.
 final class VolumeWatch {
@@ -31,10 +32,12 @@ final class VolumeWatch {
         engine.send(.listVolumes) { [weak self] answer in
             guard let self else { return }
             isListing = false
-            guard case .success(let list) = answer, case let found = NodeVolumes(dockerJSON: list), found != volumes
-            else { return }
-            volumes = found
-            changed()
+            if case .success(let list) = answer { takeList(list) }
         }
+    }
+
+    func takeList(_ list: JSON) {
+        let found = NodeVolumes(dockerJSON: list)
+        if exchange(&volumes, with: found) != found { changed() }
     }
 }

@@ -98,10 +98,22 @@ extension GatewayRunner {
     package var showsOpeners: Bool { base.showsOpeners }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
-    package func fetchImage(
-        of launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    package var keptVolumes: [KeptVolume] { base.keptVolumes }
+    package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { base.listPlaces(done: done) }
+    package func notePeers(of task: TaskID, _ hasPeers: Bool) { base.notePeers(of: task, hasPeers) }
+
+    package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) {
+        base.hasMoved(tag, from: image, done: done)
+    }
+
+    package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? {
+        base.attach(to: task, events: events)
+    }
+
+    package func proveTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
-        base.fetchImage(of: launch, credentials: credentials, done: done)
+        base.proveTask(launch, credentials: credentials, done: done)
     }
 
     package func stopTask(_ task: TaskID, grace: Duration) { base.stopTask(task, grace: grace) }

@@ -15,7 +15,8 @@ struct ProcessRules {
         let program = spec.program ?? ProgramSpec()
         let asked: [(what: String, isAsked: Bool)] = [
             ("a terminal of its own", program.terminal),
-            ("an open standard input", program.openInput), ("its own process 1", program.usesInit == false),
+            ("an open standard input", program.openInput && !spec.isAttached),
+            ("its own process 1", program.usesInit == false),
             ("a capability", !program.capabilitiesAdded.isEmpty),
             ("a ulimit of this type", ResourceLimits.options(program.ulimits) == nil),
         ]

@@ -40,6 +40,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
     let support: SandboxSupport
     private let firstUnavailable: String?
     package var tasks: [TaskID: SandboxedTask] = [:]
+    /// The clients of prepared tasks; `nil` for a task that has none yet.
+    private var attachments: [TaskID: (withInput: Bool, client: SandboxAttachment?)] = [:]
     /// The tasks that wait to start, in order, and the number that are starting.
     private var waiting: [SandboxedTask] = []
     private var starting = 0
@@ -89,6 +91,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         do {
             try checkLaunch(launch)
             try makeGroup(launch)
+            if launch.spec.isAttached { attachments[launch.task] = (launch.spec.program?.openInput == true, nil) }
             result = .success(PreparedTask())
         } catch {
             result = .failure(error)
@@ -100,9 +103,17 @@ package final class ProcessRunner: Runner, TaskKeeper {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is started a second time")
         let task = SandboxedTask(launch, runner: self, events: events)
         tasks[launch.task] = task
+        task.attachment = attachments.removeValue(forKey: launch.task)?.client
+        task.attachment?.task = task
         waiting.append(task)
         startNext()
         watchLogs()
+    }
+
+    package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? {
+        guard let (withInput, client) = attachments[task], client == nil else { return nil }
+        attachments[task]?.client = try? SandboxAttachment(withInput: withInput, on: host, events: events)
+        return attachments[task]?.client
     }
 
     private func startNext() {
@@ -191,6 +202,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
     }
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        attachments.removeValue(forKey: task)?.client?.closeEnds()
         release(task) { [host] result in
             // A task that was prepared but never started still has a control group.
             if case .success = result { try? host.cgroups.findCgroup(Self.groupName(task))?.destroy() }

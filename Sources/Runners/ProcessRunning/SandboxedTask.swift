@@ -28,6 +28,7 @@ package final class SandboxedTask: KeptTask {
         static let firstGroup: Descriptor = 9
         static let maxGroups = 6
         static let bubblewrap: Descriptor = 15
+        static let firstStream: Descriptor = 16
     }
 
     let launch: TaskLaunch
@@ -45,6 +46,7 @@ package final class SandboxedTask: KeptTask {
     private var program: (any ProcessHandle)?
     private var watchdog: Watchdog?
     private var group: (any Cgroup)?
+    var attachment: SandboxAttachment?
     private var wantsKill = false
     /// Called once the start has succeeded or failed.
     private var startOver: (() -> Void)?
@@ -119,6 +121,8 @@ package final class SandboxedTask: KeptTask {
         var drop = self.dropOptions(report: Child.report)
         drop += ["environment=\(Child.environment)", "log=\(Child.log)"]
         drop.append("kept=\(2 * runner.options.logBytes + LogFile.slackBytes)")
+        let streams = zip(Child.firstStream..., attachment?.ends ?? []).map { (child: $0, ours: $1) }
+        if !streams.isEmpty { drop.append("streams=\(Child.firstStream)") }
         let files = groupFiles
         guard files.count <= Child.maxGroups else {
             throw SystemError("start a task", detail: "too many control groups (\(files.count))")
@@ -137,7 +141,7 @@ package final class SandboxedTask: KeptTask {
             // Never the task's environment: it could control the libraries that bwrap loads as root.
             environment: ["PATH=/usr/bin:/bin", "LANG=C"])
         request.directory = "/"
-        request.descriptors = descriptors
+        request.descriptors = descriptors + streams
         let spawned = try processes.spawn(request)
         monitor = spawned
         record.boot = Boot.id
@@ -246,6 +250,7 @@ package final class SandboxedTask: KeptTask {
 
     private func enterRunning() {
         state = .running
+        attachment?.closeEnds()
         startWatchdog()
         events(.started(pid: program?.pid ?? reaper?.pid ?? 0))
     }
@@ -396,6 +401,7 @@ package final class SandboxedTask: KeptTask {
 
     private func enterOver() {
         state = .over
+        attachment?.closeEnds()
         endStart()
         graceTimer?.cancel()
         graceTimer = nil

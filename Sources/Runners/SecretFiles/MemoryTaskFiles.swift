@@ -178,7 +178,8 @@ package final class MemoryTaskFiles: TaskFiles {
 
     private func mountedSystem(of task: TaskID) throws(SystemError) -> SecretsFileSystem {
         guard let system = systems[task] else {
-            throw SystemError("write the files of", "task \(task)", detail: "they are not mounted")
+            // As after a reboot, while the task's engine has yet to say that it has ended.
+            throw SystemError("write the files of", "task \(task)", reason: .hostFailed, detail: "they are not mounted")
         }
         return system
     }

@@ -120,31 +120,29 @@ package final class ExecSession: Execution {
             self.finishIfComplete()
         }
         try attach(launch, input: input, outputs: [(1, output), (2, errors)])
-        control = try openStream(orders, ExecStream { _ in })
+        control = try PipeStream.open(orders, processes) { _ in }
         try awaitReport(from: report)
     }
 
     private func attach(_ launch: ExecLaunch, input: OwnedDescriptor, outputs pipes: [(Descriptor, OwnedDescriptor)])
         throws(SystemError)
     {
-        standardInput = try openStream(input, ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
+        standardInput = try PipeStream.open(input, processes) { if $0 == .drained { self.events?(.inputDrained) } }
         if !launch.wantsInput { standardInput?.close() }
         for (pipe, ours) in pipes {
             outputs.append(
-                try openStream(
-                    ours,
-                    ExecStream { event in
-                        switch event {
-                        case .bytes(let bytes):
-                            let event: ExecEvent = pipe == 2 ? .errorOutput(bytes) : .output(bytes)
-                            if let events = self.events { events(event) } else { event.wipe() }
-                            if let rest = self.remainingBytes[pipe] { self.limit(pipe, toBytes: rest - bytes.count) }
-                        case .drained: break
-                        case .closed:
-                            self.openOutputs[pipe] = nil
-                            self.finishIfComplete()
-                        }
-                    }))
+                try PipeStream.open(ours, processes) { event in
+                    switch event {
+                    case .bytes(let bytes):
+                        let event: ExecEvent = pipe == 2 ? .errorOutput(bytes) : .output(bytes)
+                        if let events = self.events { events(event) } else { event.wipe() }
+                        if let rest = self.remainingBytes[pipe] { self.limit(pipe, toBytes: rest - bytes.count) }
+                    case .drained: break
+                    case .closed:
+                        self.openOutputs[pipe] = nil
+                        self.finishIfComplete()
+                    }
+                })
             openOutputs[pipe] = outputs.last
         }
     }
@@ -156,13 +154,6 @@ package final class ExecSession: Execution {
         let stream = try processes.openPipeStream(pipe)
         report.connection = stream
         stream.startEvents(report)
-    }
-
-    private func openStream(_ descriptor: OwnedDescriptor, _ events: ExecStream) throws(SystemError) -> any Connection {
-        let stream = try processes.openPipeStream(descriptor)
-        events.connection = stream
-        stream.startEvents(events)
-        return stream
     }
 
     // MARK: - Execution
@@ -246,23 +237,4 @@ package final class ExecSession: Execution {
 /// Gives the report reader's handler access to the reader itself.
 private final class EndOfStreamBox {
     weak var stream: EndOfStream?
-}
-
-/// Hands a stream's events to one function.
-private final class ExecStream: ConnectionEvents {
-    enum Event: Equatable {
-        case bytes(Bytes), drained, closed
-    }
-
-    weak var connection: (any Connection)?
-    private let handler: (Event) -> Void
-
-    init(_ handler: @escaping (Event) -> Void) {
-        self.handler = handler
-    }
-
-    func bytesReceived(_ bytes: Bytes) { handler(.bytes(bytes)) }
-    func receivedEnd() { connection?.close() }
-    func writesDrained() { handler(.drained) }
-    func connectionClosed(_ reason: CloseReason) { handler(.closed) }
 }

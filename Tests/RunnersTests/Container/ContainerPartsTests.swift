@@ -35,6 +35,15 @@ import Wire
         #expect(long.outcome.failure == .refused(status: 500, "denied"))
     }
 
+    @Test func `a download that repeats its last line has not advanced`() {
+        var progress = PullProgress()
+        let advances = [("a", 5), ("a", 5), ("b", 5), ("a", 6), ("b", 5)].map { layer, bytes in
+            let line = #"{"status":"Downloading","id":"\#(layer)","progressDetail":{"current":\#(bytes)}}"#
+            return progress.parseProgress(Bytes(utf8: line + "\n"))
+        }
+        #expect(advances == [true, false, true, true, false])
+    }
+
     @Test func `the engine's hard limits cap a container's ulimits`() {
         let text = """
             Limit                     Soft Limit           Hard Limit           Units

@@ -177,9 +177,10 @@ extension Engine {
             creations.append((request.http, done))
             if creations.count == 1 { sendNextCreation() }
         case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
-            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes:
+            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes, .listRunning:
             requestJSON(request.http, done: done)
-        case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork:
+        case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork,
+            .removeVolume:
             requestAction(request.http, done: done)
         }
     }
@@ -194,15 +195,21 @@ extension Engine {
     }
 
     private func pull(_ request: HTTPRequest, credentials: SecretBox?, done: @escaping Answer<JSON>) {
-        var progress = PullProgress()
+        var (progress, advanced) = (PullProgress(), time.now)
         var call: EngineCall?
         call = EngineCall(
             request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: Self.pullSilence,
             credentials: credentials
-        ) { event in
+        ) { [time] event in
             switch event {
             case .head(let head): progress.head = head
-            case .body(let bytes): progress.parseProgress(bytes)
+            case .body(let bytes):
+                if progress.parseProgress(bytes) { advanced = time.now }
+                guard time.now > advanced + Self.pullSilence else { return }
+                call.take()?.cancel()
+                done(
+                    .failure(
+                        .refused(status: 504, "the download has stalled for \(Self.pullSilence.components.seconds) s")))
             case .drained: break
             case .ended:
                 call = nil
@@ -256,6 +263,14 @@ extension Engine {
     func startExec(_ id: String, terminal: Bool, events: @escaping (EngineCall.Event) -> Void) -> EngineCall {
         let body: JSON = ["Detach": false, "Tty": JSON(terminal)]
         var request = HTTPRequest(.post, "exec", id, "start", body: Bytes(utf8: body.text))
+        request.wantsUpgrade = true
+        return requestStream(request, silence: Self.silence, events: events)
+    }
+
+    /// Joins the streams of a container that has not started; the engine hands over the connection.
+    func attach(to id: String, withInput: Bool, events: @escaping (EngineCall.Event) -> Void) -> EngineCall {
+        let names = ["stream", "stdout", "stderr"] + (withInput ? ["stdin"] : [])
+        var request = HTTPRequest(.post, "containers", id, "attach", query: names.map { (name: $0, value: "1") })
         request.wantsUpgrade = true
         return requestStream(request, silence: Self.silence, events: events)
     }

@@ -17,6 +17,8 @@ extension EngineRequest {
                 query: [("fromImage", name.repository), ("tag", name.digest ?? name.tag ?? "latest")])
         case .createVolume(let mount): HTTPRequest(.post, "volumes", "create", body: encode(mount.engineVolumeJSON))
         case .listVolumes: HTTPRequest(.get, "volumes")
+        case .removeVolume(let name): HTTPRequest(.delete, "volumes", name)
+        case .listRunning: HTTPRequest(.get, "containers", "json")
         case .listContainers(let label):
             HTTPRequest(.get, "containers", "json", query: [("all", "1"), filter("label", label)])
         case .listAttached(let network):
@@ -30,7 +32,8 @@ extension EngineRequest {
         case .startContainer(let id): HTTPRequest(.post, "containers", id, "start")
         case .inspectContainer(let id): HTTPRequest(.get, "containers", id, "json")
         case .unpauseContainer(let id): HTTPRequest(.post, "containers", id, "unpause")
-        case .removeContainer(let id): HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])
+        case .removeContainer(let id, let keepsVolumes):
+            HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", keepsVolumes ? "0" : "1")])
         case .inspectNetwork(let name): HTTPRequest(.get, "networks", name)
         case .listNetworks(let name): HTTPRequest(.get, "networks", query: name.isEmpty ? [] : [filter("name", name)])
         case .listOwnNetworks(let node):

@@ -15,11 +15,18 @@ struct PullProgress {
     private var line: [UInt8] = []
     private var isLineTooLong = false
     private var error: String?
+    /// The bytes of each layer that have been downloaded.
+    private var downloaded: [String: Int64] = [:]
+    private var hasAdvanced = false
 
     /// The maximum length of a line; a longer line is skipped.
     private static let lineBytes = 64 << 10
+    private static let maxLayers = 1024
 
-    mutating func parseProgress(_ bytes: Bytes) {
+    /// - Returns: whether the pull has advanced. Docker's containerd store repeats its lines while a download is stalled.
+    @discardableResult
+    mutating func parseProgress(_ bytes: Bytes) -> Bool {
+        hasAdvanced = false
         for byte in bytes {
             if byte == 10 {
                 readLine()
@@ -29,6 +36,7 @@ struct PullProgress {
                 isLineTooLong = true
             }
         }
+        return hasAdvanced
     }
 
     private mutating func readLine() {
@@ -39,6 +47,12 @@ struct PullProgress {
         guard !isLineTooLong, let progressLine = try? JSON.read(line) else { return }
         let words = (progressLine["status"]?.string ?? "").split(separator: " ").map { String($0) }
         if words.count == 2, words[0] == "Digest:", ImageName.isDigest(words[1]) { digest = words[1] }
+        if words == ["Downloading"], let layer = progressLine["id"]?.string, downloaded.count < Self.maxLayers {
+            let bytes = progressLine["progressDetail"]?["current"]?.integer ?? 0
+            if downloaded.updateValue(bytes, forKey: layer) != bytes { hasAdvanced = true }
+        } else if words != ["Waiting"] {
+            hasAdvanced = true
+        }
         // `error` is deprecated from API 1.48 on.
         let detail = progressLine["errorDetail"]?["message"]?.string
         if let text = detail ?? progressLine["error"]?.string ?? (head.isGood ? nil : progressLine["message"]?.string) {

@@ -81,7 +81,9 @@ static void protect_kernel_files(const struct drop *drop) {
 }
 
 /// Forks the program, which writes to `pipe`, and returns its PID.
-static long fork_program(const struct drop *drop, int pipe, char **environment) {
+///
+/// `streams`: the first of three pipes to a client, which become the program's standard streams instead; or -1.
+static long fork_program(const struct drop *drop, int pipe, int streams, char **environment) {
     long child = CALL5(clone, SIGCHLD, 0, 0, 0, 0);
     if (child < 0) fail(drop, "cannot fork", child, 125);
     if (child > 0) return child;
@@ -91,6 +93,10 @@ static long fork_program(const struct drop *drop, int pipe, char **environment) 
     long result = CALL4(openat, AT_FDCWD, "/dev/null", O_RDONLY | O_CLOEXEC, 0);
     if (result >= 0) result = CALL3(dup3, result, 0, 0);
     for (int each = 1; result >= 0 && each < 3; each++) result = CALL3(dup3, pipe, each, 0);
+    for (int each = 0; streams >= 0 && result >= 0 && each < 3; each++) {
+        result = CALL3(dup3, streams + each, each, 0);
+        CALL3(fchown, each, drop->uid, drop->gid);
+    }
     if (result < 0) fail(drop, "cannot open the standard streams", result, 125);
     // The program must own the pipe to reopen it as /dev/stdout.
     CALL3(fchown, pipe, drop->uid, drop->gid);
@@ -131,13 +137,14 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
     static struct cover covers[MOST_COVERS + 1];
     struct drop drop;
     struct output output = {-1, -1, 0, 0};
-    int ok = 1, cover_count = 0, ends[2];
+    int ok = 1, cover_count = 0, streams = -1, ends[2];
     char **options = words;
     const char *value;
     long result;
     drop_defaults(&drop);
     for (; *words != 0 && !same(*words, "--"); words++) {
         if ((value = after(*words, "log="))) output.log = (int)number(&value, &ok);
+        else if ((value = after(*words, "streams="))) streams = (int)number(&value, &ok);
         else if ((value = after(*words, "kept="))) output.kept = (long)number(&value, &ok);
         else if ((value = after(*words, "cover=")) && cover_count < MOST_COVERS) covers[cover_count++].target = value;
         else if ((value = after(*words, "with=")) && cover_count > 0) covers[cover_count - 1].source = value;
@@ -164,7 +171,7 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
     // Non-blocking, because the task can read its own pipe and take bytes that `poll` reported here.
     output.pipe = ends[0];
     CALL3(fcntl, output.pipe, F_SETFL, O_NONBLOCK);
-    long program = fork_program(&drop, ends[1], environment);
+    long program = fork_program(&drop, ends[1], streams, environment);
     // The daemon waits until its descriptors are closed. The pipe keeps a writer, so that it never reports EOF.
     for (int each = 0; each < 64; each++)
         if (each != output.log && each != ends[0] && each != ends[1] && each != children && each != mounts) CALL1(close, each);
