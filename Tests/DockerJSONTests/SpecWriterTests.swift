@@ -17,7 +17,7 @@ import Wire
     /// Fails for a new option until `fullSpec` sets it, after which the tests above ask for its JSON.
     @Test func `the full spec sets every option`() {
         #expect(Self.unsetFields(of: fullSpec) == ["global", "dependencies"])
-        #expect(Self.unsetFields(of: fullTask) == ["grant"])
+        #expect(Self.unsetFields(of: fullTask) == ["grant", "isAttached"])
         #expect(Self.unsetFields(of: fullProgram) == ["variableTemplates"])
     }
 

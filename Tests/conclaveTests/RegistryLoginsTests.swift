@@ -1,9 +1,10 @@
 import Bytes
+import DockerJSON
 import Model
-import Registries
 import Testing
 import Text
 
+@testable import Registries
 @testable import conclave
 
 @Suite struct RegistryLoginsTests {
@@ -13,6 +14,20 @@ import Text
         }
         #expect(names[0] != names[1] && names.allSatisfy { $0.count <= 64 })
         #expect(RegistrySecret.secretName("r.test:5000", stack: "s") == "s_registry-r.test-5000")
+    }
+
+    @Test func `a login replaces the stored one unless the registry has only refused it`() throws {
+        let (works, refused) = (TagLookup.Outcome.digest("sha256:1"), TagLookup.Outcome.refused(.login))
+        let cases: [([TagLookup.Outcome], isKeptOut: Bool)] = [
+            ([works], false), ([refused], true), ([refused, works], false), ([.unknown("no route")], false),
+            ([.unknown(TagLookup.missingTag), refused], true), ([refused, .refused(.rateLimit)], true),
+        ]
+        for (answers, isKeptOut) in cases {
+            var left = answers[...]
+            let images = answers.map { _ in ImageName("r.test/app") }
+            let objection = try RegistrySecret.objection(toLoginFor: images) { _ in left.removeFirst() }
+            #expect((objection != nil) == isKeptOut, "\(answers)")
+        }
     }
 
     private func logins(_ text: String) throws(Failure) -> RegistryLogins {

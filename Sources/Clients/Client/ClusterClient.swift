@@ -252,6 +252,24 @@ extension ClusterClient {
         }
     }
 
+    /// Like `nextMessage` without a deadline; `nil`: `isInterrupted`, which is asked ten times a second, has become true.
+    package func nextMessage(_ stream: UInt32, unless isInterrupted: () -> Bool) throws(Failure) -> FramedMessage? {
+        var (received, quiet) = (connection.receivedBytes, Duration.zero)
+        while !isInterrupted() {
+            let pause = Duration.milliseconds(100)
+            if hasMessage(on: stream) || loop.run(until: { [self] in hasMessage(on: stream) }, limit: pause) {
+                return try nextMessage(stream, until: nil)
+            }
+            if exchange(&received, with: connection.receivedBytes) != received { silence = .zero }
+            quiet += pause
+            if quiet >= Self.pingPause {
+                quiet = .zero
+                try pingDaemon()
+            }
+        }
+        return nil
+    }
+
     /// Gives a stream up, and wipes its messages that were not taken.
     package func closeStream(_ stream: UInt32) {
         connection.closeStream(stream)

@@ -13,3 +13,12 @@ extension PreparedTask {
         health = (image["Healthcheck"] ?? image["Config"]?["Healthcheck"]).flatMap { HealthCheck(dockerJSON: $0) }
     }
 }
+
+extension JSON {
+    /// Whether an engine's description is that of the image which a `TaskStatus.imageDigest` names.
+    package func isImage(_ reported: String) -> Bool {
+        let digest = ImageName(reported).digest ?? reported
+        return self["Id"]?.string == digest
+            || (self["RepoDigests"]?.array ?? []).contains { ImageName($0.string ?? "").digest == digest }
+    }
+}

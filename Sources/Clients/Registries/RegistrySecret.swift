@@ -1,12 +1,12 @@
 import Bytes
+import DockerJSON
 import Model
 import Text
 import Wire
 
 /// The secret that holds a login to a registry. It is sent only to nodes that fetch an image from there.
 package enum RegistrySecret {
-    /// The label that names the registry.
-    private static let label = "conclave.registry"
+    private static let label = SecretSpec.registryLabel
 
     /// The request that stores a login, where `held` is the secret that has the spec's name now.
     package static func storing(_ login: SecretBox, as spec: SecretSpec, held: Secret?) throws(Failure) -> Operation {
@@ -45,5 +45,29 @@ package enum RegistrySecret {
         func host(_ spec: ContainerSpec) -> String { RegistryLogin.host(ImageName(spec.image).registry) }
         let isSame = held.map(host) == host(container)
         container.registry = isSame ? held?.registry : nil
+    }
+}
+
+extension RegistrySecret {
+    /// Why a login must not replace the one that services share; `nil`: it may.
+    ///
+    /// It may once it has resolved an image. If no answer says anything about it, the nodes may have a route that the
+    /// caller lacks, and the stored login may have expired.
+    ///
+    /// - Parameter images: those that the login is for, and those that run with the stored one.
+    package static func objection(
+        toLoginFor images: [ImageName], lookUp: (ImageName) throws(Failure) -> TagLookup.Outcome
+    ) throws(Failure) -> String? {
+        var objection: String?
+        for image in images {
+            switch try lookUp(image) {
+            case .digest: return nil
+            case .refused(.login): objection = "the registry refuses the new login for \(image.reference)"
+            case .refused: return objection
+            case .unknown(TagLookup.missingTag): continue
+            case .unknown: return objection
+            }
+        }
+        return objection
     }
 }

@@ -24,6 +24,8 @@ package struct TagLookup {
     ]
     package static let timeLimit = Duration.seconds(20)
 
+    static let missingTag = "the registry has no such tag, so only a node that has it can run it"
+
     private static let accepted = [
         "oci.image.index.v1", "docker.distribution.manifest.list.v2", "oci.image.manifest.v1",
         "docker.distribution.manifest.v2",
@@ -45,7 +47,7 @@ package struct TagLookup {
             return login == nil && refusal == .login ? .unknown("\(refusal)") : .refused(refusal)
         }
         if response.status == 404 {
-            return .unknown("the registry has no such tag, so only a node that has it can run it")
+            return .unknown(Self.missingTag)
         }
         guard response.status == 200, let digest = response.headers["docker-content-digest"], ImageName.isDigest(digest)
         else { return .unknown("the registry answers with status \(response.status) and no digest") }

@@ -9,6 +9,21 @@ extension APICall {
     func resolveImage() throws -> Answer {
         let image = ImageName(request.parts.dropFirst().dropLast().joined(separator: "/"))
         guard image.isValid else { throw APIError(400, "invalid reference format") }
+        let (outcome, headers) = try lookUp(image)
+        switch outcome {
+        case .digest(let digest):
+            let descriptor: JSON = [
+                "mediaType": .string(headers["content-type"] ?? ""), "digest": .string(digest),
+                "size": JSON(Int(headers["content-length"] ?? "") ?? 0),
+            ]
+            return .json(200, ["Descriptor": descriptor, "Platforms": []])
+        case .refused(let refusal): throw APIError(403, "\(refusal)")
+        case .unknown(let why): throw APIError(500, why)
+        }
+    }
+
+    /// Asks the image's registry with the login that came with the request.
+    private func lookUp(_ image: ImageName) throws -> (outcome: TagLookup.Outcome, headers: [String: String]) {
         var question: (any Error)?
         var headers: [String: String] = [:]
         let lookup = TagLookup(image: image, login: RegistryLogin(header: request.registryAuth)) {
@@ -28,16 +43,7 @@ extension APICall {
         }
         let outcome = lookup.resolveTag()
         if let question { throw question }
-        switch outcome {
-        case .digest(let digest):
-            let descriptor: JSON = [
-                "mediaType": .string(headers["content-type"] ?? ""), "digest": .string(digest),
-                "size": JSON(Int(headers["content-length"] ?? "") ?? 0),
-            ]
-            return .json(200, ["Descriptor": descriptor, "Platforms": []])
-        case .refused(let refusal): throw APIError(403, "\(refusal)")
-        case .unknown(let why): throw APIError(500, why)
-        }
+        return (outcome, headers)
     }
 
     /// Stores the login that came with the request as a secret, and refers to it in the spec.
@@ -53,14 +59,20 @@ extension APICall {
         var secret = RegistrySecret.spec(registry, name)
         secret.labels[StackLabel.namespace] = stack
         let held = try tolerating(.notFound) { try find(name, in: secrets).secret }
+        container.registry = RegistrySecret.reference(name)
+        task.container = container
+        spec.task = task
+        // A login that the registry refuses does not replace one that may still work.
+        if held != nil, ImageName(container.image).isValid,
+            try lookUp(ImageName(container.image)).outcome == .refused(.login)
+        {
+            return
+        }
         // Another client may store the same registry's login at this moment.
         let operation = try RegistrySecret.storing(login.engineHeader, as: secret, held: held)
         do { try askDaemon(operation) } catch let failure as Failure where failure.code == .conflict && waited == .zero
         {
             throw Question.later
         }
-        container.registry = RegistrySecret.reference(name)
-        task.container = container
-        spec.task = task
     }
 }

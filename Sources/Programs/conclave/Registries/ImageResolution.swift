@@ -1,9 +1,10 @@
+import Client
 import CommandLine
 import DockerJSON
-import Linux
 import Model
 import Registries
 import Text
+import Wire
 
 /// `stack deploy --resolve-image`: which services have their tags looked up at the registry.
 ///
@@ -17,13 +18,22 @@ struct ImageResolution {
     static let flag = Flag.choice(
         "resolve-image", nil, Mode.allCases.map(\.rawValue), "Query the registry to resolve image tags to digests")
 
+    private static let glanceTime = Duration.seconds(2)
+
     /// `nil`: the flag is not given.
     private let mode: Mode?
     private let lookUp: (ImageName) throws(Failure) -> TagLookup.Outcome
     private var outcomes: [ImageName: TagLookup.Outcome] = [:]
     private(set) var warnings: [String] = []
+    /// The services without a digest whose tags name other images on their nodes than those that their tasks have.
+    var rebuilt: Set<ServiceID> = []
+    /// Asks the registry briefly, and only to inform the user; `nil`: there is no answer.
+    var glance: (ImageName) -> String? = { _ in nil }
+    private var glances: [ImageName: String?] = [:]
     /// Whether a service keeps its image because the flag is not given.
     private(set) var keepsImage = false
+    /// Those of these services whose tags have moved.
+    private(set) var moved: [String] = []
 
     init(_ mode: Mode?, lookUp: @escaping (ImageName) throws(Failure) -> TagLookup.Outcome) {
         self.mode = mode
@@ -33,15 +43,40 @@ struct ImageResolution {
     init(_ session: Session) {
         self.init(session.parsed.text("resolve-image").flatMap { Mode(rawValue: $0) }) { (image) throws(Failure) in
             let login = try RegistryLogins.ofUser().login(for: image.registry, warn: session.printWarning)
-            return TagLookup(image: image, login: login, send: Self.runCurl).resolveTag()
+            return TagLookup.resolve(image, with: login)
+        }
+        glance = { image in
+            let login = try? RegistryLogins.ofUser().login(for: image.registry, warn: { _ in })
+            guard case .digest(let digest) = TagLookup.resolve(image, with: login, within: Self.glanceTime) else {
+                return nil
+            }
+            return digest
         }
     }
 
-    private static func runCurl(_ options: TagLookup.Options) throws(Failure) -> RegistryResponse {
-        let input = TagLookup.configuration(options)
-        let curl = try ChildProgram.run(TagLookup.curl, input: input, limit: TagLookup.timeLimit)
-        if let complaint = curl.complaint { throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline })) }
-        return RegistryResponse(parsing: curl.output)
+    /// Asks the nodes about the held services that have no digest, and whose image names stay.
+    mutating func findRebuilt(among held: [Service], _ session: Session) throws(Failure) {
+        let unpinned = held.filter { $0.image.map { ImageName($0).digest == nil } == true }
+        guard !unpinned.isEmpty, mode == nil || mode == .always, try session.hasLevel(FeatureLevel.successors) else {
+            return
+        }
+        let request = ListTasks { $0.services = unpinned.map(\.id.description) }
+        var (tasks, seen) = ([StoredTask](), Set<[String]>())
+        // The newest task of each service on each node.
+        let all = try TaskCommands.listTasks(request, session).compactMap(\.task)
+        for task in all.sorted(by: { $0.meta?.specRevision ?? .zero > $1.meta?.specRevision ?? .zero })
+        where task.status?.imageDigest.isEmpty == false
+            && unpinned.contains(where: { $0.id == task.serviceID && $0.isRun(by: task, task.status) })
+        {
+            if seen.insert([task.serviceID.description, task.nodeID.description]).inserted { tasks.append(task) }
+        }
+        // A node that hangs must not hold up a deploy that has asked for nothing.
+        let client = try session.client()
+        let timeout = client.timeout
+        if mode == nil { client.timeout = Self.glanceTime }
+        defer { client.timeout = timeout }
+        let answers = try client.usage(of: tasks.map(\.id), asksTag: true)
+        rebuilt = Set(zip(tasks, answers).filter { $1.tagHasMoved }.map(\.0.serviceID))
     }
 
     /// Sets how the nodes treat the tag of `container`, whose service is `held` before the deployment.
@@ -56,16 +91,26 @@ struct ImageResolution {
             }
             return
         }
-        if mode == nil { keepsImage = true }
+        if mode == nil {
+            keepsImage = true
+            if hasMoved(image, for: held) { moved.append(held.name) }
+        }
         guard mode == .always else { return }
         let isDue =
             switch try outcome(for: image) {
             case .digest(let digest): digest != held.imageDigest
-            case .refused: false
+            case .refused: rebuilt.contains(held.id)
             // An image without a digest may have been built on its node.
-            case .unknown: !held.imageDigest.isEmpty
+            case .unknown: !held.imageDigest.isEmpty || rebuilt.contains(held.id)
             }
         if isDue { container.lookup = before.lookup &+ 1 }
+    }
+
+    private mutating func hasMoved(_ image: ImageName, for held: Service) -> Bool {
+        guard !held.imageDigest.isEmpty else { return rebuilt.contains(held.id) }
+        let digest = glances[image] ?? glance(image)
+        glances.updateValue(digest, forKey: image)
+        return digest != nil && digest != held.imageDigest
     }
 
     private mutating func outcome(for image: ImageName) throws(Failure) -> TagLookup.Outcome {

@@ -37,6 +37,9 @@ struct Convergence {
     /// The reasons why the service's tasks run an image that was not resolved, each with the first such node.
     private var imageWarnings: [String: String] = [:]
 
+    /// What the new tasks' nodes say about their images and unnamed volumes.
+    private var notices: Set<String> = []
+
     private init(_ reference: String, isRollback: Bool, isForced: Bool, ignoresHold: Bool) {
         self.ignoresHold = ignoresHold
         self.isForced = isForced
@@ -83,6 +86,7 @@ struct Convergence {
             for (warning, node) in service.imageWarnings.sorted(by: { $0.key < $1.key }) {
                 session.printWarning("service \(service.name) on \(node): \(warning)")
             }
+            for notice in service.notices.sorted() { session.printWarning("service \(service.name): \(notice)") }
         }
         var code: Int32 = 0
         for case .failed(let failure, let exitCode)? in followed.map(\.verdict) {
@@ -120,6 +124,9 @@ struct Convergence {
             ($0.task?.status?.imageWarning ?? "", $0.nodeName)
         }
         imageWarnings = Dictionary(warnings.filter { !$0.0.isEmpty }) { first, _ in first }
+        for shownTask in tasks where current.contains(shownTask.task?.id ?? .none) {
+            notices.formUnion(shownTask.notices(of: shown.service ?? Service(), since: session.now))
+        }
         if !progress.rollback.isEmpty { reason = progress.rollback }
         note = ""
         switch shown.service?.hold == nil ? progress.outcome : .underWay {
@@ -204,5 +211,22 @@ struct Convergence {
         var time = timespec()
         unsafe clock_gettime(CLOCK_MONOTONIC, &time)
         return UInt64(time.tv_sec) * 1000 + UInt64(time.tv_nsec) / 1_000_000
+    }
+}
+
+extension ShownTask {
+    /// What a user should know about a task that was created since `begun`, in nanoseconds since 1970.
+    fileprivate func notices(of service: Service, since begun: Int64) -> [String] {
+        guard let task, let status = task.status, task.meta?.created.rawValue ?? 0 >= begun else { return [] }
+        var lines = status.volumeNotice.isEmpty ? [] : [status.volumeNotice.printable]
+        if let container = service.spec?.task?.container, service.previousSpec == nil, service.imageDigest.isEmpty,
+            !container.unpinned, container.lookup == 0, ImageName(container.image).digest == nil, !status.imageFetched,
+            ImageName(status.imageDigest).digest != nil, !status.imageDigest.hasPrefix("localhost/")
+        {
+            lines.append(
+                "node \(nodeName) runs the copy of \(container.image) that it had, and did not ask whether the tag has moved; "
+                    + "to do that: --resolve-image always, or conclave service update --image")
+        }
+        return lines
     }
 }

@@ -6,6 +6,7 @@ import DockerJSON
 import Glibc
 import Linux
 import Model
+import Text
 import Wire
 
 /// `conclave service run`: a job of one task, made from a service's spec, and removed when it has ended.
@@ -19,14 +20,20 @@ struct OneOffRun {
             ports, is not reachable under the service's DNS names, has no health check, and is never restarted. It \
             keeps the versions of secrets that it started with.
 
-            conclave shows the task's output, and exits with its exit code. Ctrl-C stops the task. The task has no \
-            standard input; for a shell, use "conclave exec".
+            conclave passes on the task's output byte for byte, and with -i its input. It exits with the task's exit \
+            code, or fails if output was lost. Ctrl-C stops the task. It has no terminal; for a shell, use "conclave exec".
+
+            While a service's only task writes to a volume, a command is required: a second server would damage the data.
             """,
-        examples: [Example("conclave service run shop_app ./manage.py migrate", "Run a migration by hand")],
+        examples: [
+            Example("conclave service run shop_app ./manage.py migrate", "Run a migration by hand"),
+            Example("conclave service run -i shop_app psql <dump.sql", "Load a dump"),
+        ],
         flags: [
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
             .text("entrypoint", nil, "command", "Override the image's entry point"),
+            .boolean("interactive", "i", "Pass standard input to the command"),
             .text("user", "u", "string", "User to run the command as: USER or USER:GROUP, by name or number"),
             .text("workdir", "w", "string", "Working directory of the command"),
             .boolean("rm", nil, "Has no effect: the task is always removed"),
@@ -36,12 +43,14 @@ struct OneOffRun {
         let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
         var generator = SystemRandomNumberGenerator()
         var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session.parsed)
+        try refuseSecondWriter(beside: service, as: spec, session)
+        try chooseStreams(of: &spec, session)
         try pinVersions(in: &spec, session)
         for number in [SIGINT, SIGTERM, SIGHUP, SIGPIPE] { signal(number) { unsafe OneOffRun.interruption = $0 } }
         // The warnings would be those of the service, which its own deploy has shown.
         _ = try session.client().sendRequest(.putService(PutService { $0.spec = spec }))
         defer { _ = try? session.askDaemon(.deleteService(.named(spec.name))) }
-        var run = OneOffRun(job: spec.name, session: session)
+        var run = OneOffRun(job: spec.name, isAttached: spec.task?.isAttached == true, session: session)
         return try run.followTask()
     }
 
@@ -52,10 +61,16 @@ struct OneOffRun {
 
     private let job: String
     private let session: Session
+    /// Whether the task waits for this command to take its streams. A node of an earlier release does not.
+    private let isAttached: Bool
+    /// Where the log is read from, if the task has started without that.
     private var cursor: LogsCursor
+    private var hasHadStreams = false
+    private var hasReadLog = false
+    private var missedBytes: UInt64 = 0
 
-    private init(job: String, session: Session) {
-        (self.job, self.session) = (job, session)
+    private init(job: String, isAttached: Bool, session: Session) {
+        (self.job, self.isAttached, self.session) = (job, isAttached, session)
         cursor = LogsCursor(LogsStart { $0.reference = job })
     }
 
@@ -104,6 +119,34 @@ struct OneOffRun {
         }
     }
 
+    private static func refuseSecondWriter(beside service: Service, as job: ServiceSpec, _ session: Session)
+        throws(Failure)
+    {
+        let (own, new) = (service.spec?.task?.program, job.task?.program)
+        guard service.kind == .service, service.hasOneReplica, !(service.spec?.task).isMeantToEnd,
+            own?.command == new?.command, own?.arguments == new?.arguments,
+            let place = own?.mounts.first(where: { !$0.readOnly && $0.place != nil })?.place,
+            let task = try TaskCommands.listTasks(ListTasks { $0.services = [service.id.description] }, session)
+                .compactMap(\.task).first(where: { $0.nodeID != .none && !$0.hasEnded })
+        else { return }
+        throw Failure(
+            .conflict, "this would start the program of service \(service.name) a second time",
+            why: "task \(task.name) writes to \(PlaceName(place.printable)), and two writers can destroy the data",
+            try: "give another command, or scale the service to 0 first")
+    }
+
+    private static func chooseStreams(of job: inout ServiceSpec, _ session: Session) throws(Failure) {
+        let wantsInput = session.parsed.has("interactive")
+        var input = stat()
+        if !wantsInput, unsafe fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFREG, input.st_size > 0 {
+            session.printWarning("standard input is a file, and the command does not get it without -i")
+        }
+        // The managers refuse input that they can't pass on.
+        guard try session.hasLevel(FeatureLevel.steps) || wantsInput else { return }
+        job.task?.isAttached = true
+        job.task?.program?.openInput = wantsInput
+    }
+
     /// A rotation would otherwise stop the command halfway, or retire its login.
     private static func pinVersions(in spec: inout ServiceSpec, _ session: Session) throws(Failure) {
         guard var program = spec.task?.program else { return }
@@ -132,12 +175,17 @@ struct OneOffRun {
         var last = StoredTask()
         var pendingEnd = ContinuousClock.now + Self.pendingLimit
         let request = ListTasks { [job] in $0.services = [job] }
-        let missing = try session.poll(for: try session.openEndedTimeout(), firstPause: .milliseconds(10)) {
+        let limit = try session.openEndedTimeout()
+        let deadline = ContinuousClock.now + limit
+        let missing = try session.poll(for: limit, firstPause: .milliseconds(10)) {
             (ask) throws(Failure) in
             guard unsafe Self.interruption == 0 else { return nil }
             guard case .tasks(let list)? = try ask(.listTasks(request)).result else { throw .unexpected }
             last = list.tasks.first?.task ?? StoredTask()
-            if last.state >= .running, last.state != .rejected, last.state != .orphaned { try showNewOutput() }
+            if isAttached, !hasHadStreams, last.state == .ready { try passStreams(of: last, until: deadline) }
+            if !hasHadStreams, last.state >= .running, last.state != .rejected, last.state != .orphaned {
+                try showNewOutput()
+            }
             guard last.state == .pending, last.status?.error.isEmpty == false else {
                 pendingEnd = .now + Self.pendingLimit
                 return last.hasEnded ? nil : "its task is \(last.state.dockerWord.lowercased())"
@@ -146,6 +194,12 @@ struct OneOffRun {
         }
         guard unsafe Self.interruption == 0 else { return unsafe 128 + Self.interruption }
         if let missing { throw Failure(.timedOut, "the command was stopped, because it timed out", why: missing) }
+        guard missedBytes == 0 else {
+            throw Failure(
+                .unspecified, "the output is incomplete",
+                why: "\(missedBytes) bytes were dropped before they could be shown",
+                try: "upgrade all nodes, or use conclave exec")
+        }
         if let code = last.status?.exitCode { return code }
         guard last.state != .complete else { return 0 }
         let why = last.status.map { $0.fault?.revealed ?? $0.message } ?? ""
@@ -155,12 +209,39 @@ struct OneOffRun {
             why: why)
     }
 
+    /// Returns when all output has come, or the command was interrupted.
+    private mutating func passStreams(of task: StoredTask, until deadline: ContinuousClock.Instant) throws(Failure) {
+        var start = ExecStart { ($0.task, $0.attaches) = (task.id.description, true) }
+        start.input = session.parsed.has("interactive")
+        let code: Int32
+        do throws(Failure) {
+            code = try session.client().exec(start) { unsafe Self.interruption != 0 || ContinuousClock.now >= deadline }
+        } catch {
+            // The task has moved on by itself: it has failed, or its node is of an earlier release.
+            if [.conflict, .notFound].contains(error.code) { return }
+            throw Failure(
+                .unspecified, "the command's output is incomplete",
+                why: error.message + (error.why.isEmpty ? "" : ": \(error.why)"), try: error.advice)
+        }
+        hasHadStreams = true
+        if code == 128 + SIGPIPE { unsafe Self.interruption = SIGPIPE }
+        guard code != 0, unsafe Self.interruption == 0 else { return }
+        throw .now >= deadline
+            ? Failure(.timedOut, "the command was stopped, because it timed out", why: "its task is running")
+            : Failure(.unspecified, "the command's output is incomplete")
+    }
+
+    /// A log has lines, and drops the oldest.
     private mutating func showNewOutput() throws(Failure) {
+        if !exchange(&hasReadLog, with: true), !Output.isTerminal(STDOUT_FILENO) {
+            session.printWarning(
+                "until all nodes are upgraded, the output is read as lines of text, and may not be exact")
+        }
         try session.client().readLogs(cursor.start) { (message) throws(Failure) in
             guard cursor.advance(over: message) else { return }
             if case .end(let end) = message, let failure = end.failure { throw failure }
             guard case .chunk(let chunk) = message else { return }
-            if chunk.missed > 0 { session.printNote("\(chunk.missed) bytes were dropped before they could be shown") }
+            missedBytes += chunk.missed
             for line in chunk.lines {
                 try? StandardOutput.write(
                     Bytes(line.data.array + [UInt8(ascii: "\n")]), to: line.error ? STDERR_FILENO : STDOUT_FILENO)

@@ -72,6 +72,9 @@ struct ServiceProgress {
             if line.reason.isEmpty, Self.awaitsPull(task.task, service) {
                 line.reason = "its node is pulling the new image"
             }
+            if let step = task.task, step.isBegunStep, step.isActive, !Self.isCurrent(step, service) {
+                line.reason = "this earlier run ends first; to stop it: conclave service update --force \(service.name)"
+            }
             if let number = numbers[task.task?.slot ?? 0] { line.head = "\(number)/\(max(total, current.count))" }
             lines.append(line)
         }
@@ -205,11 +208,11 @@ struct ServiceProgress {
         let ended = others.first {
             $0.serviceRevision == abandoned && [.complete, .failed, .rejected].contains($0.state)
         }
-        let pulls = tasks.compactMap(\.task).filter { !TaskListing.failedPull(beside: $0).isEmpty }
+        let pulls = tasks.compactMap(\.task).filter { !TaskListing.failedProof(beside: $0).isEmpty }
         if let pull = pulls.compactMap(\.status).max(by: { $0.nextRevision < $1.nextRevision }),
             pull.nextRevision > abandoned ?? .zero || pull.nextRevision == abandoned && ended == nil
         {
-            return "update rolled back due to a failed pull: \(pull.nextError)"
+            return "update rolled back due to a failed \(pull.nextIsNoPull ? "check" : "pull"): \(pull.nextError)"
         }
         guard let ended else { return "" }
         let error = ended.status?.error ?? ""
@@ -219,7 +222,7 @@ struct ServiceProgress {
 
     private static func awaitsPull(_ task: StoredTask?, _ service: Service) -> Bool {
         guard let task, task.state == .running, service.updateStatus?.state == .updating else { return false }
-        return service.nextImage(for: task).map { $0.revision != task.status?.nextRevision } == true
+        return service.nextImage(for: task).map { $0.revision > task.status?.nextRevision ?? .zero } == true
     }
 
     private static func isCurrent(_ task: StoredTask, _ service: Service) -> Bool {
@@ -229,7 +232,7 @@ struct ServiceProgress {
     private static func hasConverged(_ task: StoredTask?, _ service: Service) -> Bool {
         guard let task, isCurrent(task, service) else { return false }
         switch task.status?.state ?? .unspecified {
-        case .running: return task.desired <= .running
+        case .running: return task.desired <= .running && !task.isStep
         case .complete: return service.spec?.task?.restart?.condition ?? .any != .any
         default: return false
         }

@@ -94,9 +94,9 @@ enum StackCommands {
             Roll back the last deploy of a stack. Its services, configs and secrets are rolled back together, or not \
             at all.
 
-            After several failed deploys in a row, the stack returns to its state before the first of them. Migrations \
-            do not run again, and credentials from a driver or a hook are not rolled back. The command lists \
-            everything that it leaves unchanged.
+            After several failed deploys in a row, the stack returns to its state before the first of them. Services \
+            that the deploy pruned come back. Migrations do not run again, and neither registry logins nor credentials \
+            from a driver or a hook are rolled back. The command lists what it leaves unchanged.
             """,
         examples: [Example("conclave stack rollback shop", "Roll back, and wait until the tasks run")],
         flags: [Flags.detach, .boolean("quiet", "q", "Show no progress")] + RolloutFlags.pace,

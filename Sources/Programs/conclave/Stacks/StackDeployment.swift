@@ -15,6 +15,8 @@ struct StackDeployment {
     private let networks: StackNetworks
     private var upload: PieceUpload
     private var keepsImage = false
+    /// The services whose tags have moved, and were not asked to be resolved.
+    private var movedTags: [String] = []
     /// The secrets whose drivers are asked to run again.
     private var repeated: Set<String> = []
     private var outputs = CommandValues()
@@ -65,7 +67,15 @@ struct StackDeployment {
             session.printNote(
                 "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait waits for them")
         }
-        if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.sources == after.sources,
+        // A changed service without a digest takes the tag's present image.
+        let stale = after.services.filter {
+            movedTags.contains($0.name) && ($0.hasDigest || !changed.contains($0.name))
+        }
+        if !stale.isEmpty {
+            session.printWarning(
+                "the image's tag has moved for \(stale.map(\.name).joined(separator: ", ")), and the earlier image keeps "
+                    + "running; --resolve-image always deploys the new one")
+        } else if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.sources == after.sources,
             before.configs == after.configs
         {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
@@ -238,11 +248,13 @@ struct StackDeployment {
         if session.parsed.has("with-registry-auth") {
             let images = definition.services.compactMap { $0.task?.container?.image }
             for registry in Set(images.map { ImageName($0).registry }).sorted() {
-                logins[registry] = try stageLogin(registry)
+                logins[registry] = try stageLogin(registry, for: images + held.compactMap(\.image))
             }
         }
         let byName = Dictionary(held.map { ($0.spec?.name ?? "", $0) }) { first, _ in first }
         var resolution = ImageResolution(session)
+        let images = Dictionary(definition.services.map { ($0.name, $0.task?.container?.image) }) { first, _ in first }
+        try resolution.findRebuilt(among: held.filter { images[$0.name] == $0.spec?.task?.container?.image }, session)
         var services = definition.services
         for (index, service) in definition.services.enumerated() {
             guard var container = service.task?.container else { continue }
@@ -252,18 +264,23 @@ struct StackDeployment {
             services[index].task?.container = container
         }
         for warning in resolution.warnings { session.printWarning(warning) }
-        keepsImage = resolution.keepsImage
+        (keepsImage, movedTags) = (resolution.keepsImage, resolution.moved)
         return services
     }
 
-    private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
+    private mutating func stageLogin(_ registry: String, for images: [String]) throws(Failure) -> SecretReference? {
         guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
         let name = RegistrySecret.secretName(registry, stack: stack)
+        if try RegistryAuth.findLoginSecret(name, session) != nil,
+            try !RegistryAuth.mayReplaceStoredLogin(login, to: registry, for: images, session)
+        {
+            return RegistrySecret.reference(name)
+        }
         var put = PutSecret()
         var spec = RegistrySecret.spec(registry, name)
         spec.labels[StackLabel.namespace] = stack
         put.spec = spec
-        put.value = login
+        put.value = login.engineHeader
         try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(put)) }
         return RegistrySecret.reference(name)
     }
@@ -334,6 +351,7 @@ struct StackDeployment {
             var id: ServiceID
             var revision: Index
             var isHeld: Bool
+            var hasDigest: Bool
 
             static func == (left: Self, right: Self) -> Bool { (left.id, left.revision) == (right.id, right.revision) }
         }
@@ -368,7 +386,7 @@ struct StackDeployment {
             names.services.append(
                 Names.OneService(
                     name: service.spec?.name ?? "", id: service.id, revision: service.meta?.specRevision ?? .zero,
-                    isHeld: service.hold != nil))
+                    isHeld: service.hold != nil, hasDigest: !service.imageDigest.isEmpty))
         }
         return names
     }

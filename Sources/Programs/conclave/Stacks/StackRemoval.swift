@@ -1,4 +1,5 @@
 import CommandLine
+import DriverContract
 import Model
 import Text
 import Wire
@@ -13,8 +14,8 @@ struct StackRemoval {
 
             A service is removed after the services that depend on it, and a database after its driver has retired its \
             logins. Secrets, configs and networks are removed once no task uses them. The command keeps volumes, \
-            networks that another service uses, secrets created by x-generate, and secrets that the last deploy \
-            declared as external.
+            networks that another service uses, secrets created by x-generate, public certificates with their \
+            seeds, and secrets that the last deploy declared as external.
             """,
         flags: [.boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed")],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
@@ -56,10 +57,8 @@ struct StackRemoval {
             case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
         else { throw .unexpected }
         let secrets = own.secrets.compactMap(\.secret)
-        for secret in secrets {
-            if let reason = secret.reasonToKeep {
-                session.printNote("Keeping secret \(secret.name): \(reason); conclave secret rm removes it")
-            }
+        for (name, reason) in Self.reasonsToKeep(secrets).sorted(by: { $0.key < $1.key }) {
+            session.printNote("Keeping secret \(name): \(reason); conclave secret rm removes it")
         }
         let objects = Self.removalOrder(
             try StackCommands.stackServices(stack, session), secrets, configs.configs.compactMap(\.config))
@@ -110,6 +109,20 @@ struct StackRemoval {
         session.parsed.has("detach") ? .now : try session.removalLimit()
     }
 
+    /// The secrets that outlive their stack, by name.
+    private static func reasonsToKeep(_ secrets: [Secret]) -> [String: String] {
+        var reasons: [String: String] = [:]
+        for secret in secrets { reasons[secret.name] = secret.reasonToKeep }
+        for secret in secrets where secret.head.isEmpty && !secret.versions.isEmpty {
+            guard DriverTraits.of(secret.driverName).placesOrders else { continue }
+            reasons[secret.name] = "its authority limits new orders, and it is renewed meanwhile"
+            for seed in secrets where secret.rotationSpec.seedNames.contains(seed.name) {
+                reasons[seed.name] = "the renewal of \(secret.name) needs it"
+            }
+        }
+        return reasons
+    }
+
     /// Services, secrets and configs in that order, except that each comes after all that need it.
     static func removalOrder(_ services: [Service], _ secrets: [Secret], _ configs: [Config]) -> [Removable] {
         let heads = Dictionary(secrets.map { ($0.name, $0.head.isEmpty ? $0.name : $0.head) }) { first, _ in first }
@@ -123,7 +136,8 @@ struct StackRemoval {
                 kind: "service", name: service.name, operation: .deleteService(.named(service.id.description)),
                 needs: Set(needs), service: service)
         }
-        for secret in secrets where secret.head.isEmpty && secret.reasonToKeep == nil {
+        let kept = reasonsToKeep(secrets)
+        for secret in secrets where secret.head.isEmpty && kept[secret.name] == nil {
             var object = Removable(
                 kind: "secret", name: secret.name, operation: .deleteSecret(.named(secret.id.description)))
             let servers = secret.boundServices.map { "service \($0.service)" }

@@ -11,8 +11,9 @@ import Wire
 extension ClusterClient {
     /// Runs a program inside a task until it ends, or is detached, and returns its exit code.
     ///
+    /// - Parameter isInterrupted: is asked now and then whether to stop waiting; the result is then 125.
     /// - Throws: `Failure` when the program could not be run; the shell sees exit code 125, 126 or 127.
-    func exec(_ start: ExecStart) throws(Failure) -> Int32 {
+    func exec(_ start: ExecStart, isInterrupted: () -> Bool = { false }) throws(Failure) -> Int32 {
         let stream = openStream()
         var mode = try Self.rawMode(for: start)
         connection.sendFrame(.execStart, stream: stream, start.encoded())
@@ -25,7 +26,7 @@ extension ClusterClient {
             closeStream(stream)
         }
         while true {
-            let message = try nextMessage(stream, until: nil)
+            guard let message = try nextMessage(stream, unless: isInterrupted) else { return 125 }
             switch message.type {
             case .execOutput:
                 // The exit code of a program that writes to a closed pipe.

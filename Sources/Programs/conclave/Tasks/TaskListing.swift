@@ -63,7 +63,7 @@ enum TaskListing {
             let name = isBare ? "\(task.serviceID).\(task.position)" : task.name
             let digest = task.imageDigest.isEmpty ? ImageName(status.imageDigest).digest : task.imageDigest
             let program = ServiceCommands.program(task.spec, digest: digest, full: isFull)
-            let reasons = [reason(task, now: session.now), failedPull(beside: task), status.imageWarning]
+            let reasons = [reason(task, now: session.now), failedProof(beside: task), status.imageWarning]
             let reason = undelivered(shown) ?? reasons.first { !$0.isEmpty } ?? ""
             let error = reason.isEmpty ? "" : "\"\(reason.printable)\""
             listing.append(
@@ -120,9 +120,10 @@ enum TaskListing {
     }
 
     /// Why an update has left a task running; empty: none has.
-    static func failedPull(beside task: StoredTask) -> String {
+    static func failedProof(beside task: StoredTask) -> String {
         guard task.isActive, let error = task.status?.nextError, !error.isEmpty else { return "" }
-        return "an update could not pull its image: \(error)"
+        return
+            "an update could not \(task.status?.nextIsNoPull == true ? "start its successor" : "pull its image"): \(error)"
     }
 
     /// The reason why a task waits or failed; for a retry, when it will start.

@@ -10,20 +10,20 @@ enum VolumeCommands {
         discussion: """
             Show and change which nodes hold the data of volumes.
 
-            A named volume is stored on one node's disk. A task that is the only user of a volume always runs on that \
-            node. Conclave never copies data or removes volumes; use "docker volume" or "podman volume" on the node \
-            for that.
+            A named volume is stored on one node's disk, and so is the folder of a writable bind mount, which goes by \
+            its path here. A task that is their only user always runs on that node. Conclave never copies data, and \
+            never removes a named volume or a folder; use "docker volume" or "podman volume" on the node for that.
             """,
         commands: [list, move], refusedCommands: DockerHabits.volume)
 
     private static let list: Verb = Verb(
-        "ls", aliases: ["list"], "List the named volumes on the nodes' disks",
+        "ls", aliases: ["list"], "List the volumes and mounted folders on the nodes' disks",
         discussion: """
-            List the named volumes on the nodes' disks.
+            List the volumes and mounted folders on the nodes' disks.
 
             HOME is the node on which the volume's task last ran, and to which it returns. A volume that several \
-            replicas use has no home. FOUND ON lists the nodes whose engines have a volume of that name; nodes check \
-            that every ten seconds.
+            replicas use has no home. FOUND ON lists the nodes that have a volume of that name, or content at that \
+            path; nodes check that every ten seconds. Unnamed volumes are listed if they outlive their task.
             """,
         flags: [Flags.filter(["name": [.volumes]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
@@ -36,6 +36,10 @@ enum VolumeCommands {
             let left = volume.homes.lazy.compactMap(\.leftBehind).first.map {
                 "the earlier data has stayed on \($0.nodeName)"
             }
+            let unnamed = volume.kept.first.map {
+                "unnamed: \($0.target) of task \($0.task)"
+                    + ($0.until == .zero ? "" : ", last used \(session.ago($0.until))")
+            }
             listing.append(
                 id: volume.name.printable,
                 [
@@ -43,7 +47,7 @@ enum VolumeCommands {
                     "Home": .string(homes.sorted().joined(separator: ",").printable),
                     "Nodes": .string(volume.nodes.joined(separator: ",").printable),
                     "Services": .string(volume.services.joined(separator: ",")),
-                    "Note": .string((volume.obstacle.isEmpty ? left ?? "" : volume.obstacle).printable),
+                    "Note": .string((volume.obstacle.isEmpty ? left ?? unnamed ?? "" : volume.obstacle).printable),
                 ])
         }
         try listing.showListing(session)
@@ -56,8 +60,11 @@ enum VolumeCommands {
             Set the node that holds a volume's data, or accept an empty volume.
 
             No data is copied. The command only sets where the volume's task runs from now on, and stops that task if \
-            it is running elsewhere. The node must have a volume of that name, unless you pass --empty. With --empty \
-            and no node, the task starts on any suitable node.
+            it is running elsewhere. The node must have a volume of that name, or content at that path, unless you pass \
+            --empty. With --empty and no node, the task starts on any suitable node.
+
+            The command also confirms a copy that you have restored, and lets a new service start although another \
+            container writes to its data.
             """,
         examples: [
             Example("conclave volume move shop_db w2", "Use the copy that you have made on w2"),
@@ -69,6 +76,7 @@ enum VolumeCommands {
         var change = ChangeVolume {
             ($0.volume, $0.acceptsEmpty) = (session.parsed.arguments[0], session.parsed.has("empty"))
         }
+        if PlaceName(change.volume).isPath { change.volume = PlaceName.normalised(path: change.volume) }
         change.node = session.parsed.arguments.dropFirst().first ?? ""
         if !change.acceptsEmpty, !change.node.isEmpty { try awaitReport(of: change, session) }
         let before = try? listVolumes(session.objectRequest(change.volume), session).first
@@ -83,9 +91,10 @@ enum VolumeCommands {
         let homes = volume.homes.compactMap(\.place?.nodeName)
         let copies = volume.nodes.filter { node.isEmpty ? !homes.contains($0) : $0 == node }
         guard !copies.isEmpty else { return }
+        let place = PlaceName(volume.name)
         session.printWarning(
-            "a volume \(volume.name) exists on \(copies.joined(separator: ", ")), and a task there would use its old data; "
-                + "to start empty, remove it there with docker volume rm or podman volume rm")
+            "a \(place) exists on \(copies.joined(separator: ", ")), and a task there would use its old data; to start empty, "
+                + (place.isPath ? "empty it there" : "remove it there with docker volume rm or podman volume rm"))
     }
 
     /// Gives the node the time to report a volume that was copied there a moment ago.
@@ -101,7 +110,7 @@ enum VolumeCommands {
     @inline(never)
     private static func mayYetReport(_ volume: String, _ reply: Reply) -> Bool {
         guard case .nodes(let list)? = reply.result else { return false }
-        return list.nodes.compactMap(\.node).filter { !$0.hasVolume(volume) }.map(\.status?.state) == [.ready]
+        return list.nodes.compactMap(\.node).filter { !$0.hasData(in: volume) }.map(\.status?.state) == [.ready]
     }
 
     static func listVolumes(_ list: ListObjects, _ session: Session) throws(Failure) -> [ShownVolume] {

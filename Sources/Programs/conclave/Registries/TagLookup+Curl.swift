@@ -1,0 +1,17 @@
+import DockerJSON
+import Linux
+import Model
+import Registries
+
+extension TagLookup {
+    /// Asks the image's registry from this machine.
+    static func resolve(_ image: ImageName, with login: RegistryLogin?, within limit: Duration = timeLimit) -> Outcome {
+        TagLookup(image: image, login: login) { (options) throws(Failure) in
+            let answer = try ChildProgram.run(curl, input: configuration(options), limit: limit)
+            if let complaint = answer.complaint {
+                throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline }))
+            }
+            return RegistryResponse(parsing: answer.output)
+        }.resolveTag()
+    }
+}
