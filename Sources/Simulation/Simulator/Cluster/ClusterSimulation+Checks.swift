@@ -108,8 +108,10 @@ extension ClusterSimulation {
         for delivery in deliveries[node.deliveries...] {
             delivered += 1
             let task = store.task(delivery.task)
-            let needs = task?.spec?.program?.secrets.contains { $0.secretID == delivery.secret } ?? false
-            if task?.nodeID != delivery.node || !needs || task?.hasEnded == true {
+            let needs = task?.spec?.secrets.contains { $0.secretID == delivery.secret } ?? false
+            let login = task.flatMap { store.service($0.serviceID)?.spec?.task?.container?.registry?.secretID }
+            let proves = task?.successorNode == delivery.node && login == delivery.secret
+            if !proves && (task?.nodeID != delivery.node || !needs) || task?.hasEnded == true {
                 recordViolation(
                     "D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
             }

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Node
 import Platform
@@ -8,20 +9,28 @@ import Wire
 
 extension ClusterSimulation {
     private enum Trouble: CaseIterable {
-        case update, partition, powerCut, drain, redeploy, scaling, badUpdates
+        case update, partition, powerCut, drain, redeploy, scaling, badUpdates, rebuild, wrongTag
     }
 
-    /// The services: one with a volume, one with a volume for each slot, one without, and one that starts first.
-    private static let sizes: KeyValuePairs<String, Int> = ["db": 1, "shard": 2, "plain": 2, webName: 3]
+    /// The services: with a volume, with a bind mount, with a volume for each slot, without any, and one that starts first.
+    private static let sizes: KeyValuePairs<String, Int> = ["db": 1, "files": 1, "shard": 2, "plain": 2, webName: 3]
+    private static let (folder, login) = ("/srv/files", "registry-login")
     private static let webName = SimulatedUser.startFirst + "web"
 
-    /// Puts services with volumes through every kind of trouble, in an order that the seed chooses (M1 to M4).
+    /// Puts services with volumes through every kind of trouble, in an order that the seed chooses (M1 to M6).
     package func keepDataThroughTrouble() throws(Failure) {
         for user in users { user.isEnding = true }
         for node in nodes { node.isOutdated = false }
         let checks = VolumeChecks(self)
         (world.behaviour, world.hasDatabases) = (checks, true)
+        world.build = 1
+        for node in nodes {
+            node.host.files.places[Self.folder] = PlaceFacts {
+                ($0.name, $0.exists, $0.identity) = (Self.folder, true, 1)
+            }
+        }
         try startCluster("--volumes --seed \(seed)")
+        try renewLogin()
         for (name, size) in Self.sizes where name != Self.webName { checks.replicas[name] = size }
         try createServices(release: 0)
         var release = 0
@@ -53,10 +62,38 @@ extension ClusterSimulation {
                     try advanceSeconds(1)
                 }
             case .badUpdates: try failAndRollBack(to: release)
+            case .rebuild:
+                world.build += 1
+                for (name, _) in Self.sizes { checks.programs(of: name).first?.program.exit(1, 1000) }
+                try advanceSeconds(1)
+            case .wrongTag: try deployWrongTag(after: release, checks)
             }
             try awaitRelease(release, checks)
             if trouble == .update { try checkSpread(checks) }
         }
+    }
+
+    /// The registry's token expires, and the next deploy brings another.
+    private func renewLogin() throws(Failure) {
+        let token = SecretBox(SecretBytes(copying: Bytes(utf8: "token-\(world.now)")))
+        let spec = SecretSpec { ($0.name, $0.labels[SecretSpec.registryLabel]) = (Self.login, "registry") }
+        let isFirst = exchange(&world.login, with: token) == nil
+        _ = try awaitReply(
+            managers[0],
+            isFirst
+                ? .putSecret(PutSecret { ($0.spec, $0.value) = (spec, token) })
+                : .replaceSecret(ReplaceSecret { ($0.reference, $0.value) = (Self.login, token) }))
+    }
+
+    private func deployWrongTag(after release: Int, _ checks: VolumeChecks) throws(Failure) {
+        let running = Self.sizes.flatMap { checks.programs(of: $0.key).map(\.program) }
+        try renewLogin()
+        try updateServices(release: release, tag: "typo")
+        try advanceSeconds(20)
+        if let lost = running.first(where: { $0.isStopping }) {
+            throw failure("M5: \(lost.launch.name) was stopped for an image that does not exist")
+        }
+        try rollBackServices(to: release)
     }
 
     private func createServices(release: Int) throws(Failure) {
@@ -65,9 +102,10 @@ extension ClusterSimulation {
         }
     }
 
-    private func updateServices(release: Int, isBad: Bool = false) throws(Failure) {
+    private func updateServices(release: Int, isBad: Bool = false, tag: String = "1") throws(Failure) {
         for (name, size) in Self.sizes {
-            let spec = Self.spec(name, size, release, isBad: isBad)
+            var spec = Self.spec(name, size, release, isBad: isBad)
+            spec.task?.container?.image = "db:\(tag)"
             _ = try awaitReply(managers[0], .replaceService(ReplaceService { ($0.reference, $0.spec) = (name, spec) }))
         }
     }
@@ -95,11 +133,17 @@ extension ClusterSimulation {
             try updateServices(release: 100 + attempt, isBad: true)
             try advanceSeconds(world.pick([0, 2, 15]))
         }
+        try rollBackServices(to: release)
+    }
+
+    private func rollBackServices(to release: Int) throws(Failure) {
         for (name, size) in Self.sizes {
             _ = try awaitReply(
                 managers[0], .replaceService(ReplaceService { ($0.reference, $0.rollback) = (name, true) }))
-            guard (try? leaderDaemon?.store?.findService(name))?.spec?.task == Self.spec(name, size, release).task
-            else {
+            let (task, wanted) = (
+                (try? leaderDaemon?.store?.findService(name))?.spec?.task, Self.spec(name, size, release).task
+            )
+            guard task?.program == wanted?.program, task.map({ $0.isOfSameImage(as: wanted) }) == true else {
                 throw failure("M4: \(name) has not returned to release \(release), which worked last")
             }
         }
@@ -135,7 +179,9 @@ extension ClusterSimulation {
         if let volume = ["db": "data", "shard": "shard-{{.Task.Slot}}"][name] {
             program.mounts = [Mount { ($0.type, $0.source, $0.target) = (.volume, volume, "/data") }]
         }
-        var task = TaskSpec { ($0.program, $0.container) = (program, ContainerSpec { $0.image = "db" }) }
+        if name == "files" { program.mounts = [Mount { ($0.type, $0.source, $0.target) = (.bind, folder, "/data") }] }
+        let container = ContainerSpec { ($0.image, $0.registry) = ("db:1", SecretReference { $0.secretName = login }) }
+        var task = TaskSpec { ($0.program, $0.container) = (program, container) }
         task.placement = Placement { $0.constraints = ["node.role==worker"] }
         let pace = UpdateConfig {
             ($0.monitorMilliseconds, $0.order) = (1000, name == webName ? .startFirst : .stopFirst)

@@ -1,13 +1,17 @@
 import Model
 import Platform
 
-/// Programs that keep data in volumes, and check at each start that they are where it is, and alone with it (M1, M2).
+/// Programs that keep data in places, and check at each start that they are where it is, that they are alone with it, and
+/// that they have their predecessor's image (M1, M2, M6).
 final class VolumeChecks: ProgramBehaviour {
     private unowned let cluster: ClusterSimulation
     /// The host with each volume's data.
     private(set) var data: [String: String] = [:]
     /// The replicas of each stop-first service.
     var replicas: [String: Int] = [:]
+
+    /// The program that has last started at each slot.
+    private var latest: [String: SimulatedProgram] = [:]
 
     /// How long a node must have been back before the managers can know of its programs.
     private static let returnMicroseconds: UInt64 = 1_000_000
@@ -25,8 +29,13 @@ final class VolumeChecks: ProgramBehaviour {
     func programStarted(_ program: SimulatedProgram, on host: SimulatedHost) {
         let name = program.launch.name
         if program.launch.spec.program?.environment.contains("BAD=1") == true { program.exit(1, 300_000) }
-        for volume in program.volumes where data.updateValue(host.name, forKey: volume) ?? host.name != host.name {
+        for volume in program.places where data.updateValue(host.name, forKey: volume) ?? host.name != host.name {
             cluster.recordViolation("M1: \(name) starts on \(host.name), without the data of \(volume)")
+        }
+        if let earlier = latest.updateValue(program, forKey: name), earlier.launch.service == program.launch.service,
+            earlier.launch.spec.program == program.launch.spec.program, earlier.image != program.image
+        {
+            cluster.recordViolation("M6: \(name) restarts with \(program.image) in place of \(earlier.image)")
         }
         let service = String(name.prefix { $0 != "." })
         guard let wanted = replicas[service] else { return }

@@ -112,7 +112,7 @@ final class SimulatedContainerDriver {
         case .saveOutput(let id): daemon.send(.inspectContainer(id), done: done)
         case .wait(let delay): daemon.after(delay.milliseconds) { done(.done) }
         case .waitForEndOfTurn: daemon.after(0) { done(.done) }
-        case .checkMounts, .findIndex, .findMemoryKill, .waitForEngineSearch:
+        case .checkMounts, .findVolumes, .findIndex, .findMemoryKill, .waitForEngineSearch:
             daemon.after(simulation.below(20)) { done(.done) }
         }
     }

@@ -71,6 +71,8 @@ final class SimulatedEngine {
         case .pullImage(let name): images.insert(name)
         case .createVolume(let mount): volumes.insert(mount.source)
         case .listVolumes: return .success(["Volumes": []])
+        case .removeVolume(let name): volumes.remove(name)
+        case .listRunning: return listContainers { $0.program == .alive }
         case .listContainers(let label): return listContainers { label == $0.task.label }
         case .listAttached(let network): return listContainers { $0.networks.contains(network) }
         case .createContainer(let name, _): return createContainer(name)
@@ -83,7 +85,7 @@ final class SimulatedEngine {
             if container.program != .alive { container.startProgram() }
         case .inspectContainer(let id): return container(id).map { .success($0.json) } ?? Self.missing
         case .unpauseContainer(let id): container(id)?.isPaused = false
-        case .removeContainer(let id): return removeContainer(id)
+        case .removeContainer(let id, _): return removeContainer(id)
         case .inspectNetwork(let name):
             let found = networks.filter { $0.name == name }
             guard found.count < 2 else { return .failure(.refused(status: 400, "the name is ambiguous")) }

@@ -1,8 +1,10 @@
 import Bytes
 import Glibc
+import Model
 import Platform
 import RaftLog
 import SimulatedDisks
+import Wire
 
 /// The files of one host, by path, on a disk that may lose files but not directories.
 ///
@@ -11,6 +13,8 @@ import SimulatedDisks
 package final class SimulatedFiles: Files, @unchecked Sendable {
     package let disk = SimulatedDisk()
     private var directories: Set<String> = ["/"]
+    /// The sources of bind mounts.
+    var places: [String: PlaceFacts] = [:]
     private var locks: Set<String> = []
     private var temporary = 0
 
@@ -86,6 +90,10 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     }
 
     package func space(of path: String) -> (taken: UInt64, free: UInt64)? { nil }
+
+    package func examinePlace(_ path: String) -> PlaceFacts {
+        places[path] ?? PlaceFacts { $0.name = path }
+    }
 
     package func status(_ path: String) throws(SystemError) -> FileStatus? {
         if directories.contains(path) {

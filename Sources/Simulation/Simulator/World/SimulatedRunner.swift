@@ -23,7 +23,9 @@ package final class SimulatedProgram {
     fileprivate init(_ launch: TaskLaunch) { self.launch = launch }
 
     package var isAlive: Bool { ended == nil }
-    var volumes: [String] { (launch.spec.program?.mounts ?? []).filter { $0.type == .volume }.map(\.source) }
+    var places: [String] { (launch.spec.program?.mounts ?? []).compactMap(\.place) }
+    /// The build of its image.
+    fileprivate(set) var image = ""
 }
 
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
@@ -35,6 +37,8 @@ package final class SimulatedRunner: Runner {
     package private(set) var volumes: NodeVolumes?
     package let attributes: [(name: String, value: String)] = []
     private let process: SimulatedProcess
+    /// The builds of the prepared tasks.
+    private var images: [TaskID: String] = [:]
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
 
@@ -68,12 +72,35 @@ package final class SimulatedRunner: Runner {
             guard world.below(1000) >= host.failuresInThousand else {
                 return done(.failure(SystemError("prepare", launch.name, detail: "the host is not well")))
             }
-            done(.success(PreparedTask()))
+            let result = fetchImage(of: launch, credentials)
+            if world.build > 0 { images[launch.task] = try? result.get().imageDigest }
+            done(result)
         }
+    }
+
+    package func proveTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
+        world.plan(after: 100 + world.below(1000), in: process) { [self] in done(fetchImage(of: launch, credentials)) }
+    }
+
+    /// An image whose tag is `typo` does not exist. The others have no digest, as if they were built on the nodes.
+    private func fetchImage(of launch: TaskLaunch, _ credentials: SecretBox?) -> Result<PreparedTask, SystemError> {
+        var prepared = PreparedTask()
+        guard world.build > 0, let container = launch.spec.container else { return .success(prepared) }
+        guard container.registry == nil || credentials == world.login else {
+            return .failure(SystemError("pull", container.image, detail: "the login is refused"))
+        }
+        guard ImageName(container.image).tag != "typo" else {
+            return .failure(SystemError("pull", container.image, detail: "there is no such tag"))
+        }
+        prepared.imageDigest = launch.earlierImage?.image ?? "build-\(world.build)"
+        return .success(prepared)
     }
 
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let program = SimulatedProgram(launch)
+        program.image = images.removeValue(forKey: launch.task) ?? ""
         program.events = events
         program.process = process
         host.programs[launch.task] = program
@@ -84,7 +111,13 @@ package final class SimulatedRunner: Runner {
         guard isHere(program), program.isAlive else { return }
         program.isStarted = true
         program.startedAt = world.now
-        host.volumes.formUnion(program.volumes)
+        for place in program.places {
+            if PlaceName(place).isPath {
+                host.files.places[place]?.hasContent = true
+            } else {
+                host.volumes.insert(place)
+            }
+        }
         world.started?(host, program)
         program.exit = { [self, unowned program] code, microseconds in
             endProgram(program, after: microseconds, code: code, reason: code == 0 ? "" : "it failed")

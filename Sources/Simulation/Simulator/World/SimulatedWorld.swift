@@ -32,6 +32,10 @@ package final class SimulatedWorld {
     var hasMortalEngines = false
     /// Whether every program takes most of its grace period to stop, and engines report their volumes.
     var hasDatabases = false
+    /// The build that every image's tag names on the nodes now; 0: images have no identity.
+    var build = 0
+    /// The only login that the registry accepts; `nil`: it wants none.
+    var login: SecretBox?
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
     /// How many results of templates were judged.
