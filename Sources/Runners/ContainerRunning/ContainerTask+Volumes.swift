@@ -66,9 +66,12 @@ extension ContainerTask {
             let isAfresh = keeping.places.contains { $0.name == fresh.parent && !$0.exists }
             if !isAfresh, let kept = runner.unnamed.ledger.inheritance(for: fresh, handsOnAll: handsOnAll) {
                 volumes[fresh.target] = JSON(kept.name)
-            } else if runner.unnamed.ledger.latest(of: launch.name, at: fresh.target) == nil {
-                notices += notice(of: fresh, keeping).map { [$0] } ?? []
+                continue
             }
+            let latest = runner.unnamed.ledger.latest(of: launch.name, at: fresh.target)
+            guard latest?.serviceID != fresh.serviceID, let notice = notice(of: fresh, keeping) else { continue }
+            notices.append(
+                notice + (latest.map { "; it starts afresh, and the removed service's is volume \($0.name)" } ?? ""))
         }
         done(.success(["Volumes": .object(volumes), "Notice": JSON(notices.joined(separator: "; "))]))
     }

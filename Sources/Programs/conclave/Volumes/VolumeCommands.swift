@@ -90,8 +90,13 @@ enum VolumeCommands {
     private static func warnOfCopies(of volume: ShownVolume, on node: String, _ session: Session) {
         let homes = volume.homes.compactMap(\.place?.nodeName)
         let copies = volume.nodes.filter { node.isEmpty ? !homes.contains($0) : $0 == node }
-        guard !copies.isEmpty else { return }
         let place = PlaceName(volume.name)
+        guard !copies.isEmpty else {
+            if place.isPath {
+                session.printWarning("a task starts only where \(place) exists; create it if it is missing")
+            }
+            return
+        }
         session.printWarning(
             "a \(place) exists on \(copies.joined(separator: ", ")), and a task there would use its old data; to start empty, "
                 + (place.isPath ? "empty it there" : "remove it there with docker volume rm or podman volume rm"))
