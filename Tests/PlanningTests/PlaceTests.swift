@@ -136,6 +136,46 @@ struct PlaceTests {
         #expect(world.problems.map(\.knownCode).contains(.volumeNotShared))
     }
 
+    @Test(arguments: [Availability.pause, .drain])
+    func `a command beside a service waits for the service's data`(availability: Availability) {
+        var world = onSecond
+        world.set(2, availability)
+        var job = World.database(Self.path, name: "web-run-1")
+        (job.job, job.update) = (JobSpec { $0.isOneOff = true }, nil)
+        job.task?.restart = RestartPolicy { $0.condition = .none }
+        let id = ServiceID(high: 61, low: 61)
+        world.create(job, id: id)
+        world.settle()
+        #expect(world.store.tasks(of: id).map(\.nodeID) == [.none])
+        world.set(2, .active)
+        world.settle()
+        #expect(world.store.tasks(of: id).map(\.nodeID) == [World.node(2)])
+    }
+
+    @Test func `a drain warns of the folder that a paused update has left in use`() {
+        var world = onSecond
+        var spec = World.database("/srv/typo")
+        spec.task?.placement?.constraints = ["node.hostname==nowhere"]
+        world.update(spec)
+        world.settle()
+        world.set(2, .drain)
+        #expect(world.caveats.contains("the data of folder /srv/data stays behind on node n2"))
+    }
+
+    @Test func `a single replica returns to its unnamed volume, and a drain warns of it`() {
+        var world = World(engines: 3)
+        var spec = World.database()
+        spec.task?.program?.mounts = []
+        let kept = KeptVolume { ($0.serviceID, $0.task, $0.target) = (World.service, "web.1", "/data") }
+        world.report(3, volumes: [], places: [], kept: [kept])
+        world.crowd(3)
+        world.create(spec)
+        world.settle()
+        #expect(world.nodeNumbers == [3])
+        world.set(3, .drain)
+        #expect(world.caveats.contains("the data of its unnamed volume at /data stays behind on node n3"))
+    }
+
     @Test func `another program's container holds back only the first start`() {
         let written = Self.folder { $0.writer = "live-db" }
         var world = started(on: [Self.folder(0), written, Self.folder(0)])

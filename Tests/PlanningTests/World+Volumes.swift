@@ -16,13 +16,17 @@ extension World {
     /// Makes a node ready, with these volumes in its engine.
     ///
     /// - Parameter places: if given, the node is of a release that reports on places and proves successors.
-    mutating func report(_ number: UInt64, volumes: [String], remote: [String] = [], places: [PlaceFacts]? = nil) {
+    mutating func report(
+        _ number: UInt64, volumes: [String], remote: [String] = [], places: [PlaceFacts]? = nil, kept: [KeptVolume] = []
+    ) {
         var observation = NodeObservation { $0.id = Self.node(number) }
         observation.status = NodeStatus { ($0.state, $0.since) = (.ready, now) }
         observation.description = NodeDescription {
             ($0.hostname, $0.runners, $0.level) = ("n\(number)", ["process", "container"], FeatureLevel.own)
             $0.volumes = NodeVolumes { ($0.local, $0.remote) = (volumes, remote) }
-            ($0.places, $0.fetchesAhead) = (places.map { rows in NodePlaces { $0.rows = rows } }, places != nil)
+            ($0.places, $0.fetchesAhead) = (
+                places.map { rows in NodePlaces { ($0.rows, $0.kept) = (rows, kept) } }, places != nil
+            )
         }
         silent.remove(observation.id)
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))

@@ -15,6 +15,32 @@ struct DataAffinity {
     /// Notes the node that has proved that it can start the task. A node with the task's data takes precedence.
     mutating func addProof(by node: NodeID) { if familiar.isEmpty || familiar.contains(node) { familiar = [node] } }
 
+    /// Prefers the node on which a single replica last had an unnamed volume.
+    mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
+        guard service.kind == .service, service.hasOneReplica, service.firstLevel >= FeatureLevel.places else { return }
+        let uses = store.nodes.flatMap { id, node in
+            (node.description?.places?.kept ?? []).filter { $0.serviceID == service.id }.map {
+                (node: id, until: $0.until == .zero ? UInt64.max : $0.until.rawValue)
+            }
+        }
+        if let latest = uses.max(by: { $0.until < $1.until }) { preferred.append(latest.node) }
+    }
+
+    /// A command of `service run` waits wherever the service's own task would: a dump of another copy would look right.
+    private static func demand(ofCommand task: StoredTask, on places: [String], in store: ReplicatedStore)
+        -> VolumeFinder.Demand
+    {
+        guard store.level >= FeatureLevel.places else { return .none }
+        for (_, home) in store.volumeHomes where places.contains(home.volume) {
+            guard let owner = store.service(named: home.service),
+                owner.spec?.task?.placement?.constraints == task.spec?.placement?.constraints
+            else { continue }
+            let own = store.slotData(of: owner).flatMap(\.ownPlaces).filter(places.contains)
+            if !own.isEmpty { return VolumeFinder(store, for: owner).demand(of: own) }
+        }
+        return .none
+    }
+
     /// - Parameter claimed: the homes that the plan has given to volumes so far.
     init(
         _ task: StoredTask, _ service: Service, _ slots: ServiceSlots, claimed: [String: Node],
@@ -23,6 +49,9 @@ struct DataAffinity {
         let (data, finder) = (store.data(of: task, service), VolumeFinder(store, for: service))
         ownPlaces = data.ownPlaces
         demand = finder.demand(of: ownPlaces)
+        if service.spec?.job?.isOneOff == true {
+            demand = Self.demand(ofCommand: task, on: data.sharedPlaces, in: store)
+        }
         // For each folder without a home, the nodes on which a task could mount it.
         var withSource: [Set<NodeID>] = []
         // A job, such as a backup, works on other services' data.

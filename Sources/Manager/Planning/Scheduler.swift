@@ -49,6 +49,7 @@ struct Scheduler {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
         if case .unknown = affinity.demand { return }
+        if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
         if service != nil, let last = slots(of: task).lastPlaced[task.slot]?.value {
             if last.successorNode != .none {
                 affinity.addProof(by: last.successorNode)

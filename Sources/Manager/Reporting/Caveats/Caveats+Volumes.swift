@@ -1,5 +1,7 @@
 import Model
 import Store
+import Text
+import Wire
 
 extension Caveats {
     func volumeCaveats(_ service: Service) -> [String] {
@@ -51,22 +53,58 @@ extension Caveats {
     /// Warnings for the services whose data is on a node that has been drained or removed.
     func homeCaveats(ofNode id: NodeID) -> [String] {
         guard store.nodes[id].map({ $0.spec?.availability == .drain }) ?? true else { return [] }
-        return store.volumeHomes.compactMap { _, home in
-            guard home.place?.nodeID == id, !store.isRemote(home.volume),
-                let service = store.service(named: home.service),
-                store.slotData(of: service).contains(where: { $0.ownPlaces.contains(home.volume) })
+        return placeCaveats(ofNode: id) + unnamedCaveats(ofNode: id)
+    }
+
+    private func unnamedCaveats(ofNode id: NodeID) -> [String] {
+        guard let node = store.nodes[id] else { return [] }
+        return (node.description?.places?.kept ?? []).compactMap { kept in
+            guard kept.until == .zero, kept.parent.isEmpty, let service = store.service(kept.serviceID),
+                !hasFinished(service)
             else { return nil }
-            if case .blocked(let fault) = VolumeFinder(store, for: service).demand(of: [home.volume]) {
+            let own = store.slotData(of: service).flatMap(\.ownPlaces)
+            if case .blocked = VolumeFinder(store, for: service).demand(of: own) { return nil }
+            let copies = store.allNodes.filter { other in
+                let rows = other.description?.places?.kept ?? []
+                return other.id != id && rows.contains { $0.serviceID == service.id && $0.target == kept.target }
+            }
+            return
+                "service \(service.name) moves, and the data of its unnamed volume at \(kept.target.printable) stays "
+                + "behind on node \(node.name)" + Self.olderCopies(on: copies)
+        }
+    }
+
+    /// Whether a service that runs once, such as a migration, has nothing left to stop.
+    private func hasFinished(_ service: Service) -> Bool {
+        (service.spec?.task).isMeantToEnd && store.tasks(of: service.id).allSatisfy(\.hasEnded)
+    }
+
+    private func placeCaveats(ofNode id: NodeID) -> [String] {
+        store.volumeHomes.compactMap { _, home in
+            guard home.place?.nodeID == id, !store.isRemote(home.volume),
+                let service = store.service(named: home.service), !hasFinished(service)
+            else { return nil }
+            let isWanted = store.slotData(of: service).contains { $0.ownPlaces.contains(home.volume) }
+            // While an update is paused, the running task may have a place that the spec has dropped.
+            let isInUse = store.tasks(of: service.id).contains {
+                !$0.hasEnded && store.data(of: $0, service).ownPlaces.contains(home.volume)
+            }
+            guard isWanted || isInUse else { return nil }
+            if isWanted, case .blocked(let fault) = VolumeFinder(store, for: service).demand(of: [home.volume]) {
                 guard store.nodes[id] == nil else { return "service \(service.name) stops, and waits: \(fault.text)" }
                 return
                     "service \(service.name) waits, and its program runs on until that host has left with conclave swarm leave: "
                     + fault.text
             }
-            let copies = store.nodes(holding: home.volume).filter { $0.id != id }.map(\.name).sorted()
+            let copies = store.nodes(holding: home.volume).filter { $0.id != id }
             return "service \(service.name) moves, and the data of \(PlaceName(home.volume)) stays behind on node "
                 + (home.place?.nodeName ?? "")
-                + (copies.isEmpty ? "" : "; on \(Names.list(copies)) it would find an older copy")
+                + Self.olderCopies(on: copies)
         }
+    }
+
+    private static func olderCopies(on nodes: [Node]) -> String {
+        nodes.isEmpty ? "" : "; on \(Names.list(nodes.map(\.name).sorted())) it would find an older copy"
     }
 }
 
