@@ -44,8 +44,9 @@ extension ContainersTests {
         try conclave("\(deploy) --resolve-image always")
         #expect(try isPinnedToTag())
         #expect(try conclave("\(deploy) --resolve-image always").contains("Nothing has changed"))
-        try registry.moveTag()
         #expect(try conclave(deploy).contains("in stack shop\nUnchanged tags keep their images; --resolve-image"))
+        try registry.moveTag()
+        #expect(try conclave(deploy).contains("the image's tag has moved for shop_web"))
         let stale = try conclave("\(deploy) --resolve-image always", password: "wrong")
         #expect(stale.contains("stale") && stale.contains("Nothing has changed"), "\(stale)")
         try conclave("\(deploy) --resolve-image always")
@@ -57,6 +58,10 @@ extension ContainersTests {
         #expect(try eventually(within: 30) { try conclave("service ps --no-trunc ill").contains("unhealthy") })
         #expect(try conclave("\(create) --name public --replicas 0 centos true").contains("has no login"))
 
+        // A wrong login is stored only if there is none.
+        try conclave("service rm ill")
+        let login = "registry-\(registry.host.replacing(":", with: "-"))"
+        #expect(try eventually(within: 30) { try cluster.conclave("m1", "secret", "rm", login).code == 0 })
         try registry.limitRate()
         for (password, named) in [("wrong", "stale"), ("right", "rate limit")] {
             let said = try conclave("service update --with-registry-auth --image \(image) shop_web", password: password)

@@ -62,14 +62,15 @@ struct ContainersTests {
             "m1", "service", "ps", "--filter", "desired-state=running", "--format", "{{.ContainerID}}", "app")
         #expect(try engine.containers().contains(container), "\(container)")
 
-        // A mistyped tag or password pauses the update before the task is stopped.
-        for (given, tag) in [(password, "typo"), ("wrong", "ill")] {
+        // A mistyped tag pauses the update before the task is stopped, and a mistyped password is not stored.
+        for (given, tag) in [(password, "typo"), ("wrong", "other")] {
             let words = [
                 "service", "update", "--with-registry-auth", "--image", "\(registry.host)/busybox:\(tag)", "app",
             ]
             let paused = try conclave(given, words)
             #expect(paused.code == 1 && paused.errors.contains("task app.1 was left running"), "\(paused.all)")
             #expect(try cluster.must("m1", "service", "ps", "--no-trunc", "app").contains("could not pull its image"))
+            #expect(paused.errors.contains("the stored login stays") == (given != password), "\(paused.all)")
         }
         #expect(
             try conclave(password, ["service", "update", "--with-registry-auth", "--image", image, "-d", "app"]).code

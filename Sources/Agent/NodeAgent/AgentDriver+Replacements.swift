@@ -32,7 +32,8 @@ extension AgentDriver {
                     let found = TaskStatus {
                         ($0.imageDigest, $0.imageFetched) = (image.imageDigest, image.imageFetched)
                     }
-                    answer(found.fetchedDigest, nil, false)
+                    // After a failed pull, the successor asks the registry itself, and so shows the warning.
+                    answer(image.imageWarning.isEmpty ? found.fetchedDigest : nil, nil, false)
                 case .failure(let error):
                     answer(nil, runner.fault ?? error.fault, error.operation == TaskLaunch.networkProof)
                 }
