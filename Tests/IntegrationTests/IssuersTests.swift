@@ -59,12 +59,12 @@ struct IssuersTests {
         ] {
             #expect(try rig.run(on: "m1", "\(order) \(options) other.key").output.contains(reason))
         }
-        try rig.must(
-            on: "m1", "printf wrong | conclave secret update dns-token -; ! conclave secret rotate --force www_site.key"
-        )
+        try rig.must(on: "m1", "printf wrong | conclave secret update dns-token -")
+        // A renewal comes every half minute, and one that is under way still has the right token.
+        let failure = "conclave status | grep 'the rotation of www_site.key has failed'"
+        try rig.waitFor(1, "! conclave secret rotate --force www_site.key && \(failure)")
         #expect(
             try rig.run(on: "m1", "conclave secret rotate www_site.key").output.contains("is not rotated again before"))
-        #expect(try rig.run(on: "m1", "conclave status").output.contains("the rotation of www_site.key has failed"))
     }
 
     @Test func `the page on the unlock command works, with Tang and a software TPM`() throws {
