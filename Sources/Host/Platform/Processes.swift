@@ -20,7 +20,7 @@ package struct SpawnRequest {
     /// `NAME=value`; the whole environment.
     package var environment: [String]
     package var directory: String?
-    /// Pairs of a descriptor in the child and the one of ours that it copies; at most 16. Ours stay open and ours.
+    /// Pairs of a descriptor in the child and the one of ours that it copies; at most 24. Ours stay open and ours.
     package var descriptors: [(child: Descriptor, ours: OwnedDescriptor)] = []
     /// Whether the program is killed when the daemon dies.
     package var diesWithParent = false

@@ -69,7 +69,7 @@ struct cl_spawn_arguments {
     const char *directory;  // or null
     const int *child_fds;   // numbers in the child
     const int *our_fds;     // the descriptors that they copy
-    int fd_count;           // at most 16
+    int fd_count;           // at most 24
     bool dies_with_parent;
 };
 enum cl_step { CL_CLONE = 1, CL_SESSION, CL_DESCRIPTORS, CL_DIRECTORY, CL_EXECUTE };
