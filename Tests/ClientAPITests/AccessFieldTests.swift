@@ -21,20 +21,24 @@ import Wire
         "ReplaceConfig": "expected keep labels_added labels_removed | reference data change",
         "ReplaceService": "expected | reference spec replicas rollback restart",
         "PutPiece": "| deployment secret config service set network",
-        "DeployStack": "pieces prune rollout | deployment stack set", "RollBackStack": "rollout | stack",
+        "DeployStack": "pieces prune rollout origin spared | deployment stack set",
+        "StackOrigin": "folder is_folder_given notes creatable_sources |", "RollBackStack": "rollout | stack",
         "ChangeRollout": "| reference action", "PreviewChange": "| secret config service stack",
         "ChangeVolume": "node accepts_empty | volume",
-        "ServiceSpec": "replicated global update rollback job dns_round_robin | name labels task dependencies",
+        "ServiceSpec":
+            "replicated global update rollback job dns_round_robin aliases links | name labels task dependencies",
         "Dependency": "awaits_completion | service",
         "TaskSpec": "limits reservations restart placement force_update on_partition memory is_attached"
             + " | program container networks ports logging grant docker_api",
-        "ContainerSpec": "image lookup unpinned | labels registry",
+        "ContainerSpec": "image lookup unpinned never_pulls | labels registry",
         "ProgramSpec":
             "command arguments environment variable_templates directory hostname stop_signal stop_grace_ms terminal"
             + " open_input read_only init health reaction capabilities_dropped hosts dns shm_bytes"
+            + " forbids_new_privileges cpu_shares cpu_set"
             + " | ulimits user groups secrets configs mounts devices capabilities_added sysctls oom_score_adjustment",
         "SecretReference": "target version reaction | secret_id secret_name",
-        "ConfigReference": "target version reaction | config_id config_name", "NetworkAttachment": "aliases | network",
+        "ConfigReference": "target version reaction | config_id config_name",
+        "NetworkAttachment": "aliases links | network",
         "Mount":
             "target no_copy size_bytes mode volume_labels | type source read_only propagation volume_driver volume_options",
         "PortConfig": "target udp host_mode address name | published", "LogDriver": "| name options",

@@ -270,7 +270,7 @@ extension Operation {
         case .listTasks: Row(.leader, .lists(byName: false), .view, .task)
 
         case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
-        case .deployStack: Row(.leader, .changes, .update, .stack)
+        case .deployStack(let deploy): Row(.leader, .changes, .update, .stack, level: deploy.level)
         case .rollBackStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.provenSpecs)
 
         case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
@@ -313,6 +313,10 @@ extension ChangeCluster {
     }
 }
 
+extension DeployStack {
+    fileprivate var level: UInt32? { origin == nil && spared.isEmpty ? nil : FeatureLevel.composeKeys }
+}
+
 extension Driver {
     fileprivate var level: UInt32? { self == .golang ? FeatureLevel.consumers : nil }
 }
@@ -332,6 +336,7 @@ extension ServiceSpec {
     private var levelOfParts: UInt32? {
         let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
         if task.isAttached { return FeatureLevel.steps }
+        if !aliases.isEmpty || !links.isEmpty || task.container?.neverPulls == true { return FeatureLevel.composeKeys }
         if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
         if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
         if self.task.nodeLevel > 0 { return self.task.nodeLevel }

@@ -62,6 +62,10 @@ public struct DeployStack: Message {
     @Boxed public var rollout: RolloutSpec?
     /// The pieces are new versions of existing secrets and configs; `stack` is empty.
     public var set = false
+    /// Stored with each of the services. Level 12.
+    @Boxed public var origin: StackOrigin?
+    /// The names of the services that `prune` leaves alone. Level 12.
+    public var spared: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -74,6 +78,8 @@ public struct DeployStack: Message {
         try coder.bool(4, "prune", &prune)
         try coder.message(5, "rollout", &_rollout)
         try coder.bool(6, "set", &set)
+        try coder.message(7, "origin", &_origin)
+        try coder.strings(8, "spared", &spared)
         try coder.unknown(&unknown)
     }
 }
@@ -213,6 +219,10 @@ public struct PublishStack: Message {
     @Boxed public var rollout: RolloutSpec?
     /// The pieces are new versions of existing secrets and configs, of any stack or none.
     public var set = false
+    /// Stored with each of the services. Level 12.
+    @Boxed public var origin: StackOrigin?
+    /// The names of the services that `prune` leaves alone. Level 12.
+    public var spared: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -225,6 +235,8 @@ public struct PublishStack: Message {
         try coder.bool(4, "prune", &prune)
         try coder.message(5, "rollout", &_rollout)
         try coder.bool(6, "set", &set)
+        try coder.message(7, "origin", &_origin)
+        try coder.strings(8, "spared", &spared)
         try coder.unknown(&unknown)
     }
 }

@@ -67,3 +67,8 @@ extension TaskSpec? {
         return condition == .none || condition == .onFailure
     }
 }
+
+extension ServiceSpec {
+    /// Whether its tasks are meant to complete, and no schedule starts them again.
+    package var runsOnce: Bool { job?.schedule.isEmpty ?? task.isMeantToEnd }
+}

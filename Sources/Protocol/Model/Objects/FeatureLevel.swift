@@ -5,7 +5,7 @@
 /// level 8 has the rules for nodes that go and return, level 9 has variables, templates, grants and fetched values,
 /// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
 /// homes of volumes, rollbacks to what has worked, ordered deploys, drivers that reach services, and address pools.
-/// Level 12 has homes for bind mounts, migrations as steps, and registry logins outside releases.
+/// Level 12 has homes for bind mounts, migrations as steps, registry logins outside releases, and Compose's keys.
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
@@ -51,4 +51,6 @@ package enum FeatureLevel {
     package static let steps: UInt32 = 12
     /// A successor is proved before its predecessor stops, a registry login has no rollout, and a restart keeps its image.
     package static let successors: UInt32 = 12
+    /// A stack remembers its folder, a first start creates missing folders, and services have Compose's further options.
+    package static let composeKeys: UInt32 = 12
 }

@@ -30,6 +30,8 @@ package struct PlainOption: @unchecked Sendable {
     package let field: Field
     package var flag: FlagWords?
     package let stackKey: String
+    /// The list in a stack file of which `stackKey` is an item; `nil`: it is a key of the service.
+    package var stackList: String?
     /// Its name in Docker's `ContainerSpec`.
     package let dockerName: String
     /// The minor version of Docker's API that has added it; `nil`: Swarm lacks it, so a label sets it.
@@ -96,6 +98,22 @@ package struct PlainOption: @unchecked Sendable {
             stackKey: "oom_score_adj", dockerName: "OomScoreAdj", apiMinor: 46, inHostConfig: "OomScoreAdj",
             title: "OOM score adj:\t", level: FeatureLevel.networks, onlyInContainers: "an OOM score adjustment",
             allowance: .root("a negative oom_score_adj") { $0.program?.oomScoreAdjustment ?? 0 < 0 }),
+        PlainOption(
+            field: .onOff(\.forbidsNewPrivileges),
+            flag: FlagWords(name: "no-new-privileges", help: "Keep set-user-ID programs from gaining privileges"),
+            stackKey: "no-new-privileges", stackList: "security_opt", dockerName: "NoNewPrivileges", apiMinor: nil,
+            title: "No new privileges:\t", level: FeatureLevel.composeKeys, allowance: .none),
+        PlainOption(
+            field: .number(\.cpuShares, 0...262_144),
+            flag: FlagWords(name: "cpu-shares", help: "Weight of each task when processors are scarce (default 1024)"),
+            stackKey: "cpu_shares", dockerName: "CpuShares", apiMinor: nil, inHostConfig: "CpuShares",
+            title: "CPU shares:\t", level: FeatureLevel.composeKeys, onlyInContainers: "CPU shares", allowance: .none),
+        PlainOption(
+            field: .text(\.cpuSet),
+            flag: FlagWords(name: "cpuset-cpus", help: "Processors that the tasks may use, such as 0-3 or 0,2"),
+            stackKey: "cpuset", dockerName: "CpusetCpus", apiMinor: nil, inHostConfig: "CpusetCpus",
+            title: "CPU set:\t", level: FeatureLevel.composeKeys, onlyInContainers: "a set of processors",
+            allowance: .none),
     ]
 }
 

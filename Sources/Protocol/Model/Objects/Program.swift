@@ -220,6 +220,12 @@ public struct ProgramSpec: Message {
     public var oomScoreAdjustment: Int32 = 0
     /// Derived from `environment` when the spec is stored. Level 9.
     public var variableTemplates: [VariableTemplate] = []
+    /// Set-user-ID programs gain no privileges; a host program's never do. This field and the next two need level 12.
+    public var forbidsNewPrivileges = false
+    /// Its weight when processors are scarce; 0: the engine's default, which is 1024.
+    public var cpuShares: Int32 = 0
+    /// The processors that it may use, such as `0-3`; empty: all.
+    public var cpuSet = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -254,6 +260,9 @@ public struct ProgramSpec: Message {
         try coder.uint64(26, "shm_bytes", &shmBytes)
         try coder.int32(27, "oom_score_adjustment", &oomScoreAdjustment)
         try coder.messages(30, "variable_templates", &variableTemplates)
+        try coder.bool(31, "forbids_new_privileges", &forbidsNewPrivileges)
+        try coder.int32(32, "cpu_shares", &cpuShares)
+        try coder.string(33, "cpu_set", &cpuSet)
         try coder.unknown(&unknown)
     }
 }

@@ -82,6 +82,10 @@ public struct ServiceSpec: Message {
     public var usesDNSRoundRobin = false
     /// They order a deploy, and are not part of the tasks. Level 11.
     public var dependencies: [Dependency] = []
+    /// Further names on each of its networks, which are no part of the tasks. Level 12.
+    public var aliases: [String] = []
+    /// `NAME:ALIAS`: its own tasks resolve the alias like the name. They are no part of the tasks. Level 12.
+    public var links: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -99,6 +103,8 @@ public struct ServiceSpec: Message {
         try coder.message(10, "job", &_job)
         try coder.bool(11, "dns_round_robin", &usesDNSRoundRobin)
         try coder.messages(12, "dependencies", &dependencies)
+        try coder.strings(13, "aliases", &aliases)
+        try coder.strings(14, "links", &links)
         try coder.unknown(&unknown)
     }
 }
@@ -163,6 +169,8 @@ public struct Service: Message {
     /// Its deploy was rolled back before its program had completed, so it gets no new task until its spec changes.
     /// Level 11.
     public var isWithdrawn = false
+    /// With only its own sources. Absent: no stack file has deployed it at level 12 or later.
+    @Boxed public var origin: StackOrigin?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -188,6 +196,7 @@ public struct Service: Message {
         try coder.bool(16, "previous_is_unproven", &previousIsUnproven)
         try coder.message(17, "hold", &_hold)
         try coder.bool(18, "is_withdrawn", &isWithdrawn)
+        try coder.message(19, "origin", &_origin)
         try coder.unknown(&unknown)
     }
 }

@@ -24,6 +24,12 @@ extension SecretSpec {
 }
 
 extension Secret {
+    /// The note of a version that `stack secure` has taken from a stack's files.
+    package static let plainTextNote = "moved from plain text by stack secure"
+
+    /// Whether the value in use is one that has been in a stack's files.
+    package var wasPlainText: Bool { self[version: completed]?.note == Self.plainTextNote }
+
     /// Why the removal of its stack leaves the secret; `nil`: it does not.
     package var reasonToKeep: String? {
         guard spec?.labels[KeptSecret.label] != nil else { return nil }

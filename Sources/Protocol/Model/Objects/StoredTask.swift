@@ -128,6 +128,12 @@ public struct StoredTask: Message {
     public var hasPeers = false
     /// Only in an assignment: its own places, each with the identity that it must have.
     public var places: [PlaceFacts] = []
+    /// The sources of its bind mounts that its node creates. Level 12.
+    public var createdSources: [String] = []
+    /// Only in an assignment: those of its `ServiceSpec`.
+    public var aliases: [String] = []
+    /// Only in an assignment: those of its `ServiceSpec`.
+    public var links: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -164,6 +170,9 @@ public struct StoredTask: Message {
         try coder.bytes(27, "successor_node", &successorNode)
         try coder.bool(28, "has_peers", &hasPeers)
         try coder.messages(29, "places", &places)
+        try coder.strings(30, "created_sources", &createdSources)
+        try coder.strings(31, "aliases", &aliases)
+        try coder.strings(32, "links", &links)
         try coder.unknown(&unknown)
     }
 }

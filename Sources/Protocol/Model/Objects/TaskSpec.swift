@@ -13,6 +13,8 @@ public struct ContainerSpec: Message {
     public var lookup: UInt64 = 0
     /// The tag is not pinned to a digest: each node runs the image that it has under that name.
     public var unpinned = false
+    /// Only a node that has the image can run it. Level 12.
+    public var neverPulls = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -24,6 +26,7 @@ public struct ContainerSpec: Message {
         try coder.message(3, "registry", &_registry)
         try coder.uint64(4, "lookup", &lookup)
         try coder.bool(5, "unpinned", &unpinned)
+        try coder.bool(6, "never_pulls", &neverPulls)
         try coder.unknown(&unknown)
     }
 }
@@ -35,6 +38,8 @@ public struct NetworkAttachment: Message {
     public var network = ""
     /// Additional names of the task in the network.
     public var aliases: [String] = []
+    /// `NAME:ALIAS`, for Docker's resolver in a local network. A node sets them from its task's.
+    public var links: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -43,6 +48,7 @@ public struct NetworkAttachment: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "network", &network)
         try coder.strings(2, "aliases", &aliases)
+        try coder.strings(3, "links", &links)
         try coder.unknown(&unknown)
     }
 }

@@ -97,3 +97,23 @@ extension SourceVersion {
         return offered
     }
 }
+
+extension ProgramSpec {
+    /// The variables that the spec spells out, by name.
+    package var variables: [String: String] {
+        Dictionary(environment.map { ($0.variableName, $0.variableValue) }) { _, last in last }
+    }
+
+    /// The secret whose value is the whole of a variable.
+    package func secret(inVariable name: String) -> SecretReference? {
+        let text = variables[name]
+        return secrets.first { $0.target?.variable == name || text == "{{secret \"\($0.target?.name ?? "")\"}}" }
+    }
+}
+
+extension String {
+    /// The value in `NAME=value`.
+    package var variableValue: String {
+        String(decoding: utf8.dropFirst(variableName.utf8.count + 1), as: UTF8.self)
+    }
+}

@@ -169,6 +169,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A service uses a rotating password without the user name that changes with it.
     /// - Remedy: Give the service both secrets.
     case setIncomplete = "set-incomplete"
+    /// A database's login rotates, but the passwords that `stack secure` found in the stack's files still work.
+    /// - Remedy: Run [`conclave stack retire-passwords`](../Users/Start/FromDotEnv.md).
+    case oldPasswordWorks = "old-password-works"
     /// A manager lacks a driver, a hook, or the client program that a driver runs.
     /// - Remedy: Install it on that manager.
     case driverMissing = "driver-missing"
@@ -211,7 +214,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
-            .authorityHeld, .unlockCommandFailed, .volumeNotShared, .unclassified:
+            .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .unclassified:
             .warning
         }
     }

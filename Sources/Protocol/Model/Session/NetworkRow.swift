@@ -69,6 +69,8 @@ public struct ServiceEndpoint: Message {
     public var ports: [PortConfig] = []
     /// Only for a manager: its drivers must reach the service's tasks.
     public var isReached = false
+    /// As in `ServiceSpec`.
+    public var links: [String] = []
 
     @inlinable
     public init() {}
@@ -79,6 +81,7 @@ public struct ServiceEndpoint: Message {
         try coder.messages(3, "networks", &networks)
         try coder.messages(4, "ports", &ports)
         try coder.bool(5, "is_reached", &isReached)
+        try coder.strings(6, "links", &links)
         coder.dropUnknown()
     }
 }
