@@ -127,6 +127,9 @@ extension RequestPlanner {
         case .putPiece(let put): return try plan(put, generator: &generator)
         case .deployStack(let deploy):
             guard !deploy.stack.isEmpty || deploy.set else { throw Failure(.invalid, "a stack must have a name") }
+            if let folder = deploy.origin?.folder, !PlaceName(folder).isPath || folder.utf8.count > 4096 {
+                throw Failure(.invalid, "the folder for relative mounts must be an absolute path")
+            }
             let command = PublishStack {
                 $0.deployment = deploy.deployment
                 $0.stack = deploy.stack
@@ -134,6 +137,7 @@ extension RequestPlanner {
                 $0.prune = deploy.prune
                 $0.rollout = deploy.rollout ?? RolloutSpec()
                 $0.set = deploy.set
+                ($0.origin, $0.spared) = (deploy.origin, deploy.spared)
             }
             return Planned(command: .publishStack(command))
         case .rollBackStack(let rollback):

@@ -3,17 +3,17 @@ import Bytes
 /// A 64-bit hash that is carried from entry to entry: equal histories have equal hashes.
 ///
 /// It detects members that diverge through a fault, not an attack: outside input is authenticated earlier.
-struct RollingHash: Equatable, Sendable {
-    private(set) var value: UInt64
+package struct RollingHash: Equatable, Sendable {
+    package private(set) var value: UInt64
 
-    init(_ value: UInt64) { self.value = value }
+    package init(_ value: UInt64) { self.value = value }
 
     mutating func fold(_ word: UInt64) {
         let product = (value ^ word ^ 0xa076_1d64_78bd_642f).multipliedFullWidth(by: 0xe703_7ed1_a0b4_28db)
         value = product.high ^ product.low ^ word.byteSwapped
     }
 
-    mutating func fold(_ bytes: Bytes) {
+    package mutating func fold(_ bytes: Bytes) {
         fold(UInt64(bytes.count))
         unsafe bytes.withUnsafeBytes { buffer in
             var offset = 0

@@ -11,7 +11,7 @@ extension ReplicatedStore {
 
     /// Whether a service or job runs once as a step of a deploy, and has yet to complete.
     func isOpenStep(_ service: Service) -> Bool {
-        guard service.spec?.job.map({ !$0.isScheduled }) ?? (service.spec?.task).isMeantToEnd else { return false }
+        guard service.spec?.runsOnce == true else { return false }
         return service.hold != nil
             || isAwaited(service) && !DeployOrder(self, Observations(), at: .zero).hasCompleted(service)
     }

@@ -67,23 +67,22 @@ package struct RotationAdmission {
     }
 
     private func timetable(_ rotation: RotationSpec) throws(Failure) -> Timetable {
-        do throws(Failure) {
-            return try Timetable(JobSpec { $0.schedule = rotation.cronText }, zones: zones)
-        } catch {
-            var failure = error
-            if (try? Schedule(rotation.cronText)) == nil {
-                failure.message = "invalid schedule \(rotation.schedule.quoted)"
-                if rotation.cronText != rotation.schedule {
-                    failure.why = "an interval has whole numbers with w, d, h, m or s"
-                }
-                failure.advice = "30d, 12h, \"30 2 * * sun\" for 02:30 on Sundays, expiry or never"
-            }
-            throw failure
-        }
+        try rotation.checkScheduleForm()
+        return try Timetable(JobSpec { $0.schedule = rotation.cronText }, zones: zones)
     }
 }
 
 extension RotationSpec {
+    /// Refuses a schedule that is neither an interval nor in cron's syntax.
+    package func checkScheduleForm() throws(Failure) {
+        do { _ = try Schedule(cronText) } catch {
+            throw Failure(
+                .invalid, "invalid schedule \(schedule.quoted)",
+                why: cronText == schedule ? "\(error)" : "an interval has whole numbers with w, d, h, m or s",
+                try: "30d, 12h, \"30 2 * * sun\" for 02:30 on Sundays, expiry or never")
+        }
+    }
+
     /// The schedule, with a plain interval such as `30d` or `1d12h` as `@every`.
     fileprivate var cronText: String {
         let interval = schedule.hasPrefix("@every ") ? schedule.dropFirst(7) : schedule[...]

@@ -32,6 +32,7 @@ extension ReplicatedStore {
     package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
         // An earlier node would run the program without its input.
         if spec?.isAttached == true, spec?.program?.openInput == true { return FeatureLevel.steps }
+        if spec?.container?.neverPulls == true { return FeatureLevel.composeKeys }
         let gateway = spec?.dockerAPI == .discover ? FeatureLevel.gateway : 0
         let level = max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
         // Earlier nodes report no level, and tasks with earlier options run on them.

@@ -137,7 +137,7 @@ package struct StackRollback {
 
     private mutating func addPrunedService(_ change: DeployedChange, _ store: ReplicatedStore) {
         guard let spec = change.spec, store.service(named: spec.name) == nil else { return }
-        if spec.job.map({ !$0.isScheduled }) ?? spec.task.isMeantToEnd {
+        if spec.runsOnce {
             kept.append("\(spec.workload) stays removed, so that its program does not run again")
         } else if (try? store.checkPresent(spec.task, previousOf: spec.name)) == nil {
             kept.append("\(spec.workload) stays removed, since a secret or config that it used is gone")

@@ -107,6 +107,7 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
+        if let origin = command.origin { recordOrigin(origin, of: command.stack, deploying: named, at) }
         let secretIDs = deployment.pieces.compactMap {
             if case .secret(let secret) = $0.content { secret.id } else { nil }
         }
@@ -117,7 +118,7 @@ extension ReplicatedStore {
         }
         rolloutRules.joinRollout(
             rollout, to: named.sorted().filter { services[$0]?.hold == nil }, after: before.rolloutRules, at)
-        let pruned = command.prune && !command.set ? try pruneServices(command.stack, keeping: named, at) : []
+        let pruned = command.prune && !command.set ? try pruneServices(command, keeping: named, at) : []
         for service in named.sorted().compactMap({ services[$0] }) {
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try addressRules.checkPortsAreFree(service)
@@ -260,10 +261,12 @@ extension ReplicatedStore {
 
     /// - Returns: the removed services.
     private mutating func pruneServices(
-        _ stack: String, keeping named: Set<ServiceID>, _ at: ApplyContext
+        _ command: PublishStack, keeping named: Set<ServiceID>, _ at: ApplyContext
     ) throws(Failure) -> [Service] {
+        let spared = Set(at.level >= FeatureLevel.composeKeys ? command.spared.map(\.folded) : [])
         let surplus = services.map(\.value).filter { service in
-            service.spec?.labels[StackLabel.namespace] == stack && !named.contains(service.id)
+            service.spec?.labels[StackLabel.namespace] == command.stack && !named.contains(service.id)
+                && !spared.contains(service.name.folded)
                 && (at.level < FeatureLevel.steps || service.spec?.job?.isOneOff != true)
         }
         for service in surplus { _ = try removeService(RemoveService { $0.id = service.id }, at) }

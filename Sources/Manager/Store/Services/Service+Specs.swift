@@ -15,7 +15,8 @@ extension Service {
     }
     /// Whether the image's digest is still unknown: it is known only once a node has fetched the image.
     package var awaitsDigest: Bool {
-        guard imageDigest.isEmpty, let container = spec?.task?.container, !container.unpinned else { return false }
+        guard imageDigest.isEmpty, let container = spec?.task?.container, !container.unpinned, !container.neverPulls
+        else { return false }
         return ImageName(container.image).digest == nil
     }
     /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.

@@ -44,6 +44,7 @@ extension ServiceSpec {
             ("placement preferences", placement.spread.count, StoreLimits.preferences),
             ("bytes in a constraint or preference", longest, StoreLimits.placementBytes),
             ("mounts", task?.program?.mounts.count ?? 0, StoreLimits.attachments),
+            ("aliases and links", aliases.count + links.count, StoreLimits.attachments),
             ("networks", task?.networks.count ?? 0, StoreLimits.attachments),
         ]
         for (what, count, most) in bounds where count > most {

@@ -123,6 +123,7 @@ extension ReplicatedStore {
         successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts } }
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
+        successor.spec?.container?.neverPulls = container.neverPulls
         let joined = node.id == task.nodeID ? task.networks.compactMap(\.network?.id) : []
         successor.networks = networks(of: spec).filter { !joined.contains($0.id) }.map { network in
             TaskNetwork { $0.network = network.forNodes }

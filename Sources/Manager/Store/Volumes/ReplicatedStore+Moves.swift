@@ -7,6 +7,13 @@ extension ReplicatedStore {
         guard node != nil || command.nodeID == .none else { throw Self.notFound("node", command.nodeID) }
         let owners = services(owning: volume)
         var homes = volumeHomes.rows(under: volume)
+        if at.level >= FeatureLevel.places, homes.isEmpty, let shown = shownVolumes.first(where: { $0.name == volume }),
+            let kept = shown.kept.first
+        {
+            throw Failure(
+                .conflict, "volume \(volume) is unnamed, so it has no home of its own",
+                try: "mount a named volume at \(kept.target), and copy the data into it")
+        }
         guard !homes.isEmpty || !owners.isEmpty || !nodes(holding: volume).isEmpty else {
             throw Failure(.notFound, "volume \(volume.quoted) not found", try: "conclave volume ls")
         }

@@ -6,10 +6,7 @@ extension ReplicatedStore {
     /// Every place that a node reports, a service names, or that has a home; by name.
     package var shownVolumes: [ShownVolume] {
         var shown: [String: ShownVolume] = [:]
-        for (key, _) in indexes.nodes.byVolume {
-            shown[key.first, default: ShownVolume()].nodes.append(nodes[key.second]?.name ?? "")
-        }
-        for (key, home) in volumeHomes where !home.isLeft || !PlaceName(key.first).isPath || shown[key.first] != nil {
+        for (key, home) in volumeHomes where !home.isLeft || !PlaceName(key.first).isPath || hasHolder(key.first) {
             shown[key.first, default: ShownVolume()].homes.append(home)
         }
         for (_, node) in nodes {
@@ -30,6 +27,10 @@ extension ReplicatedStore {
                     shown[volume]?.obstacle = fault.text
                 }
             }
+        }
+        // Nodes also report on paths that are no places.
+        for (key, _) in indexes.nodes.byVolume where !PlaceName(key.first).isPath || shown[key.first] != nil {
+            shown[key.first, default: ShownVolume()].nodes.append(nodes[key.second]?.name ?? "")
         }
         return shown.keys.sorted().filter { !isRemote($0) }.map { name in
             var volume = shown[name] ?? ShownVolume()

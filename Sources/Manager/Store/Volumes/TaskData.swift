@@ -65,15 +65,18 @@ extension ReplicatedStore {
         TaskData(service.spec?.task, slot: slot, of: service, level: level)
     }
 
-    /// The places on which the nodes report for a service's sake.
+    /// The places and other paths on which the nodes report for a service's sake.
     package func watchedPlaces(of service: Service) -> [String] {
         guard level >= FeatureLevel.places, service.kind == .service, let mode = service.spec?.replicated else {
-            return []
+            return creationPaths(of: service)
         }
-        return [service, service.whileHeld].compactMap(\.self).filter(\.hasMounts).flatMap { version in
+        var earlier = service
+        earlier.spec = service.isBeingUpdated ? service.previousSpec : nil
+        let places = [service, service.whileHeld, earlier].compactMap(\.self).filter(\.hasMounts).flatMap { version in
             let slots = data(at: 1, of: version).hasSlotVolumes ? min(mode.replicas, StoreLimits.watchedSlots) : 1
             return (1...max(1, slots)).flatMap { data(at: $0, of: version).ownPlaces }
         }
+        return places + creationPaths(of: service)
     }
 
     /// The data of each slot that a service has, or will get first; once if all slots name the same volumes.

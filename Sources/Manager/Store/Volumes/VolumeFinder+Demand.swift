@@ -79,7 +79,7 @@ extension VolumeFinder {
     /// Only a first start is held back: backup containers have a place mounted for years.
     private func foreignWriter(of place: String, on node: Node) -> String? {
         guard let writer = node.facts(of: place)?.writer, !writer.isEmpty, service.firstLevel >= FeatureLevel.places,
-            service.isUnproven, service.previousSpec == nil || service.previousIsUnproven
+            service.kind == .service, store.hasNeverWorked(service)
         else { return nil }
         let homes = store.volumeHomes.rows(under: place)
         return homes.contains { [service.name, ""].contains($0.service) && !$0.isLeft } ? nil : writer

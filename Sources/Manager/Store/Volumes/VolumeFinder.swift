@@ -132,8 +132,26 @@ extension ReplicatedStore {
 
     /// Whether the engines say that a volume leads elsewhere, which the spec of an external volume does not tell.
     package func isRemote(_ volume: String) -> Bool {
-        indexes.nodes.remoteVolumes[volume] != nil
-            && indexes.nodes.byVolume.secondKeys(of: volume, from: NodeID.none).isEmpty
+        indexes.nodes.remoteVolumes[volume] != nil && !hasHolder(volume)
+    }
+
+    func hasHolder(_ volume: String) -> Bool {
+        !indexes.nodes.byVolume.secondKeys(of: volume, from: NodeID.none).isEmpty
+    }
+
+    /// The unnamed volumes of a service that lie below no place, and so have no home; the one used last comes first.
+    package func unnamedVolumes(of service: Service) -> [(node: Node, volume: KeptVolume)] {
+        let all = nodes.flatMap { _, node in
+            (node.description?.places?.kept ?? []).filter { $0.serviceID == service.id && $0.parent.isEmpty }.map {
+                (node: node, volume: $0)
+            }
+        }
+        // A node that is away still reports its volume as being in use.
+        func lastUse(_ each: (node: Node, volume: KeptVolume)) -> Timestamp {
+            guard each.volume.until == .zero else { return each.volume.until }
+            return each.node.status?.state == .ready ? Timestamp(rawValue: .max) : each.node.status?.since ?? .zero
+        }
+        return all.sorted { lastUse($0) > lastUse($1) }
     }
 
     /// The home's node or, if that was removed, the node under which its host has joined again.
