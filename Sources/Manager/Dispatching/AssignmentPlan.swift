@@ -101,7 +101,11 @@ struct AssignmentPlan {
         allowance -= task.encodedSize
         do throws(Failure) {
             var filled = try task.filled(store, charging: &allowance)
-            if keepsPlaces { filled.places = store.expectedPlaces(of: task) }
+            if keepsPlaces {
+                let spec = store.service(task.serviceID)?.spec
+                (filled.aliases, filled.links) = (spec?.aliases ?? [], spec?.links ?? [])
+                filled.places = store.expectedPlaces(of: task)
+            }
             addFiles(of: task)
             add(filled)
         } catch {

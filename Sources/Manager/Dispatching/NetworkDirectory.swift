@@ -91,13 +91,14 @@ struct NetworkDirectory {
         var endpoint = ServiceEndpoint()
         endpoint.serviceID = service.id
         endpoint.name = service.name
+        endpoint.links = service.spec?.links ?? []
         endpoint.ports = service.ports.filter { !$0.isHostMode }
         for attachment in service.spec?.task?.networks ?? [] {
             guard let network = store.network(named: attachment.network), !network.isLocal else { continue }
             var names = ServiceNames()
             names.networkID = network.id
             names.virtualAddress = service.virtualAddresses.first { $0.networkID == network.id }?.address ?? 0
-            names.names = [service.name] + attachment.aliases
+            names.names = [service.name] + attachment.aliases + (service.spec?.aliases ?? [])
             endpoint.networks.append(names)
         }
         return endpoint.ports.isEmpty && endpoint.networks.isEmpty ? nil : endpoint

@@ -12,18 +12,23 @@ struct DataAffinity {
 
     init() {}
 
-    /// Notes the node that has proved that it can start the task. A node with the task's data takes precedence.
-    mutating func addProof(by node: NodeID) { if familiar.isEmpty || familiar.contains(node) { familiar = [node] } }
+    /// Prefers the node that has proved that it can start the task, after those with the task's data.
+    mutating func addProof(by node: NodeID) { preferred.append(node) }
 
     /// Prefers the node on which a single replica last had an unnamed volume.
     mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
         guard service.kind == .service, service.hasOneReplica, service.firstLevel >= FeatureLevel.places else { return }
-        let uses = store.nodes.flatMap { id, node in
-            (node.description?.places?.kept ?? []).filter { $0.serviceID == service.id }.map {
-                (node: id, until: $0.until == .zero ? UInt64.max : $0.until.rawValue)
-            }
-        }
-        if let latest = uses.max(by: { $0.until < $1.until }) { preferred.append(latest.node) }
+        preferred += store.unnamedVolumes(of: service).prefix(1).map(\.node.id)
+    }
+
+    /// Draws a first start to the nodes that have its mounts' sources, or can create them.
+    mutating func addCreatableSources(of service: Service, in store: ReplicatedStore) {
+        let paths = store.creationPaths(of: service)
+        guard !paths.isEmpty else { return }
+        guard !store.allNodes.contains(where: { paths.contains(where: $0.owesFacts) }) else { return demand = .unknown }
+        let missing = store.missingSources(of: service)
+        let needed = missing.isEmpty ? paths.dropLast() : paths.filter { !missing.contains($0) }
+        familiar.formUnion(store.allNodes.filter { needed.allSatisfy($0.hasPlace) }.map(\.id))
     }
 
     /// A command of `service run` waits wherever the service's own task would: a dump of another copy would look right.

@@ -20,7 +20,7 @@ extension Orchestrator {
     }
 
     private func findTraits(of service: Service) -> NewTaskTraits {
-        let mayBeStep = service.spec?.job.map { !$0.isScheduled && !$0.isOneOff } ?? (service.spec?.task).isMeantToEnd
+        let mayBeStep = service.spec?.runsOnce == true && service.spec?.job?.isOneOff != true
         let tasks = service.lacksDigest ? view.store.tasks(of: service.id).byAge : []
         return NewTaskTraits(
             isStep: mayBeStep && view.store.isAwaited(service),

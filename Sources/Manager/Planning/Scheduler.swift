@@ -48,6 +48,9 @@ struct Scheduler {
         if let service, task.spec?.program?.mounts.isEmpty == false {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
+        if task.spec?.program?.mounts.isEmpty == false, let owner = view.store.service(task.serviceID) {
+            affinity.addCreatableSources(of: owner, in: view.store)
+        }
         if case .unknown = affinity.demand { return }
         if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
         if service != nil, let last = slots(of: task).lastPlaced[task.slot]?.value {
