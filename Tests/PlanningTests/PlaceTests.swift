@@ -1,4 +1,5 @@
 import Model
+import Reporting
 import Store
 import Testing
 import Wire
@@ -174,6 +175,20 @@ struct PlaceTests {
         #expect(world.nodeNumbers == [3])
         world.set(3, .drain)
         #expect(world.caveats.contains("the data of its unnamed volume at /data stays behind on node n3"))
+        world.settle()
+        var left = kept
+        left.until = world.now
+        world.report(3, volumes: [], places: [], kept: [left])
+        world.report(world.nodeNumbers[0], volumes: [], places: [], kept: [kept])
+        func problem() -> Problem? {
+            ProblemFinder(world.store, at: world.now).problems.first { $0.knownCode == .volumeLeftBehind }
+        }
+        #expect(problem()?.fault?.text.contains("its unnamed volume at /data has stayed on node n3") == true)
+        spec.task?.container?.image = "db:2"
+        world.update(spec)
+        #expect(world.caveats.contains("the new image of service web gets an empty unnamed volume at /data"))
+        world.report(3, volumes: [], places: [])
+        #expect(problem() == nil)
     }
 
     @Test func `another program's container holds back only the first start`() {

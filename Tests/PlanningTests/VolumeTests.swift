@@ -204,7 +204,10 @@ struct VolumeTests {
         chosen.settle()
         world.settle()
         #expect(chosen.nodeNumbers == [] && world.nodeNumbers == [1])
+        world.report(2, volumes: ["data"])
         #expect(world.problems.contains { $0.sentence.hasSuffix("the data of volume data has stayed on node n2") })
+        world.report(2, volumes: [])
+        #expect(world.problems.contains { $0.sentence.hasSuffix("which node n2 no longer has") })
     }
 
     @Test func `each slot keeps its number and its node through scaling`() {

@@ -23,12 +23,11 @@ extension Caveats {
                 "service \(service.name) is start-first, so two of its programs will use \(PlaceName(volume)) at once during "
                     + "an update; a database needs stop-first")
         }
-        return lines + optionCaveats(service) + [unsharedCaveat(service, finder)].compactMap(\.self)
+        return lines + optionCaveats(service) + newImageCaveats(service) + [unsharedCaveat(service)].compactMap(\.self)
     }
 
-    private func unsharedCaveat(_ service: Service, _ finder: VolumeFinder) -> String? {
-        guard let (step, volume) = store.volumesFromSteps(of: service).first, let spec = service.spec?.task,
-            store.nodes.count(where: { $1.hasRunner(for: spec) && finder.suits($1) }) > 1
+    private func unsharedCaveat(_ service: Service) -> String? {
+        guard let (step, volume) = store.volumesFromSteps(of: service).first, store.hasChoiceOfNodes(service)
         else { return nil }
         return
             "\(step.name) fills volume \(volume) on one node only, so tasks of service \(service.name) on other nodes "
@@ -64,13 +63,24 @@ extension Caveats {
             else { return nil }
             let own = store.slotData(of: service).flatMap(\.ownPlaces)
             if case .blocked = VolumeFinder(store, for: service).demand(of: own) { return nil }
-            let copies = store.allNodes.filter { other in
-                let rows = other.description?.places?.kept ?? []
-                return other.id != id && rows.contains { $0.serviceID == service.id && $0.target == kept.target }
+            let copies = store.unnamedVolumes(of: service).filter {
+                $0.node.id != id && $0.volume.target == kept.target
             }
             return
                 "service \(service.name) moves, and the data of its unnamed volume at \(kept.target.printable) stays "
-                + "behind on node \(node.name)" + Self.olderCopies(on: copies)
+                + "behind on node \(node.name)" + Self.olderCopies(on: copies.map(\.node))
+        }
+    }
+
+    /// A deploy that does not wait has never heard of these volumes from the node.
+    private func newImageCaveats(_ service: Service) -> [String] {
+        let replaced = store.tasks(of: service.id).filter {
+            $0.isPlaced && $0.spec?.container?.image != service.spec?.task?.container?.image
+        }
+        guard !replaced.isEmpty, service.meta?.specRevision == store.index else { return [] }
+        return store.unnamedVolumes(of: service).filter { $0.volume.until == .zero }.map { node, kept in
+            "the new image of service \(service.name) gets an empty unnamed volume at \(kept.target.printable); the "
+                + "present data stays on node \(node.name), in volume \(kept.name.printable)"
         }
     }
 
@@ -104,7 +114,7 @@ extension Caveats {
     }
 
     private static func olderCopies(on nodes: [Node]) -> String {
-        nodes.isEmpty ? "" : "; on \(Names.list(nodes.map(\.name).sorted())) it would find an older copy"
+        nodes.isEmpty ? "" : "; on \(Names.list(Set(nodes.map(\.name)).sorted())) it would find an older copy"
     }
 }
 
@@ -113,6 +123,11 @@ extension Mount {
 }
 
 extension ReplicatedStore {
+    func hasChoiceOfNodes(_ service: Service) -> Bool {
+        let (spec, finder) = (service.spec?.task ?? TaskSpec(), VolumeFinder(self, for: service))
+        return nodes.count { $1.hasRunner(for: spec) && finder.suits($1) } > 1
+    }
+
     /// The local volumes that several tasks of a service mount, and that a step which it awaits writes to.
     func volumesFromSteps(of service: Service) -> [(step: Service, volume: String)] {
         let steps = service.awaitedSteps.compactMap(self.service(named:)).filter { $0.spec?.global == nil }

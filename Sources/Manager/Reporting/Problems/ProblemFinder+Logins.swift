@@ -10,7 +10,23 @@ extension ProblemFinder {
 
     var loginProblems: [Problem] {
         store.secretsWithCheck.flatMap(checkProblems) + store.secretsWithUserName.flatMap(incompleteSets)
-            + missingDrivers
+            + store.secretsWithUserName.compactMap(oldPassword) + missingDrivers
+    }
+
+    /// A rotating login protects nothing while the passwords from the stack's files work too.
+    private func oldPassword(beside login: Secret) -> Problem? {
+        guard let kind = DatabaseServer.Kind(rawValue: login.spec?.driver?.name ?? ""), !login.versions.isEmpty,
+            let server = login.boundServices.first.flatMap(store.service(boundAs:)),
+            let program = server.spec?.task?.program
+        else { return nil }
+        let users = DatabaseServer(kind, variables: program.variables).accounts.filter { account in
+            program.secret(inVariable: account.variable).flatMap { store.secret($0.secretID) }?.wasPlainText == true
+        }
+        guard !users.isEmpty else { return nil }
+        return Problem(
+            .oldPasswordWorks, ProblemObject(server), since: login.meta?.created ?? .zero,
+            "\(server.name) still accepts \(users.count > 1 ? "the passwords that were" : "the password that was") in the stack's files",
+            try: "conclave stack retire-passwords \(server.stack)")
     }
 
     private func checkProblems(of secret: Secret) -> [Problem] {

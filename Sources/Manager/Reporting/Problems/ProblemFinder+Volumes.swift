@@ -1,13 +1,32 @@
 import Model
 import Store
+import Text
 
 extension ProblemFinder {
     /// A task that waits for its volume is not among these: its service is below its replicas, for that reason.
     func volumeProblems(of service: Service) -> [Problem] {
         guard store.level >= FeatureLevel.volumes else { return [] }
         let volumes = store.slotData(of: service).flatMap(\.ownPlaces).filter { !store.isRemote($0) }
-        return [unsetPolicy(of: service, volumes), dataLeftBehind(by: service, volumes), unsharedVolume(of: service)]
-            .compactMap(\.self)
+        let left = dataLeftBehind(by: service, volumes) ?? unnamedDataLeftBehind(by: service)
+        return [unsetPolicy(of: service, volumes), left, unsharedVolume(of: service)].compactMap(\.self)
+    }
+
+    /// It ends with the old volume, which its node removes by itself if it has no file.
+    private func unnamedDataLeftBehind(by service: Service) -> Problem? {
+        guard service.hasOneReplica, service.firstLevel >= FeatureLevel.places, service.volumePolicy(for: "") == .wait,
+            nodesWithUnnamedVolumes[service.id]?.count ?? 0 > 1,
+            let present = store.tasks(of: service.id).last(where: \.isPlaced).flatMap({ store.node($0.nodeID) }),
+            let (old, kept) = store.unnamedVolumes(of: service).first(where: { $0.node.id != present.id })
+        else { return nil }
+        return Problem(
+            .volumeLeftBehind, ProblemObject(service), since: kept.until,
+            Fault(
+                text:
+                    "service \(service.name) has moved to node \(present.name), and the data of its unnamed volume at "
+                    + "\(kept.target.printable) has stayed on node \(old.name), in volume \(kept.name.printable)"),
+            try: "to move back: conclave service update --constraint-add node.hostname==\(old.name) \(service.name); "
+                + "to stay: docker volume rm there; if it needs no data: conclave service update --volume-policy move \(service.name)"
+        )
     }
 
     private func unsharedVolume(of service: Service) -> Problem? {
@@ -26,10 +45,9 @@ extension ProblemFinder {
     }
 
     private func unsetPolicy(of service: Service, _ volumes: [String]) -> Problem? {
-        guard let volume = volumes.first(where: { service.volumePolicy(for: $0) == nil }), let spec = service.spec?.task
+        guard let volume = volumes.first(where: { service.volumePolicy(for: $0) == nil }),
+            store.hasChoiceOfNodes(service)
         else { return nil }
-        let finder = VolumeFinder(store, for: service)
-        guard store.nodes.count(where: { $1.hasRunner(for: spec) && finder.suits($1) }) > 1 else { return nil }
         return Problem(
             .volumePolicyUnset, ProblemObject(service),
             "service \(service.name) would start on another node, without the data of \(PlaceName(volume)), if its node failed",
@@ -48,6 +66,14 @@ extension ProblemFinder {
         guard let home = homes.first, let old = home.leftBehind?.nodeName,
             let new = home.place?.nodeName
         else { return nil }
+        if let node = home.leftBehind.flatMap({ store.node($0.nodeID) }), node.status?.state == .ready,
+            !node.owesFacts(of: home.volume), node.volumes?.isCut == false, !node.hasData(in: home.volume)
+        {
+            return Problem(
+                .volumeLeftBehind, ProblemObject(service), since: home.since,
+                "service \(service.name) has moved to node \(new) without the data of \(PlaceName(home.volume)), which node \(old) no longer has",
+                try: "restore it on \(new) if you need it; then: conclave volume move --empty \(home.volume) \(new)")
+        }
         return Problem(
             .volumeLeftBehind, ProblemObject(service), since: home.since,
             "service \(service.name) has moved to node \(new), and the data of \(PlaceName(home.volume)) has stayed on node \(old)\(others)",

@@ -8,11 +8,18 @@ package struct ProblemFinder {
     let store: ReplicatedStore
     let observed: Observations
     let time: Timestamp
+    /// By service.
+    private(set) var nodesWithUnnamedVolumes: [ServiceID: Set<NodeID>] = [:]
 
     package init(_ store: ReplicatedStore, _ observed: Observations = Observations(), at time: Timestamp) {
         self.store = store
         self.observed = observed
         self.time = time
+        for (id, node) in store.nodes {
+            for kept in node.description?.places?.kept ?? [] {
+                nodesWithUnnamedVolumes[kept.serviceID, default: []].insert(id)
+            }
+        }
     }
 
     package var problems: [Problem] {
