@@ -16,7 +16,7 @@ import Wire
 
     /// Fails for a new option until `fullSpec` sets it, after which the tests above ask for its JSON.
     @Test func `the full spec sets every option`() {
-        #expect(Self.unsetFields(of: fullSpec) == ["global", "dependencies"])
+        #expect(Self.unsetFields(of: fullSpec) == ["global", "dependencies", "aliases", "links"])
         #expect(Self.unsetFields(of: fullTask) == ["grant", "isAttached"])
         #expect(Self.unsetFields(of: fullProgram) == ["variableTemplates"])
     }
@@ -84,6 +84,7 @@ private let fullProgram = ProgramSpec { program in
     (program.terminal, program.openInput, program.readOnly, program.usesInit) = (true, true, true, true)
     (program.capabilitiesAdded, program.capabilitiesDropped) = (["CAP_CHOWN"], ["CAP_KILL"])
     (program.sysctls, program.shmBytes, program.oomScoreAdjustment) = (["net.core.somaxconn": "9"], 64, -5)
+    (program.forbidsNewPrivileges, program.cpuShares, program.cpuSet) = (true, 512, "0-1")
     program.reaction = Reaction { ($0.signal, $0.verify, $0.timeoutMilliseconds) = ("SIGHUP", ["check"], 1000) }
     program.ulimits = [Ulimit { ($0.name, $0.soft, $0.hard) = ("nofile", 1, 2) }]
     program.dns = DNSConfig { ($0.servers, $0.search, $0.options) = (["10.0.0.2"], ["lan"], ["ndots:1"]) }
@@ -160,7 +161,7 @@ private let inspectText = """
           "DNSConfig": {"Nameservers": ["10.0.0.2"], "Search": ["lan"], "Options": ["ndots:1"]},
           "Sysctls": {"net.core.somaxconn": "9"},
           "Devices": [{"PathOnHost": "/dev/a", "PathInContainer": "/dev/b", "CgroupPermissions": "r"}],
-          "ShmSize": 64, "OomScoreAdj": -5,
+          "ShmSize": 64, "OomScoreAdj": -5, "NoNewPrivileges": true, "CpuShares": 512, "CpusetCpus": "0-1",
           "Reaction": {"OnChange": "signal:SIGHUP", "Verify": ["check"], "Timeout": 1000000000}, "Image": "nginx:1",
           "Labels": {"role": "proxy"}
         },

@@ -7,6 +7,7 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var image: ImageName
     /// Whether the image's tag is looked up at the registry even if the node has the image.
     package var resolvesTag = false
+    package var neverPulls = false
     package var earlierImage: EarlierImage?
     /// Whether the preparation ends with the image and the networks.
     package var isProof = false

@@ -28,6 +28,7 @@ struct ImageFetch {
 
     private let name: ImageName
     private let resolvesTag: Bool
+    private let neverPulls: Bool
     private let isForPodman: Bool
     private let earlier: EarlierImage?
     private var state = State.inspecting
@@ -40,10 +41,13 @@ struct ImageFetch {
     /// The paths at which the image declares volumes.
     private(set) var volumes: [String] = []
 
+    private static let notPulled = "the node lacks it, and the service may not pull it; build or load it there"
+
     init(_ needs: ContainerNeeds) {
         name = needs.image
         // A digest always names the same image.
-        resolvesTag = needs.resolvesTag && name.digest == nil
+        resolvesTag = needs.resolvesTag && name.digest == nil && !needs.neverPulls
+        neverPulls = needs.neverPulls
         isForPodman = needs.isForPodman
         earlier = name.digest == nil ? needs.earlierImage : nil
     }
@@ -138,6 +142,7 @@ struct ImageFetch {
 
     private mutating func useOrPull(local: JSON?) -> Outcome? {
         guard let local, !resolvesTag else {
+            guard !neverPulls else { return failPull(.refused(status: 404, Self.notPulled)) }
             state = .pulling(local: local)
             return nil
         }

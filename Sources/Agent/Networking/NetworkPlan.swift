@@ -137,7 +137,7 @@ package struct NetworkPlan: Equatable, Sendable {
         sharesPorts = !ports.isEmpty
         findNeededPeers(endpoints)
         publishHostPorts(ownTasks)
-        names = zones.table(for: tasks, attached)
+        names = zones.table(for: tasks, attached, view.services)
         let used = reached.union(ports.flatMap(\.backends).map(\.address))
         let far = view.networks.compactMap(\.subnet).filter { subnet in
             used.contains(where: subnet.contains) && own.route(overlapping: subnet) == nil

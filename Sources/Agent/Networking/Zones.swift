@@ -43,10 +43,26 @@ struct Zones {
         }
     }
 
-    func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached]) -> NameTable {
-        var clients: [NameTable.Client] = []
+    /// The zone in which only one task finds the aliases of its links.
+    private func zone(of links: [String], searching searched: [Int]) -> NameTable.Zone {
+        var zone = NameTable.Zone()
+        for link in links.compactMap(NameLink.init) {
+            zone.records[link.alias] = searched.lazy.compactMap { zones[$0].records[link.name.lowercased()] }.first
+        }
+        return zone
+    }
+
+    func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached], _ services: [ServiceEndpoint])
+        -> NameTable
+    {
+        var (clients, zones) = ([NameTable.Client](), zones)
+        let linking = services.filter { !$0.links.isEmpty }
         for own in tasks {
-            let searched = own.task.networks.compactMap { $0.network.flatMap { places[$0.id] } }
+            var searched = own.task.networks.compactMap { $0.network.flatMap { places[$0.id] } }
+            if let service = linking.first(where: { $0.serviceID == own.task.serviceID }) {
+                zones.append(zone(of: service.links, searching: searched))
+                searched.insert(zones.count - 1, at: 0)
+            }
             clients += own.members.map {
                 NameTable.Client(
                     address: $0.address.rawValue, prefix: 32, zones: searched, forwards: own.isOutward,

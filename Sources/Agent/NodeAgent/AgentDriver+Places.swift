@@ -95,8 +95,33 @@ extension AgentDriver {
         return facts
     }
 
-    /// Rejects a task whose place is not the one that had its data. Otherwise passes it on, with what was found.
+    /// Creates the folders that the leader has allowed, and rejects a task whose place is not the one that had its data.
+    /// Otherwise passes it on, with what was found.
     func checkPlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
+        guard !task.createdSources.isEmpty else { return comparePlaces(of: task, done: done) }
+        let files = environment.files
+        environment.work.diskJob {
+            task.createdSources.lazy.compactMap { Self.createFolder($0, files) }.first
+        } done: { [weak self] failure in
+            guard let self, !isShut else { return }
+            guard let failure else { return comparePlaces(of: task, done: done) }
+            stepAgent(.runner(task.id, .program(.failed(reason: failure.fault))))
+        }
+    }
+
+    /// Creates a folder and those above it, with the owner and mode that Docker gives them.
+    private static func createFolder(_ path: String, _ files: any Files) -> SystemError? {
+        var reached = ""
+        for part in path.split(separator: "/") {
+            reached += "/\(part)"
+            do { try files.makeDirectory(reached, mode: 0o755) } catch {
+                guard files.examinePlace(reached).exists else { return error }
+            }
+        }
+        return nil
+    }
+
+    private func comparePlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
         guard !task.places.isEmpty else { return done(task) }
         examinePlaces(task.places.map(\.name)) { [weak self] found in
             guard let self, !isShut else { return }

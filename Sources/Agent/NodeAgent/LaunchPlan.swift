@@ -43,10 +43,12 @@ struct LaunchPlan: Sendable {
         launch.spec = task.spec ?? TaskSpec()
         if let image = task.image { launch.spec.container?.image = image }
         launch.spec.addDockerLabels(of: task)
-        // On a local network, the engine answers the service's name.
-        for (place, joined) in launch.spec.networks.enumerated()
-        where !Network.builtInNames.contains(joined.network) && !joined.aliases.contains(task.serviceName) {
-            launch.spec.networks[place].aliases.append(task.serviceName)
+        // On a local network, the engine answers the service's names.
+        for (place, joined) in launch.spec.networks.enumerated() where !Network.builtInNames.contains(joined.network) {
+            launch.spec.networks[place].aliases += ([task.serviceName] + task.aliases).filter {
+                !joined.aliases.contains($0)
+            }
+            launch.spec.networks[place].links = task.links
         }
         launch.arguments = program.command + program.arguments
         launch.uid = user.uid

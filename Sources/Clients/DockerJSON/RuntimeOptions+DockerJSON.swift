@@ -28,7 +28,9 @@ extension ProgramSpec {
 
 extension NetworkAttachment {
     /// The settings with which an engine connects a container to this network.
-    package var engineEndpointJSON: JSON { ["Aliases": aliases.dockerJSON] }
+    package var engineEndpointJSON: JSON {
+        links.isEmpty ? ["Aliases": aliases.dockerJSON] : ["Aliases": aliases.dockerJSON, "Links": links.dockerJSON]
+    }
 }
 
 extension Ulimit {

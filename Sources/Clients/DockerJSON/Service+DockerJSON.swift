@@ -38,6 +38,8 @@ extension Service {
                     ]
                 })
         }
+        if !current.aliases.isEmpty { object["Aliases"] = current.aliases.dockerJSON }
+        if !current.links.isEmpty { object["Links"] = current.links.dockerJSON }
         if let hold {
             object["HeldBack"] = [
                 "Since": hold.since.dockerJSON, "Reason": .string(reason?.fault?.revealed ?? ""),

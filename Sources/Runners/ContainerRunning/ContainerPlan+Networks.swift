@@ -17,6 +17,7 @@ extension ContainerPlan {
             var attachment = attachment
             let given = launch.networks.first { $0.network?.name == attachment.network }
             attachment.network = given?.network?.engineName ?? attachment.network
+            if isForPodman { attachment.links = [] }
             return attachment
         }
         let others = launch.networks.compactMap(\.network?.engineName).filter { !named.map(\.network).contains($0) }

@@ -31,6 +31,7 @@ extension ContainerPlan {
     func addRuntimeOptions(to host: inout JSONObject) {
         if !(launch.usesEngineLogs && hasChosenLogs) { host["LogConfig"] = logConfig }
         if !program.sysctls.pairs.isEmpty { host["Sysctls"] = program.sysctls.dockerJSON }
+        if program.forbidsNewPrivileges { host["SecurityOpt"] = ["no-new-privileges"] }
         if !program.devices.isEmpty { host["Devices"] = .array(program.devices.map(\.dockerJSON)) }
     }
 

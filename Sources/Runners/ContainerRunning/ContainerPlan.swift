@@ -27,7 +27,7 @@ struct ContainerPlan {
 
     var needs: ContainerNeeds {
         var needs = ContainerNeeds(name: name, image: image)
-        needs.resolvesTag = container.lookup > 0
+        (needs.resolvesTag, needs.neverPulls) = (container.lookup > 0, container.neverPulls)
         (needs.earlierImage, needs.inheritsVolumes) = (launch.earlierImage, launch.keeping != nil)
         needs.isForPodman = isForPodman
         needs.networks = networks

@@ -85,7 +85,7 @@ extension ContainerTask {
         }
         guard !keeping.hasPeers else { return nil }
         return
-            "\(target) is an unnamed volume, and its data will not survive a new \(keeping.handsOnAll ? "image" : "task"); "
+            "\(target) is an unnamed volume, and its data will not survive a new \(keeping.handsOnAll ? "image" : "task") or a move to another node; "
             + "to keep it, mount a named volume there"
     }
 
