@@ -12,12 +12,15 @@ extension ClusterSimulation {
         case update, partition, powerCut, drain, redeploy, scaling, badUpdates, rebuild, wrongTag
     }
 
-    /// The services: with a volume, with a bind mount, with a volume for each slot, without any, and one that starts first.
-    private static let sizes: KeyValuePairs<String, Int> = ["db": 1, "files": 1, "shard": 2, "plain": 2, webName: 3]
+    /// The services: with a volume, with a bind mount, with a volume for each slot, with one replica and with two but no
+    /// mount, and one that starts first.
+    private static let sizes: KeyValuePairs<String, Int> = [
+        "db": 1, "files": 1, "shard": 2, "solo": 1, "plain": 2, webName: 3,
+    ]
     private static let (folder, login) = ("/srv/files", "registry-login")
     private static let webName = SimulatedUser.startFirst + "web"
 
-    /// Puts services with volumes through every kind of trouble, in an order that the seed chooses (M1 to M6).
+    /// Puts services with volumes through every kind of trouble, in an order that the seed chooses (M1 to M7).
     package func keepDataThroughTrouble() throws(Failure) {
         for user in users { user.isEnding = true }
         for node in nodes { node.isOutdated = false }

@@ -1,8 +1,9 @@
+import Containers
 import Model
 import Platform
 
 /// Programs that keep data in places, and check at each start that they are where it is, that they are alone with it, and
-/// that they have their predecessor's image (M1, M2, M6).
+/// that they have their predecessor's image and unnamed volume (M1, M2, M6, M7).
 final class VolumeChecks: ProgramBehaviour {
     private unowned let cluster: ClusterSimulation
     /// The host with each volume's data.
@@ -32,6 +33,7 @@ final class VolumeChecks: ProgramBehaviour {
         for volume in program.places where data.updateValue(host.name, forKey: volume) ?? host.name != host.name {
             cluster.recordViolation("M1: \(name) starts on \(host.name), without the data of \(volume)")
         }
+        if let earlier = latest[name] { checkUnnamedVolume(of: program, after: earlier, on: host) }
         if let earlier = latest.updateValue(program, forKey: name), earlier.launch.service == program.launch.service,
             earlier.launch.spec.program == program.launch.spec.program, earlier.image != program.image
         {
@@ -50,6 +52,20 @@ final class VolumeChecks: ProgramBehaviour {
         // An orphan that its returning node stops is no reason to hold back another slot.
         if others.count(where: { $0.node.unleasedAt <= $0.program.startedAt }) >= wanted {
             cluster.recordViolation("M2: \(name) starts beyond the \(wanted) replicas of its service")
+        }
+    }
+
+    private func checkUnnamedVolume(
+        of program: SimulatedProgram, after earlier: SimulatedProgram, on host: SimulatedHost
+    ) {
+        guard let volume = earlier.unnamedVolume, volume != program.unnamedVolume else { return }
+        let name = program.launch.name
+        guard let holder = cluster.nodes.first(where: { $0.host.unnamed.ledger.rows.contains { $0.name == volume } })
+        else { return cluster.recordViolation("M7: the unnamed volume that \(name) last had is gone") }
+        let isSuccessor =
+            holder.host === host && earlier.launch.service == program.launch.service && earlier.image == program.image
+        if isSuccessor && program.unnamedVolume != nil || !program.places.isEmpty {
+            cluster.recordViolation("M7: \(name) starts without its predecessor's unnamed volume")
         }
     }
 

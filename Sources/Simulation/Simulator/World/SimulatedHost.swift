@@ -34,6 +34,7 @@ package final class SimulatedHost {
     var isEngineDead = false
     /// The names of the volumes on its disk.
     var volumes: Set<String> = []
+    var unnamed = SimulatedUnnamedVolumes()
     /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
     /// The listeners, by port or path.

@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import Model
 import Platform
 import Wire
@@ -26,6 +27,7 @@ package final class SimulatedProgram {
     var places: [String] { (launch.spec.program?.mounts ?? []).compactMap(\.place) }
     /// The build of its image.
     fileprivate(set) var image = ""
+    fileprivate(set) var unnamedVolume: String?
 }
 
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
@@ -35,12 +37,14 @@ package final class SimulatedRunner: Runner {
     /// As the runner has last found it: an engine is polled.
     package private(set) var fault: Fault?
     package private(set) var volumes: NodeVolumes?
+    package private(set) var keptVolumes: [KeptVolume] = []
     package let attributes: [(name: String, value: String)] = []
     private let process: SimulatedProcess
     /// The builds of the prepared tasks.
     private var images: [TaskID: String] = [:]
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
+    private var now: Timestamp { process.wallClock }
 
     package init(_ process: SimulatedProcess, name: String = "process") {
         self.process = process
@@ -57,6 +61,7 @@ package final class SimulatedRunner: Runner {
             if exchange(&fault, with: needsDeadEngine ? Self.deadEngine : nil) != fault { changed() }
             let found = world.hasDatabases ? NodeVolumes { $0.local = host.volumes.sorted() } : nil
             if exchange(&volumes, with: found) != found { changed() }
+            if exchange(&keptVolumes, with: host.unnamed.ledger.rows) != keptVolumes { changed() }
             startRunner(keeping: tasks, changed: changed)
         }
     }
@@ -101,6 +106,7 @@ package final class SimulatedRunner: Runner {
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let program = SimulatedProgram(launch)
         program.image = images.removeValue(forKey: launch.task) ?? ""
+        if world.hasDatabases { program.unnamedVolume = host.unnamed.attach(to: launch, image: program.image, at: now) }
         program.events = events
         program.process = process
         host.programs[launch.task] = program
@@ -188,6 +194,7 @@ package final class SimulatedRunner: Runner {
         killTask(task)
         world.plan(after: 1000 + world.below(2000), in: process) { [self] in
             host.programs[task] = nil
+            host.unnamed.release(of: task, at: now)
             done(.success(()))
         }
     }
