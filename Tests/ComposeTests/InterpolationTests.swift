@@ -3,13 +3,12 @@ import Testing
 
 /// Invalid interpolations, each with the expected reason; `hunter2` stands for a password.
 private let wrong = [
-    ("hunter2$", "a '$' without a name"), ("hunter2$ A", "a '$' without a name"),
     ("hunter2${", "a '${' without a name"),
     ("hunter2${1A}", "a '${' without a name"), ("hunter2${A", "expected } or one of :- - :? ? :+ + after ${A"),
     ("hunter2${A:}", "expected } or one of :- - :? ? :+ + after ${A"),
     ("hunter2${A/b/c}", "expected } or one of :- - :? ? :+ + after ${A"),
     ("hunter2${A:-${B}", "a '${' without its '}'"),
-    (String(repeating: "${A:-", count: 20), "more than 16 levels of nested ${...}"),
+    (String(repeating: "${A:-", count: 20) + String(repeating: "}", count: 20), "more than 16 levels of nested ${...}"),
 ]
 
 @Test(arguments: wrong)

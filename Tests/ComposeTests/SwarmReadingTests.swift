@@ -5,7 +5,7 @@ import Testing
 // Where Swarm reads a text differently, a warning says so, and shows no value.
 
 @Test(arguments: [
-    ("ab #cd", "ab"), ("#fff", ""), ("pa$$word", "pa$word"), ("\"x y\"", "x y"), ("\"abc\nB=d\"", "abc\nB=d"),
+    ("ab #cd", "ab"), ("'a'b", "a"), ("pa$$word", "pa$word"), ("\"x y\"", "x y"), ("\"abc\nB=d\"", "abc\nB=d"),
     ("pa$word", "pa"),
 ])
 func `an env_file keeps Compose's reading, with a warning`(written: String, value: String) {
@@ -17,7 +17,7 @@ func `an env_file keeps Compose's reading, with a warning`(written: String, valu
     #expect(raw.program.environment.joined(separator: "\n") == "A=\(written)" && raw.said.isEmpty)
 }
 
-@Test(arguments: ["$2y$05$abc", "\"abc", "'a'b", "a${"])
+@Test(arguments: ["\"abc", "'it's'", "a${"])
 func `a value that Compose can't read is literal, as in Swarm`(value: String) {
     let read = ReadStack(service: "env_file: e", envFile: "A=\(value)\nB=1\n")
     #expect(read.program.environment == ["A=\(value)", "B=1"] && read.says("e:1: the value of A is taken literally"))
@@ -32,8 +32,8 @@ func `a value that Compose can't read is literal, as in Swarm`(value: String) {
     ("{{.Node.ID}}", "{{.Node.ID}}", false),
 ])
 func `a default that is expanded gets a warning`(written: String, value: String, isWarned: Bool) {
-    let keys = "environment: {A: '${X:-\(written)}'}"
-    let read = ReadStack(service: keys)
+    let keys = "environment: {A: '${X:-\(written)}'}, deploy: {}"
+    let read = ReadStack(service: keys, "version: '3'")
     #expect(read.program.environment == ["A=\(value)"])
     #expect(isWarned ? read.says("f:1: the default of X") && !read.says("word") : read.said.isEmpty, "\(read.said)")
     #expect(ReadStack(service: keys, variables: ["X": "1"]).said.isEmpty)

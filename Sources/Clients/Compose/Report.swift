@@ -12,6 +12,14 @@ package struct Problem: Hashable, Sendable {
     package var kind: Kind
     package var mark: Mark
     package var message: String
+    /// Whether it only says that Swarm would do something else, which means nothing for a file that Swarm can't read.
+    var isOnSwarm = false
+}
+
+extension Problem {
+    init(warningAt mark: Mark, _ message: String, isOnSwarm: Bool = false) {
+        self.init(kind: .warning, mark: mark, message: message, isOnSwarm: isOnSwarm)
+    }
 }
 
 /// Collects the problems found while one stack is read.
@@ -25,6 +33,9 @@ final class Report {
     /// Receives the path of each key that the reader looks for, whether or not the file has that key.
     var keyObserver: ((_ path: String, KeyUse) -> Void)?
 
+    /// Whether the files are Compose's beyond doubt, as when they have a key that Swarm refuses.
+    var isForCompose = false
+
     private var found: [Problem] = []
     private var known: Set<Problem> = []
     private var notes: [Note] = []
@@ -34,7 +45,9 @@ final class Report {
     /// The maximum number of further sections that a note lists.
     private static let namedSections = 5
 
-    var problems: [Problem] {
+    var problems: [Problem] { allProblems.filter { !isForCompose || !$0.isOnSwarm } }
+
+    private var allProblems: [Problem] {
         found
             + notes.map { note in
                 var problem = note.problem
@@ -48,34 +61,44 @@ final class Report {
             }
     }
 
-    func error(_ mark: Mark, _ message: String) { addProblem(.error, mark, message) }
-    func unsupported(_ mark: Mark, _ message: String) { addProblem(.unsupported, mark, message) }
-    func warning(_ mark: Mark, _ message: String) { addProblem(.warning, mark, message) }
+    func error(_ mark: Mark, _ message: String) { addProblem(Problem(kind: .error, mark: mark, message: message)) }
+    func unsupported(_ mark: Mark, _ message: String) {
+        addProblem(Problem(kind: .unsupported, mark: mark, message: message))
+    }
+    func warning(_ mark: Mark, _ message: String, isOnSwarm: Bool = false) {
+        addProblem(Problem(warningAt: mark, message, isOnSwarm: isOnSwarm))
+    }
 
     /// Warns about a key once, however many sections have it.
     ///
     /// - Parameter text: continues a sentence that begins with the key.
-    func note(_ key: String, in section: Section, _ text: String) {
+    func note(_ key: String, in section: Section, _ text: String, isOnSwarm: Bool) {
         guard let place = notePlaces[[key, text]] else {
             notePlaces[[key, text]] = notes.count
-            let problem = Problem(kind: .warning, mark: section.mark(of: key), message: "\(section.name(key)) \(text)")
+            let problem = Problem(
+                warningAt: section.mark(of: key), "\(section.name(key)) \(text)", isOnSwarm: isOnSwarm)
             return notes.append(Note(problem: problem, sections: [section.path]))
         }
         if notes[place].sections.last != section.path { notes[place].sections.append(section.path) }
     }
 
-    /// Warns about variables that are used but not set.
-    func warn(of missing: [String: Mark]) {
-        for (name, mark) in missing.sorted(by: { $0.key < $1.key }) {
+    func warn(of file: VariableFile) {
+        warn(of: file.interpolation)
+        file.doubts.forEach(addProblem)
+    }
+
+    /// Warns about variables that are used but not set, and about doubtful defaults.
+    func warn(of interpolation: Interpolation) {
+        interpolation.doubts.forEach(addProblem)
+        for (name, mark) in interpolation.missing.sorted(by: { $0.key < $1.key }) {
             let isTasks = ["CONCLAVE_SECRETS", "CONCLAVE_CONFIGS"].contains(name)
             let advice = isTasks ? "; write $$\(name) for the task's variable" : ""
             warning(mark, "the variable \(name) is not set; using an empty string\(advice)")
         }
     }
 
-    private func addProblem(_ kind: Problem.Kind, _ mark: Mark, _ message: String) {
+    private func addProblem(_ problem: Problem) {
         // An error in an anchor that is used twice is reported once.
-        let problem = Problem(kind: kind, mark: mark, message: message)
         if known.insert(problem).inserted { found.append(problem) }
     }
 }

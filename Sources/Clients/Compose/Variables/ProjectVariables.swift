@@ -1,0 +1,28 @@
+/// The variables that a stack file's `$NAME` means: those of the environment, and then those of its variable files.
+struct ProjectVariables {
+    private let outer: [String: String]
+    private let omitted: Set<String>
+    private var own: [String: String] = [:]
+    private var places: [String: Mark] = [:]
+
+    init(_ outer: [String: String], omitting omitted: Set<String>) {
+        (self.outer, self.omitted) = (outer.filter { !omitted.contains($0.key) }, omitted)
+    }
+
+    var all: [String: String] { outer.merging(own) { first, _ in first } }
+    /// What the files say, whether or not the environment overrides it.
+    subscript(inFiles name: String) -> (value: String, mark: Mark)? {
+        own[name].flatMap { value in places[name].map { (value, $0) } }
+    }
+    /// Where the files set the variables that the environment lacks.
+    var marks: [String: Mark] { places.filter { outer[$0.key] == nil } }
+
+    /// A later file overrides an earlier one.
+    mutating func addFile(_ file: StackReader.File, _ report: Report) throws(ComposeError) {
+        let read = try VariableFile(file.text, name: file.name, variables: outer, earlier: own, omitting: omitted)
+        report.warn(of: read)
+        for variable in read.variables where variable.value != nil {
+            (own[variable.name], places[variable.name]) = (variable.value, variable.mark)
+        }
+    }
+}
