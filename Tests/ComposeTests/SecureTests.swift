@@ -16,6 +16,7 @@ struct SecureTests {
 
               db:
                 environment:
+                  POSTGRES_USER: shop
                   POSTGRES_PASSWORD: ${DB_PASSWORD}
                 image: postgres
             """, dotEnv: "# passwords\nDB_PASSWORD=hunter2\n")
@@ -32,6 +33,7 @@ struct SecureTests {
 
               db:
                 environment:
+                  POSTGRES_USER: shop
                   POSTGRES_PASSWORD: '{{secret "db_password"}}'
                 image: postgres
                 secrets:

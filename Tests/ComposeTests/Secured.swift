@@ -9,16 +9,22 @@ import Text
 struct Secured {
     let found: StackCredentials
     let stack: SecuredStack
+    private(set) var undecided: [String] = []
     private let reader: StackReader
 
-    init(_ texts: String..., dotEnv: String = "", envFile: String = "", variables: [String: String] = [:]) throws {
+    init(
+        _ texts: String..., dotEnv: String = "", envFile: String = "", variables: [String: String] = [:],
+        rotates: Bool = false
+    ) throws {
         var reader = StackReader(
             StackContext(stack: "shop", variables: variables, folder: "/srv") { _ in .success(Array(envFile.utf8)) })
         try reader.add(variablesOf: StackReader.File(name: ".env", text: Array(dotEnv.utf8)))
         let files = zip(["f", "g"], texts).map { StackReader.File(name: $0, text: Array($1.utf8)) }
         self.reader = reader
-        found = try StackCredentials(files, reader)
-        stack = SecuredStack(found, moving: found.credentials, reader)
+        var found = try StackCredentials(files, reader)
+        let plan = rotates ? RotatingLogin.plan(every: "30d", for: found.credentials, in: &found) : ([], [])
+        (self.found, undecided) = (found, plan.1)
+        stack = SecuredStack(found, moving: found.credentials, rotating: plan.0)
     }
 
     var text: String { stack.files.map { String(decoding: $0.text, as: UTF8.self) }.joined() }
@@ -27,10 +33,15 @@ struct Secured {
 
     /// Whether every task gets the variables that it got before, once a node has filled in the new templates.
     func keepsVariables() throws -> Bool {
-        var reader = reader
-        let after = try reader.readStack(stack.files)
-        return try after.services.map(filledVariables)
-            == found.definition.services.map { $0.task?.program?.environment ?? [] }
+        try after.services.map { try filledVariables(of: $0).map { Array($0.utf8) } }
+            == found.definition.services.map { ($0.task?.program?.environment ?? []).map { Array($0.utf8) } }
+    }
+
+    var after: StackDefinition {
+        get throws {
+            var reader = try reader.renewed { $0.profiles = found.reader.context.profiles }
+            return try reader.readStack(stack.files)
+        }
     }
 
     private func filledVariables(of service: ServiceSpec) throws -> [String] {

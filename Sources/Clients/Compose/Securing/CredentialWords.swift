@@ -139,7 +139,7 @@ enum CredentialWords {
     private static func isNameByte(_ byte: UInt8) -> Bool { Section.isAlphanumeric(byte) || "_.-".utf8.contains(byte) }
 
     /// In lowercase; `dbPassword2` has `db` and `password`.
-    private static func words(of name: String) -> [String] {
+    static func words(of name: String) -> [String] {
         var words = [""]
         var wasSmall = false
         for character in name {

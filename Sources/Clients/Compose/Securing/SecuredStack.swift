@@ -3,70 +3,66 @@ import Wire
 
 /// A stack's files with its credentials replaced by the names of secrets.
 ///
-/// The files are changed as text, and then read again. A credential is moved only if every service then has the spec
-/// that it had, except for the secrets that it needs and the variables that name them.
+/// The files are changed as text, and then read again. A change is kept only if every service then has the spec that it
+/// had, except for what the change is meant to do.
 package struct SecuredStack {
     package typealias Credential = StackCredentials.Credential
 
     /// All files, in their order; those without a credential are as they were.
     package private(set) var files: [StackReader.File]
     package private(set) var moved: [Credential] = []
+    package private(set) var logins: [RotatingLogin] = []
     package private(set) var leftovers: [StackCredentials.Leftover]
-    private let found: StackCredentials
-    private let unused: StackReader
+    let found: StackCredentials
 
-    /// The maximum number of templates of a service.
-    private static let maxTemplates = 64
-
-    /// - Parameter unused: the reader that `found` was given.
-    package init(_ found: StackCredentials, moving chosen: [Credential], _ unused: StackReader) {
-        (self.found, self.unused, files, leftovers) = (found, unused, found.files, found.leftovers)
-        if let all = rewrittenFiles(moving: chosen) {
-            (files, moved) = (all, chosen)
-        } else {
-            for credential in chosen {
-                guard let more = rewrittenFiles(moving: moved + [credential]) else {
-                    let reason =
-                        "the file can't be changed there without changing something else, such as through an anchor"
-                    leftovers.append(.init(mark: credential.places[0], subject: credential.names[0], reason: reason))
-                    continue
+    package init(_ found: StackCredentials, moving chosen: [Credential], rotating planned: [RotatingLogin] = []) {
+        (self.found, files, leftovers) = (found, found.files, found.leftovers)
+        if !tryEdits(moving: chosen, []) {
+            for credential in chosen where !tryEdits(moving: moved + [credential], []) {
+                let names = found.files.map(\.name)
+                let other = credential.services.flatMap { found.reader.origins[$0]?.values.map(\.self) ?? [] }.first {
+                    if case .stackFile(let mark) = $0 { !names.contains(mark.file) } else { false }
                 }
-                (files, moved) = (more, moved + [credential])
+                let reason =
+                    other.map { "a service gets it in \($0.mark.file), and included or extended files are not changed" }
+                    ?? "the file can't be changed there without changing something else, such as through an anchor"
+                leftovers.append(.init(mark: credential.places[0], subject: credential.names[0], reason: reason))
             }
+        }
+        for var login in planned where Set(login.serverKeys).isSubset(of: moved.map(\.key)) {
+            if tryEdits(moving: moved, logins + [login]) { continue }
+            for place in login.clients.indices where login.clients[place].whyStopFirst == nil {
+                login.clients[place].whyStopFirst =
+                    "its update_config can't be changed without changing another service's"
+            }
+            _ = tryEdits(moving: moved, logins + [login])
         }
         findUnusedValues()
     }
 
     package static func secretName(_ key: String, in stack: String) -> String { "\(stack)_\(key)" }
 
-    /// What each variable of each service must have in place of its credentials, in order.
-    private typealias Actions = [String: [String: [(range: Range<Int>, text: String)]]]
+    /// Makes these changes in place of the earlier ones, if they come out right.
+    private mutating func tryEdits(moving credentials: [Credential], _ rotating: [RotatingLogin]) -> Bool {
+        guard let rewritten = rewrittenFiles(StackEdits(moving: credentials, rotating, in: found.reader.context.stack))
+        else { return false }
+        (files, moved, logins) = (rewritten, credentials, rotating)
+        return true
+    }
 
-    private func rewrittenFiles(moving credentials: [Credential]) -> [StackReader.File]? {
-        guard !credentials.isEmpty else { return found.files }
-        var (actions, needs) = (Actions(), [String: [String]]())
-        for credential in credentials {
-            for service in credential.services { needs[service, default: []].append(credential.key) }
-            for use in credential.uses {
-                actions[use.service, default: [:]][use.variable, default: []].append(
-                    (use.range, "{{secret \"\(credential.key)\"\(use.isEncoded ? " | url" : "")}}"))
-                actions[use.service]?[use.variable]?.sort { $0.range.lowerBound < $1.range.lowerBound }
-            }
-        }
-        guard actions.values.allSatisfy({ $0.count <= Self.maxTemplates }), let replaced = replacingScalars(actions)
-        else { return nil }
+    private func rewrittenFiles(_ given: StackEdits) -> [StackReader.File]? {
+        var edits = given
+        guard !edits.declarations.isEmpty else { return found.files }
+        guard edits.isValid, let replaced = replacingScalars(edits) else { return nil }
         // A service that inherits its keys from another would inherit that one's new secrets, unless it has a list of
         // its own.
         for _ in 0..<2 {
-            guard let files = addingEntries(to: replaced, actions, needs, keys: credentials.map(\.key)) else {
-                return nil
-            }
-            var reader = unused
-            guard let after = try? reader.readStack(files), after.services.count == found.definition.services.count
+            guard let files = addingEntries(to: replaced, edits), var reader = try? found.reader.renewed(),
+                let after = try? reader.readStack(files), after.services.count == found.definition.services.count
             else { return nil }
-            let wrong = zip(found.definition.services, after.services).filter { !isSame($0, $1, actions, needs) }
-            if wrong.isEmpty { return hasSameObjects(after, added: credentials.count) ? files : nil }
-            for (old, _) in wrong where needs[found.key(of: old)] == nil { needs[found.key(of: old)] = [] }
+            let wrong = zip(found.definition.services, after.services).filter { !isSame($0, $1, edits) }
+            if wrong.isEmpty { return hasSameObjects(after, added: edits.declarations.count) ? files : nil }
+            for (old, _) in wrong where edits.needs[found.key(of: old)] == nil { edits.needs[found.key(of: old)] = [] }
         }
         return nil
     }
@@ -74,12 +70,12 @@ package struct SecuredStack {
     // MARK: - Changing the text
 
     /// The variables of a service that get actions, each with its origin and its new text.
-    private func newTexts(of spec: ServiceSpec, _ actions: Actions) -> [(
+    private func newTexts(of spec: ServiceSpec, _ edits: StackEdits) -> [(
         name: String, origin: VariableOrigin, text: String
     )] {
         let service = found.key(of: spec)
         return (spec.task?.program?.environment ?? []).compactMap { line in
-            guard let parts = actions[service]?[line.variableName],
+            guard let parts = edits.actions[service]?[line.variableName],
                 let origin = found.reader.origins[service]?[line.variableName]
             else { return nil }
             let (text, prefix) = found.writtenText(of: line, at: origin)
@@ -90,10 +86,11 @@ package struct SecuredStack {
         }
     }
 
-    private func replacingScalars(_ actions: Actions) -> [StackReader.File]? {
+    private func replacingScalars(_ edits: StackEdits) -> [StackReader.File]? {
         var texts: [Mark: String] = [:]
-        for case (_, .stackFile(let mark), let text) in found.definition.services.flatMap({ newTexts(of: $0, actions) })
-        { texts[mark] = text }
+        for case (_, .stackFile(let mark), let text) in found.definition.services.flatMap({ newTexts(of: $0, edits) }) {
+            texts[mark] = text
+        }
         var files = found.files
         for (place, file) in files.enumerated() {
             guard var editor = YAMLEditor(file.text) else { return nil }
@@ -107,17 +104,17 @@ package struct SecuredStack {
 
     /// Gives the services their secrets, overrides the variables of an `env_file`, and declares the secrets.
     private func addingEntries(
-        to files: [StackReader.File], _ actions: Actions, _ needs: [String: [String]], keys: [String]
+        to files: [StackReader.File], _ edits: StackEdits
     ) -> [StackReader.File]? {
         let roots = files.compactMap { try? YAMLNode.read($0.text, file: $0.name) }
         var editors = files.compactMap { YAMLEditor($0.text) }
         guard roots.count == files.count, editors.count == files.count else { return nil }
         for spec in found.definition.services {
             let key = found.key(of: spec)
-            guard let secrets = needs[key], let place = roots.lastIndex(where: { $0["services"]?[key] != nil }),
+            guard let secrets = edits.needs[key], let place = roots.lastIndex(where: { $0["services"]?[key] != nil }),
                 let service = roots[place]["services"]?.pair(key), !service.value.mark.precedes(service.mark)
             else { continue }
-            let overrides = newTexts(of: spec, actions).filter { if case .envFile = $0.origin { true } else { false } }
+            let overrides = newTexts(of: spec, edits).filter { if case .envFile = $0.origin { true } else { false } }
             var additions: [Addition] = [Addition(key: "secrets", inList: true, entries: secrets)]
             if !overrides.isEmpty {
                 let inList = if case .sequence? = service.value["environment"]?.content { true } else { false }
@@ -126,10 +123,17 @@ package struct SecuredStack {
                 }
                 additions.insert(Addition(key: "environment", inList: inList, entries: entries), at: 0)
             }
+            if edits.startingFirst.contains(key) {
+                if let config = service.value["deploy"]?.pair("update_config") {
+                    editors[place].append(["order: start-first"], inList: false, to: config)
+                } else {
+                    additions.append(
+                        Addition(key: "deploy", inList: false, entries: ["update_config: {order: start-first}"]))
+                }
+            }
             Self.add(additions, to: service, roots[place], &editors[place])
         }
-        let stack = found.reader.context.stack
-        let declarations = keys.map { "\($0): {external: true, name: \(Self.secretName($0, in: stack))}" }
+        let declarations = edits.declarations
         if let declared = roots[0].pair("secrets") {
             editors[0].append(declarations, inList: false, to: declared)
         } else {
@@ -169,17 +173,16 @@ package struct SecuredStack {
 
     // MARK: - Checking the result
 
-    private func isSame(_ old: ServiceSpec, _ new: ServiceSpec, _ actions: Actions, _ needs: [String: [String]]) -> Bool
-    {
+    private func isSame(_ old: ServiceSpec, _ new: ServiceSpec, _ edits: StackEdits) -> Bool {
         let service = found.key(of: old)
         var (wanted, got) = (old, new)
         wanted.task?.program?.environment = (old.task?.program?.environment ?? []).map { line in
-            guard let parts = actions[service]?[line.variableName] else { return line }
+            guard let parts = edits.actions[service]?[line.variableName] else { return line }
             var value = Array(line.variableValue.utf8)
             for (range, text) in parts.reversed() { value.replaceSubrange(range, with: text.utf8) }
             return line.variableName + "=" + String(decoding: value, as: UTF8.self)
         }
-        let added = (needs[service] ?? []).map { key in
+        let added = (edits.needs[service] ?? []).map { key in
             SecretReference {
                 $0.secretName = Self.secretName(key, in: found.reader.context.stack)
                 $0.target = FileTarget { $0.name = key }
@@ -187,15 +190,21 @@ package struct SecuredStack {
         }
         guard added.allSatisfy({ new.task?.program?.secrets.contains($0) == true }) else { return false }
         got.task?.program?.secrets.removeAll(where: added.contains)
-        return wanted == got
+        if edits.startingFirst.contains(service) {
+            wanted.update = wanted.update ?? UpdateConfig()
+            wanted.update?.order = .startFirst
+        }
+        // Swift calls strings equal that differ in their bytes.
+        return wanted.encoded() == got.encoded()
     }
 
     private func hasSameObjects(_ after: StackDefinition, added: Int) -> Bool {
         let before = found.definition
         return after.networks == before.networks && after.configs.map(\.source) == before.configs.map(\.source)
             && after.secrets.count == before.secrets.count + added
-            && after.secrets.map(\.source).filter { $0 != .external }
-                == before.secrets.map(\.source).filter { $0 != .external }
+            && before.secrets.allSatisfy { old in
+                after.secrets.contains { ($0.name, $0.source) == (old.name, old.source) }
+            }
     }
 
     /// Finds the values that every service overrides, and that the new files therefore still have.

@@ -2,26 +2,30 @@ import Model
 
 /// The likely credentials that a stack's files give to tasks in plain text. Nothing here prints a value.
 package struct StackCredentials {
-    /// One value, with all the variables that have it.
+    /// One account's value, with all the variables that have it.
     package struct Credential {
         /// Its secret's key in the new file.
-        package var key: String
-        package let value: String
-        /// Where the value is written, and the variables that it is known by.
-        package fileprivate(set) var places: [Mark] = []
-        package fileprivate(set) var names: [String] = []
-        fileprivate(set) var uses: [Use] = []
+        package var key = ""
+        fileprivate(set) var uses: [CredentialUse]
 
+        package var value: String { uses[0].value }
+        /// Where the value is written.
+        package var places: [Mark] { uses.map(\.place).withoutRepeats }
+        /// The variables that it is known by.
+        package var names: [String] {
+            uses.flatMap { [$0.source, $0.span.variable].compactMap(\.self) }.withoutRepeats
+        }
         /// The keys of the services that get it.
         package var services: [String] { Set(uses.map(\.service)).sorted() }
-    }
 
-    /// A credential in a variable of a service.
-    struct Use {
-        let service: String
-        let variable: String
-        let range: Range<Int>
-        let isEncoded: Bool
+        package func hasValue(of other: Credential) -> Bool { value.utf8.elementsEqual(other.value.utf8) }
+
+        /// Whether the two have the same value, and the files leave open whether they are one account's.
+        package func mayBeSame(as other: Credential) -> Bool {
+            hasValue(of: other) && !uses.contains { use in other.uses.contains(where: use.contradicts) }
+        }
+
+        package mutating func absorb(_ other: Credential) { uses += other.uses }
     }
 
     /// A likely credential that stays where it is.
@@ -39,6 +43,7 @@ package struct StackCredentials {
     let reader: StackReader
     /// The scalars of the files as they are written.
     private(set) var scalars: [Mark: YAMLNode] = [:]
+    let databases: [StackDatabase]
     private let also: Set<String>
     private var takenKeys: Set<String> = []
 
@@ -47,10 +52,14 @@ package struct StackCredentials {
 
     /// - Parameter also: variables that are credentials whatever their names are.
     package init(_ files: [StackReader.File], _ unused: StackReader, also: Set<String> = []) throws(StackProblems) {
-        var reader = unused
+        // A service of an inactive profile shares its passwords with the others, but may be one that can't be deployed.
+        var all = try unused.renewed { $0.profiles = ["*"] }
+        var reader = try (try? all.readStack(files)) == nil ? unused.renewed() : all.renewed()
         let merged = try reader.merged(files)
         definition = try reader.defineStack(merged, files)
         (self.files, self.reader, self.also) = (files, reader, also)
+        let prefix = reader.context.stack.count + 1
+        databases = definition.services.compactMap { StackDatabase($0, key: String($0.name.dropFirst(prefix))) }
         for file in files {
             (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, _ in scalars[node.mark] = node }
         }
@@ -60,11 +69,14 @@ package struct StackCredentials {
         takenKeys.formUnion(
             definition.services.flatMap { $0.task.files }.compactMap(\.target?.label).map { $0.lowercased() })
         for spec in definition.services {
-            for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec)) }
+            let variables = spec.task?.program?.variables ?? [:]
+            for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec), variables) }
         }
-        for place in credentials.indices { credentials[place].key = freeKey(like: credentials[place].key) }
+        for place in credentials.indices {
+            credentials[place].key = freeKey(like: preferredKey(of: credentials[place]))
+        }
         examineOtherKeys(merged)
-        for (name, mark) in reader.dotEnvMarks.sorted(by: { $0.value.line < $1.value.line })
+        for (name, mark) in reader.variables.marks.sorted(by: { $0.value.line < $1.value.line })
         where !CredentialWords.parts(ofVariable: name, reader.context.variables[name] ?? "").isEmpty {
             let isUsed = credentials.contains { $0.places.contains(mark) || $0.value == reader.context.variables[name] }
             if !isUsed {
@@ -83,6 +95,25 @@ package struct StackCredentials {
         ).sorted()
     }
 
+    /// The key of a service under which a password is written out, if the service would need it there to work.
+    package static func plainUse(of password: String, in spec: ServiceSpec) -> String? {
+        let program = spec.task?.program ?? ProgramSpec()
+        let check = (program.health?.test ?? []).joined(separator: " ")
+        // That ping succeeds whenever the server answers.
+        let texts = [
+            ("command", (program.command + program.arguments).joined(separator: " ")),
+            ("healthcheck", check.contains("admin") && check.contains("ping") ? "" : check),
+        ]
+        let key = texts.first { _, text in
+            text.split { " \"'".contains($0) }.contains { $0 == "-p\(password)" }
+                || CredentialWords.parts(in: text).contains { text.text(in: $0.range) == password }
+        }
+        let variable = program.variables.sorted { $0.key < $1.key }.first { name, value in
+            CredentialWords.parts(ofVariable: name, value).contains { value.text(in: $0.range) == password }
+        }
+        return key?.0 ?? variable.map { "variable \($0.key)" }
+    }
+
     func key(of service: ServiceSpec) -> String { String(service.name.dropFirst(reader.context.stack.count + 1)) }
 
     /// A variable's scalar, and the bytes in it before the value: in a list, those of `NAME=`.
@@ -90,7 +121,7 @@ package struct StackCredentials {
         guard case .stackFile(let mark)? = origin, let written = scalars[mark]?.text else {
             return (WrittenText("", becoming: line.variableValue, variables: [:]), 0)
         }
-        let variables = reader.context.variables
+        let variables = reader.context.variables(at: mark)
         var interpolation = Interpolation(variables)
         let expanded = try? interpolation.expand(written, at: mark)
         let isItem = expanded != line.variableValue && (expanded == line || expanded == line.variableName)
@@ -102,7 +133,7 @@ package struct StackCredentials {
 
     // MARK: - Variables
 
-    private mutating func examineVariable(_ line: String, of service: String) {
+    private mutating func examineVariable(_ line: String, of service: String, _ variables: [String: String]) {
         let (name, value) = (line.variableName, line.variableValue)
         let origin = reader.origins[service]?[name]
         let (text, prefix) = writtenText(of: line, at: origin)
@@ -111,7 +142,7 @@ package struct StackCredentials {
         var parts = also.contains(name) ? CredentialWords.whole(value) : CredentialWords.parts(ofVariable: name, value)
         for (variable, range) in substitutions
         where also.contains(variable) || CredentialWords.isCredential(name: variable) {
-            guard CredentialWords.mayBeCredential(value.text(in: range)), !value.text(in: range).hasSuffix("\n") else {
+            guard CredentialWords.mayBeCredential(value.text(in: range)), value.text(in: range).utf8.last != 0x0a else {
                 continue
             }
             // The file knows better than a guess where a password with an @ ends.
@@ -140,25 +171,40 @@ package struct StackCredentials {
         for part in parts {
             let source = substitutions.first { $0.range.overlaps(part.range) }?.variable
             let decoded = part.isInURL ? CredentialWords.decoded(value.text(in: part.range)) : nil
-            let use = Use(service: service, variable: name, range: part.range, isEncoded: decoded != nil)
             // A variable without a value takes its value from the `.env` file.
             let isPassed = origin.isPassedOn(scalars, name)
-            let place = (source ?? (isPassed ? name : nil)).flatMap { reader.dotEnvMarks[$0] } ?? origin.mark
-            addUse(use, of: decoded ?? value.text(in: part.range), at: place, names: [source, name].compactMap(\.self))
+            let place = (source ?? (isPassed ? name : nil)).flatMap { reader.variables.marks[$0] } ?? origin.mark
+            var use = CredentialUse(
+                service: service, span: .init(variable: name, range: part.range), decoded: decoded, place: place,
+                source: source, among: variables)
+            // A server's own variable comes first, and then the server that the service names.
+            let servers =
+                databases.filter { $0.key == service } + databases.filter { $0.isNamed(in: variables) } + databases
+            use.account = servers.lazy.compactMap { [use] in $0.account(of: use) }.first
+            addUse(use)
         }
     }
 
-    private mutating func addUse(_ use: Use, of value: String, at mark: Mark, names: [String]) {
-        let place = credentials.firstIndex { $0.value.utf8.elementsEqual(value.utf8) } ?? credentials.count
-        if place == credentials.count { credentials.append(Credential(key: "", value: value)) }
-        credentials[place].uses.append(use)
-        if !credentials[place].places.contains(mark) { credentials[place].places.append(mark) }
-        for name in names where !credentials[place].names.contains(name) { credentials[place].names.append(name) }
-        let all = credentials[place].names
-        let stem = all[0].lowercased().split(separator: "_").filter { !["url", "uri", "dsn"].contains($0) }
-        credentials[place].key =
-            all.first { [also] in also.contains($0) || CredentialWords.isCredential(name: $0) }?.lowercased()
-            ?? (stem + ["password"]).joined(separator: "_")
+    private mutating func addUse(_ use: CredentialUse) {
+        let new = Credential(uses: [use])
+        guard
+            let place = credentials.firstIndex(where: { $0.mayBeSame(as: new) && $0.uses.contains(where: use.agrees) })
+        else { return credentials.append(new) }
+        credentials[place].absorb(new)
+    }
+
+    /// The first free one of its variables' names, without the stack's name, which its secret's name begins with anyway.
+    private func preferredKey(of credential: Credential) -> String {
+        let stem = credential.names[0].lowercased().split(separator: "_").filter {
+            !["url", "uri", "dsn"].contains($0)
+        }
+        let named = credential.names.filter { also.contains($0) || CredentialWords.isCredential(name: $0) }
+        let stack = reader.context.stack.lowercased().split { $0 == "_" || $0 == "-" }
+        let keys = (named.isEmpty ? [stem + ["password"]] : named.map { $0.lowercased().split(separator: "_") }).map {
+            ($0.count > stack.count && $0.starts(with: stack) ? $0.dropFirst(stack.count) : $0[...]).joined(
+                separator: "_")
+        }
+        return keys.first { !takenKeys.contains($0) } ?? keys[0]
     }
 
     /// A key that the file does not have, and that leaves the secret a valid name.
@@ -244,10 +290,14 @@ extension YAMLNode {
 }
 
 extension String {
-    /// The value in `NAME=value`.
-    var variableValue: String { String(decoding: utf8.dropFirst(variableName.utf8.count + 1), as: UTF8.self) }
-
     func text(in range: Range<Int>) -> String {
         String(decoding: utf8.dropFirst(range.lowerBound).prefix(range.count), as: UTF8.self)
+    }
+}
+
+extension Array where Element: Hashable {
+    var withoutRepeats: [Element] {
+        var seen: Set<Element> = []
+        return filter { seen.insert($0).inserted }
     }
 }

@@ -67,19 +67,7 @@ struct WrittenText {
     private static func split(_ text: String) -> [String] {
         var (pieces, rest) = ([String](), Array(text.utf8)[...])
         while !rest.isEmpty {
-            var count = max(1, rest.prefix { $0 != UInt8(ascii: "$") }.count)
-            if rest.starts(with: "$$".utf8) {
-                count = 2
-            } else if rest.starts(with: "${".utf8) {
-                var depth = 0
-                count +=
-                    rest.dropFirst().prefix { byte in
-                        depth += byte == UInt8(ascii: "{") ? 1 : byte == UInt8(ascii: "}") ? -1 : 0
-                        return depth > 0
-                    }.count + 1
-            } else if rest.first == UInt8(ascii: "$") {
-                count += rest.dropFirst().prefix { Section.isAlphanumeric($0) || $0 == UInt8(ascii: "_") }.count
-            }
+            let count = Interpolation.firstPieceCount(of: rest)
             pieces.append(String(decoding: rest.prefix(count), as: UTF8.self))
             rest = rest.dropFirst(count)
         }
