@@ -22,7 +22,6 @@ struct DependencyTests {
     }
 
     @Test(arguments: [
-        ("condition: service_started", "", "any order"),
         ("condition: service_healthy, required: false", "", "not required"),
         ("condition: service_healthy", "healthcheck: {disable: true}", "no health check"),
         ("condition: service_healthy", "deploy: {replicas: 0}", "no replicas"),
@@ -33,6 +32,11 @@ struct DependencyTests {
     func `a condition that can never hold is ignored with a warning`(condition: String, other: String, words: String) {
         let read = read(condition, other: other)
         #expect(read.isTaken && read.says(words) && dependencies(read) == [], "\(read.said)")
+    }
+
+    @Test func `service_started orders nothing, and gets no note`() {
+        let read = read("condition: service_started")
+        #expect(read.isTaken && read.said == [] && dependencies(read) == [])
     }
 
     @Test func `a cycle is broken with a warning`() {

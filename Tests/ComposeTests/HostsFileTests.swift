@@ -32,7 +32,7 @@ struct HostsFileTests {
             "f:2:12: host m1 must have an ssh destination such as admin@host"
         ),
         ("managers: [a]", "f:2:11: managers must be a mapping from names to addresses"),
-        ("manager: {m1: a}", "f:2:1: the file has an unknown key 'manager'"),
+        ("manager: {m1: a}", "f:2:1: the file has an unknown key 'manager'; did you mean managers?"),
         ("workers: {w: a}", "f:1:1: the file must name at least one manager"),
     ])
     func `a mistake is named with its location`(text: String, message: String) {

@@ -33,7 +33,7 @@ import Wire
     #expect(external.says("networks.default.driver is ignored"))
     let unused = ReadStack(service: "networks: [a, b]", "networks: {a: {name: n}, b: {name: n}, c: }")
     #expect(unused.definition.networks.map(\.name) == ["n"] && unused.task.networkNames == ["n"])
-    #expect(unused.says("networks.c is not created"))
+    #expect(unused.said == [])
 }
 
 @Test func `a host program joins only the networks that it names`() {

@@ -11,10 +11,21 @@ struct ReadStack {
     /// What `stack config` prints.
     private(set) var whole = ""
 
-    /// - Parameter envFile: the text of every `env_file`.
-    init(_ texts: String..., variables: [String: String] = [:], envFile: String = "") {
-        var reader = StackReader(
-            StackContext(stack: "shop", variables: variables, folder: "/srv") { _ in .success(Array(envFile.utf8)) })
+    /// - Parameters:
+    ///   - envFile: the text of every `env_file`, unless there are `others`.
+    ///   - others: the other files, by their paths.
+    init(
+        _ texts: String..., variables: [String: String] = [:], envFile: String = "", others: [String: String] = [:],
+        edit: (inout StackContext) -> Void = { _ in }
+    ) {
+        var context = StackContext(stack: "shop", variables: variables, folder: "/srv") { path in
+            guard let text = others.isEmpty ? envFile : others[path] else {
+                return .failure(ComposeError.Reason("\(path) is absent", isAbsent: true))
+            }
+            return .success(Array(text.utf8))
+        }
+        edit(&context)
+        var reader = StackReader(context)
         let files = zip(["f", "g"], texts).map { StackReader.File(name: $0, text: Array($1.utf8)) }
         let problems: [Compose.Problem]
         do throws(StackProblems) {

@@ -3,12 +3,12 @@ import Model
 import Testing
 import Wire
 
-// Every key that Swarm takes works, or gets one note.
+// Every key that Swarm takes works, changes nothing, or gets one note.
 
 @Test(arguments: [
-    "build: .", "cgroup_parent: a", "cgroupns_mode: host", "container_name: a", "credential_spec: {file: a}",
-    "depends_on: [a]", "domainname: a", "expose: [80]", "external_links: [a]", "ipc: host", "isolation: process",
-    "links: [a]", "mac_address: a", "network_mode: 'service:a'", "pid: host", "privileged: true", "security_opt: [a]",
+    "build: .", "cgroup_parent: a", "cgroupns_mode: host",
+    "domainname: a", "ipc: host",
+    "mac_address: a", "network_mode: 'service:a'", "pid: host", "privileged: true", "security_opt: [a]",
     "userns_mode: host", "command: []", "entrypoint: ''", "networks: {default: {ipv4_address: 10.0.0.2}}",
     "devices: [nvidia.com/gpu=all]",
 ])
@@ -19,8 +19,8 @@ func `a key that Swarm ignores changes nothing, and gets a note`(key: String) {
 }
 
 @Test func `a key gets one note, however many services have it`() {
-    let services = (1...8).map { "s\($0): {image: app, depends_on: [db]}" }.joined(separator: ", ")
-    #expect(ReadStack("services: {\(services)}").says("services.s1.depends_on", "services.s6 and 2 more)"))
+    let services = (1...8).map { "s\($0): {image: app, privileged: true}" }.joined(separator: ", ")
+    #expect(ReadStack("services: {\(services)}").says("services.s1.privileged", "services.s6 and 2 more)"))
 }
 
 @Test func `the settings of the kernel and the engine reach the spec`() {

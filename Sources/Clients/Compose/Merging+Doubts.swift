@@ -17,7 +17,8 @@ extension Merging {
                     report.warning(
                         item.mark,
                         "services.\(service.key.printable).\(kind) gives \(name.printable) a second target, while "
-                            + "Swarm moves it; to get Swarm's behaviour, write \(kind): !override, with the whole list")
+                            + "Swarm moves it; to get Swarm's behaviour, write \(kind): !override, with the whole list",
+                        isOnSwarm: true)
                 }
             }
         }

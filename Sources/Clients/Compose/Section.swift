@@ -8,7 +8,7 @@ struct Section {
     let path: String
     let mark: Mark
     let mapping: YAMLMapping
-    private var taken: Set<String> = []
+    private(set) var taken: Set<String> = []
     let report: Report
 
     init(_ mapping: YAMLMapping, path: String, mark: Mark, report: Report) {
@@ -174,13 +174,13 @@ struct Section {
             report.warning(
                 node.mark,
                 "\(name(key)) keeps a backslash in double quotes, as a shell does, while Swarm drops it; "
-                    + "to get Swarm's behaviour, remove the backslash, or write the words as a list")
+                    + "to get Swarm's behaviour, remove the backslash, or write the words as a list", isOnSwarm: true)
         }
         if line.letters.contains(where: { $0.first == ShellWords.Letter(scalar: "#", quoting: .bare) }) {
             report.warning(
                 node.mark,
                 "\(name(key)) keeps a word that begins with #, while Swarm drops the rest of its line; "
-                    + "to get Swarm's behaviour, remove the comment, or write the words as a list")
+                    + "to get Swarm's behaviour, remove the comment, or write the words as a list", isOnSwarm: true)
         }
         return line.words
     }
@@ -265,7 +265,14 @@ struct Section {
     // MARK: Remaining keys
 
     /// Warns about a key, once for all sections that have it; `text` continues a sentence that begins with the key.
-    func note(_ key: String, _ text: String) { report.note(key, in: self, text) }
+    func note(_ key: String, _ text: String, isOnSwarm: Bool = false) {
+        report.note(key, in: self, text, isOnSwarm: isOnSwarm)
+    }
+
+    /// Accepts keys that make no difference here.
+    mutating func skipKeys(_ reasons: KeyValuePairs<String, String>) {
+        for (key, reason) in reasons { _ = node(key, use: .ignored(reason: reason)) }
+    }
 
     /// Notes the listed keys, which Swarm ignores too, unless their value is null, empty or false.
     mutating func noteIgnoredKeys(_ reasons: KeyValuePairs<String, String>) {
@@ -282,22 +289,4 @@ struct Section {
         }
     }
 
-    /// Reports each key that was not read. Keys that begin with `x-` are the user's own.
-    func reportUnknownKeys() {
-        for pair in mapping.pairs where !taken.contains(pair.key) {
-            if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") {
-                // A verification that is silently ignored would let a bad value through.
-                if pair.key.count > 5,
-                    let meant = NearestName.find(pair.key, in: ["x-verify", "x-on-change", "x-certificate"])
-                {
-                    report.warning(
-                        pair.mark,
-                        "\(name(pair.key.printable)) is ignored; write \(meant) in a service"
-                            + (meant == "x-certificate" ? "" : ", or next to a source:"))
-                }
-                continue
-            }
-            report.error(pair.mark, "\(path.isEmpty ? "the file" : path) has an unknown key '\(pair.key.printable)'")
-        }
-    }
 }

@@ -41,6 +41,14 @@ package struct StackDefinition: Equatable, Sendable {
     package var networks: [NetworkSpec] = []
     /// The services in file order; references to secrets and configs carry only names.
     package var services: [ServiceSpec] = []
+    /// The names of the services whose profiles are not active.
+    package var inactiveServices: [String] = []
+    /// The names of the services whose tags are looked up at each deploy.
+    package var alwaysPulled: Set<String> = []
+    /// The sources of bind mounts that are created if no node has them.
+    package var creatableSources: Set<String> = []
+    /// The variables that the files use, by object and key, such as `["service shop_web": ["image": ["TAG"]]]`.
+    package var variablesByKey: [String: [String: [String]]] = [:]
     /// Warnings about input that was accepted but may have surprising results.
     package var warnings: [Problem] = []
 }
@@ -68,7 +76,17 @@ package struct StackContext {
     package var ignoresUnsupported: Bool
     /// The absolute path of the first file's folder.
     package var folder: String
-    /// Returns the contents of an `env_file`, or the reason why it can't be read.
+    /// The folder on the nodes from which relative mounts start; `nil`: `folder`.
+    package var mountFolder: String?
+    /// The active profiles; `nil`: those in the variable `COMPOSE_PROFILES`.
+    package var profiles: [String]?
+    /// Whether the files were found by Compose's names for them, so that nobody expects Swarm's behaviour.
+    package var isForCompose = false
+    /// The variables of the files that are included or extended, by their names.
+    var variablesByFile: [String: [String: String]] = [:]
+    /// Variables that count as not set, in the environment and in every variable file.
+    var omitted: Set<String> = []
+    /// Returns the contents of a file that a stack file names, or the reason why it can't be read.
     package var text: (String) -> Result<[UInt8], ComposeError.Reason>
 
     package init(
@@ -82,9 +100,21 @@ package struct StackContext {
         self.text = text
     }
 
+    /// The variables of the file that has a position.
+    package func variables(at mark: Mark) -> [String: String] { variablesByFile[mark.file] ?? variables }
+
+    package func hasFile(_ path: String) -> Bool {
+        if case .failure(let reason) = text(absolute(path)) { !reason.isAbsent } else { true }
+    }
+
+    /// The absolute path of a bind mount's source on the nodes.
+    package func mountSource(_ path: String) -> String {
+        absolute(mountFolder.map { StackPaths.joined($0, path) } ?? path)
+    }
+
     /// Makes a path from a stack file absolute, without `.` and `..`. The path is relative to the first file's folder
     /// or, with `~`, to the deploying user's home.
-    func absolute(_ path: String) -> String {
+    package func absolute(_ path: String) -> String {
         var whole = path.hasPrefix("/") ? path : "\(folder)/\(path)"
         if path == "~" || path.hasPrefix("~/"), let home = variables["HOME"] { whole = home + path.dropFirst() }
         var parts: [Substring] = []

@@ -3,9 +3,9 @@ import Text
 
 /// Reads the files of a stack: parses YAML, substitutes variables, merges the files, then interprets each key.
 ///
-/// Nothing is ignored silently. A key that compose files do not have is an error, with line and column. A key that
-/// Swarm ignores gets a note. A compose key that neither Swarm nor Conclave supports is refused with the reason, or
-/// ignored on request.
+/// Nothing that matters is ignored silently. A key that compose files do not have is an error, with line and column. A
+/// key that Conclave ignores gets a note if something then behaves differently. Any other compose key is refused with the
+/// reason, or ignored on request.
 package struct StackReader {
     /// A stack file and its name in errors.
     package struct File {
@@ -20,63 +20,59 @@ package struct StackReader {
 
     package private(set) var context: StackContext
     let report = Report()
-    private var interpolation: Interpolation
-    /// Where each variable of each service is written, by the service's key; and where the `.env` sets each of its own.
+    /// What the reader was made with.
+    private let given: StackContext
+    private var variableFiles: [File] = []
+    private(set) var variables: ProjectVariables
+    /// The variables that each scalar of the files asks for.
+    private(set) var uses: [Mark: [String]] = [:]
+    /// Where each variable of each service is written, by the service's key.
     private(set) var origins: [String: [String: VariableOrigin]] = [:]
-    private(set) var dotEnvMarks: [String: Mark] = [:]
+    /// The keys of the services whose profiles are not active.
+    private var inactive: Set<String> = []
 
     /// Bounds the memory that ranges of ports can take: every number, with both protocols.
     private static let maxPorts = 1 << 17
+    private static let projectName = "COMPOSE_PROJECT_NAME"
 
     package init(_ context: StackContext) {
-        self.context = context
-        if !context.stack.isEmpty { self.context.variables["COMPOSE_PROJECT_NAME"] = context.stack }
-        interpolation = Interpolation(self.context.variables)
-        interpolation.comparesDefaults = true
+        (given, self.context) = (context, context)
+        if !context.stack.isEmpty { self.context.variables[Self.projectName] = context.stack }
+        variables = ProjectVariables(self.context.variables, omitting: context.omitted)
+        self.context.variables = variables.all
+        report.isForCompose = context.isForCompose
     }
 
-    /// Adds the variables of a `.env` file; variables that are already set take precedence.
+    /// Adds the variables of a file such as `.env`. The environment's take precedence, and then those of later files.
     package mutating func add(variablesOf file: File) throws(StackProblems) {
-        do throws(ComposeError) {
-            let read = try VariableFile(file.text, name: file.name, variables: context.variables)
-            report.warn(of: read.interpolation.missing)
-            var values: [String: String] = [:]
-            for variable in read.variables {
-                values[variable.name] = variable.value
-                if context.variables[variable.name] == nil { dotEnvMarks[variable.name] = variable.mark }
-            }
-            context.variables.merge(values) { held, _ in held }
-        } catch {
-            throw StackProblems(error)
-        }
-        interpolation.variables = context.variables
+        do { try variables.addFile(file, report) } catch { throw StackProblems(error) }
+        variableFiles.append(file)
+        context.variables = variables.all
+    }
+
+    /// A reader with the same variable files, which has read no stack file yet.
+    package func renewed(_ change: (inout StackContext) -> Void = { _ in }) throws(StackProblems) -> StackReader {
+        var context = given
+        change(&context)
+        var reader = StackReader(context)
+        for file in variableFiles { try reader.add(variablesOf: file) }
+        return reader
     }
 
     /// The files merged into one tree, with variables substituted.
     package mutating func merged(_ files: [File], interpolates: Bool = true) throws(StackProblems) -> YAMLNode {
-        precondition(!files.isEmpty, "a stack has no file")
-        var merged: YAMLNode?
-        for file in files {
-            do throws(ComposeError) {
-                guard let read = try YAMLNode.read(file.text, file: file.name) else {
-                    throw ComposeError(Mark(file.name, line: 1, column: 1), "the file is empty")
-                }
-                guard case .mapping = read.content else {
-                    throw ComposeError(read.mark, "a stack file must be a mapping")
-                }
-                let node = interpolates ? try interpolation.substituteVariables(to: read) : read
-                if let merged { Merging.warnOfSecondTargets(merged, node, report) }
-                merged = merged.map { Merging.merge($0, node) } ?? Merging.cleared(node)
-            } catch {
-                throw StackProblems(error)
-            }
-        }
-        guard let merged else { preconditionFailure("a stack has no file") }
+        var loader = FileLoader(context, report, interpolates: interpolates)
+        let merged: YAMLNode
+        do { merged = try loader.mergeFiles(files) } catch { throw StackProblems(error) }
+        report.warn(of: loader.interpolation)
+        (uses, context.variablesByFile) = (loader.interpolation.uses, loader.variablesByFile)
         return merged
     }
 
     /// The merged files as one file that means the same wherever it is read; `stack config` prints it.
-    package func selfContained(_ merged: YAMLNode) -> YAMLNode { WholeFile(context: context).rewritten(merged) }
+    package func selfContained(_ merged: YAMLNode) -> YAMLNode {
+        WholeFile(context: context).rewritten(merged, without: inactive)
+    }
 
     /// Merges the files and returns the stack's definition.
     package mutating func readStack(_ files: [File]) throws(StackProblems) -> StackDefinition {
@@ -89,38 +85,20 @@ package struct StackReader {
         guard var top = Section(merged, path: "", report: report) else {
             throw StackProblems(problems: report.problems)
         }
-        report.warn(of: interpolation.missing)
-        for doubt in interpolation.doubts { report.warning(doubt.mark, doubt.message) }
         readVersion(&top)
-        top.reportUnsupportedKeys([
-            "include": "pass each file with -c",
-            "models": "Conclave does not run language models",
-        ])
+        // `FileLoader` has resolved it; a misspelling of it gets the hint.
+        _ = top.node("include")
+        top.reportUnsupportedKeys(["models": "Conclave does not run language models"])
         var names = StackNames(stack: context.stack)
         definition.secrets = readItems(&top, "secrets", &names.secrets)
         definition.secrets = DriverReader.link(definition.secrets, names: names.secrets, report)
         definition.configs = readItems(&top, "configs", &names.configs)
         let networks = readNetworks(&top, &names)
         names.volumes = volumes(&top)
-        let services = top.sections("services")
-        if services.isEmpty { report.error(merged.mark, "the file has no services") }
-        var ports = 0
-        var dependencies = DependencyReader()
-        for (name, mark, given) in services {
-            var section = given
-            dependencies.readKey(of: "\(context.stack)_\(name)", &section, stack: context.stack)
-            var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
-            definition.services.append(reader.readService())
-            definition.secrets += reader.certificate?.withMembers ?? []
-            origins[name] = reader.origins
-            ports += definition.services.last?.task?.ports.count ?? 0
-            guard ports <= Self.maxPorts else {
-                report.error(mark, "the stack has more than \(Self.maxPorts) ports")
-                break
-            }
-        }
-        dependencies.link(&definition.services, report)
+        readServices(&top, names, into: &definition)
+        dropItems(ofInactiveServices: merged, names, from: &definition)
         definition.networks = usedNetworks(networks, by: definition.services)
+        definition.variablesByKey = variablesByKey(merged, names)
         top.reportUnknownKeys()
         let refused = report.problems.filter { problem in
             problem.kind == .error || problem.kind == .unsupported && !context.ignoresUnsupported
@@ -128,6 +106,90 @@ package struct StackReader {
         guard refused.isEmpty else { throw StackProblems(problems: ordered(refused, files)) }
         definition.warnings = ordered(report.problems, files)
         return definition
+    }
+
+    private mutating func readServices(
+        _ top: inout Section, _ names: StackNames, into definition: inout StackDefinition
+    ) {
+        let services = top.sections("services")
+        var (ports, dependencies) = (0, DependencyReader())
+        inactive = []
+        for (name, mark, given) in services {
+            var section = given
+            guard isActive(&section) else {
+                inactive.insert(name)
+                definition.inactiveServices.append("\(context.stack)_\(name)")
+                continue
+            }
+            dependencies.readKey(of: "\(context.stack)_\(name)", &section, stack: context.stack)
+            var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
+            let spec = reader.readService()
+            definition.services.append(spec)
+            definition.secrets += reader.certificate?.withMembers ?? []
+            definition.creatableSources.formUnion(reader.creatableSources)
+            if reader.isAlwaysPulled { definition.alwaysPulled.insert(spec.name) }
+            origins[name] = reader.origins
+            ports += spec.task?.ports.count ?? 0
+            guard ports <= Self.maxPorts else {
+                report.error(mark, "the stack has more than \(Self.maxPorts) ports")
+                break
+            }
+        }
+        if definition.services.isEmpty {
+            let why =
+                inactive.isEmpty ? "the file has no services" : "every service has a profile; choose one with --profile"
+            report.error(top.mark, why)
+        }
+        dependencies.link(&definition.services, inactive: Set(definition.inactiveServices), report)
+    }
+
+    // MARK: Profiles
+
+    private func isActive(_ service: inout Section) -> Bool {
+        let profiles = service.texts("profiles")
+        guard !profiles.isEmpty else { return true }
+        report.isForCompose = true
+        let listed = (context.variables["COMPOSE_PROFILES"] ?? "").split { $0 == "," || $0 == " " }
+        let active = context.profiles ?? listed.map(String.init)
+        return active.contains("*") || profiles.contains(where: active.contains)
+    }
+
+    /// Leaves out the values that only inactive services use: their files may not even exist.
+    private func dropItems(
+        ofInactiveServices merged: YAMLNode, _ names: StackNames, from definition: inout StackDefinition
+    ) {
+        guard !inactive.isEmpty else { return }
+        let needed = Set(
+            definition.services.flatMap { $0.task.references }.map(\.name)
+                + definition.secrets.flatMap { $0.rotation?.seedNames ?? [] })
+        func unneeded(_ kind: String, _ declared: [String: String]) -> Set<String> {
+            let lists = inactive.compactMap { merged["services"]?[$0]?[kind]?.content }
+            let items = lists.flatMap { if case .sequence(let items) = $0 { items } else { [YAMLNode]() } }
+            return Set(items.compactMap { declared[$0.text ?? $0["source"]?.text ?? ""] }).subtracting(needed)
+        }
+        let (secrets, configs) = (unneeded("secrets", names.secrets), unneeded("configs", names.configs))
+        definition.secrets.removeAll { secrets.contains($0.name) && $0.isSent && $0.source != .driver }
+        definition.configs.removeAll { configs.contains($0.name) }
+    }
+
+    // MARK: The files as a whole
+
+    private func variablesByKey(_ merged: YAMLNode, _ names: StackNames) -> [String: [String: [String]]] {
+        var found: [String: [String: [String]]] = [:]
+        guard !uses.isEmpty else { return found }
+        merged.forEachScalar { node, keys in
+            guard let used = uses[node.mark], keys.count > 2 else { return }
+            let key = keys.dropFirst(2).joined(separator: ".")
+            if keys[0] == "services" {
+                return found["service \(context.stack)_\(keys[1])", default: [:]][key, default: []] += used
+            }
+            if let name = names.secrets[keys[1]], keys[0] == "secrets" {
+                found["secret \(name)", default: [:]][key, default: []] += used
+            }
+            // An object's name appears in the services that use it.
+            if key == "name" || key == "external.name" { found["", default: [:]][keys[0], default: []] += used }
+        }
+        return found
     }
 
     /// Sorts problems in reading order: by file, line and column.
@@ -140,149 +202,18 @@ package struct StackReader {
     }
 
     private func readVersion(_ top: inout Section) {
-        if let version = top.text("version"), version.prefix(2) != "3.", version != "3" {
-            report.error(
-                top.mark(of: "version"), "version \(version.printable) is not supported; use 3 or 3.x, or leave it out")
-        }
-        if let name = top.text("name"), name != context.stack, !context.stack.isEmpty {
-            report.warning(
-                top.mark(of: "name"), "the name \(name.printable) is ignored: the stack is called \(context.stack)")
-        }
-    }
-
-    // MARK: Top-level declarations
-
-    /// Secrets or configs, which are declared alike.
-    private func readItems(
-        _ top: inout Section, _ kind: String, _ names: inout [String: String]
-    ) -> [StackDefinition.Item] {
-        var items: [StackDefinition.Item] = []
-        var own: [String: String] = [:]
-        for (key, mark, given) in top.sections(kind) {
-            var section = given
-            let (name, isExternal) = section.objectName(key, in: context.stack)
-            var item = StackDefinition.Item(name: name, source: .external, mark: mark)
-            if isExternal {
-                let external = "the object already exists"
-                section.noteIgnoredKeys([
-                    "file": external, "labels": external, "template_driver": external, "driver": external,
-                    "driver_opts": external,
-                ])
-                if section.node("environment") != nil || section.node("content") != nil
-                    || section.node("x-from-command") != nil || section.node("x-generate") != nil
-                {
-                    report.error(mark, "\(kind).\(key.printable) is external; it can only have a name")
-                }
-            } else {
-                readValueSource(&section, kind, &item)
-                // The cluster treats names that differ only in case as the same name.
-                if let other = own.updateValue(key, forKey: item.name.lowercased()) {
-                    report.error(
-                        mark,
-                        "\(kind).\(key.printable) has the same name as \(kind).\(other.printable): "
-                            + item.name.printable
-                    )
-                }
-            }
-            if section.node("x-env") != nil {
-                section.note("x-env", "has no effect here: put it next to source, in a service's \(kind)")
-            }
-            section.reportUnknownKeys()
-            names[key] = item.name
-            items.append(item)
-        }
-        return items
-    }
-
-    private func readValueSource(_ section: inout Section, _ kind: String, _ item: inout StackDefinition.Item) {
-        for (label, value) in section.pairs("labels") { item.labels[label] = value ?? "" }
-        item.labels[StackLabel.namespace] = context.stack
-        let folder = context.absolute(section.text("x-working-dir") ?? ".")
-        var sources: [StackDefinition.Source] = [
-            section.text("file").map { .file(context.absolute($0)) },
-            section.text("environment").map { .environment($0) },
-            section.text("content").map { .content($0) },
-            section.valueCommand("x-from-command", folder: folder).map { .command($0) },
-        ].compactMap { $0 }
-        if section.text("template_driver")?.isEmpty == false {
-            item.templating = section.choice("template_driver", ["golang": Driver.golang])
-        }
-        if kind == "secrets" { sources += DriverReader.readKeys(&section, into: &item) + readRecipe(&section, &item) }
-        // As in Swarm, a driver's file is not read.
-        if sources.count == 2, case .file = sources[0], sources[1] == .driver {
-            section.note("file", "is ignored: the driver supplies the value")
-            sources.removeFirst()
-        }
-        if sources.count != 1 {
-            let keys = section.mapping.pairs.map(\.key).filter { $0.hasPrefix("x-") && $0.count > 5 && sources.isEmpty }
-            let hint = keys.lazy.compactMap { NearestName.find($0, in: ["x-generate", "x-from-command", "x-from"]) }
-                .first
-            report.error(
-                item.mark,
-                "\(section.path) needs exactly one of file, environment, content, x-from-command, external, or a secret's x-generate or driver"
-                    + (hint.map { "; did you mean \($0)?" } ?? ""))
-        }
-        item.source = sources.first ?? .external
-    }
-
-    private func readRecipe(_ section: inout Section, _ item: inout StackDefinition.Item) -> [StackDefinition.Source] {
-        guard let text = section.text("x-generate") else { return [] }
-        let recipe = text == "true" ? "password" : text
-        do throws(Failure) { _ = try Recipe(recipe) } catch {
-            report.error(
-                section.mark(of: "x-generate"), "\(section.name("x-generate")) must be \(error.advice); \(error.why)")
-        }
-        item.labels[KeptSecret.label] = KeptSecret.generated.rawValue
-        return [.generated(recipe)]
-    }
-
-    /// The stack's own networks, each with its declaration; the default network may have none.
-    private func readNetworks(_ top: inout Section, _ names: inout StackNames) -> [(NetworkSpec, Section?)] {
-        var networks: [(NetworkSpec, Section?)] = []
-        for (key, _, section) in top.sections("networks") {
-            var reader = NetworkReader(section: section, stack: context.stack)
-            let (name, spec) = reader.readNetwork(key)
-            names.networks[key] = name
-            if let spec { networks.append((spec, section)) }
-        }
-        if names.networks["default"] == nil { networks.append((NetworkReader.defaultNetwork(of: context.stack), nil)) }
-        return networks
-    }
-
-    /// As in Swarm, only the networks that a service uses are created. If two have the same name, the first is used.
-    private func usedNetworks(_ networks: [(NetworkSpec, Section?)], by services: [ServiceSpec]) -> [NetworkSpec] {
-        let used = Set(services.flatMap { $0.task?.networkNames ?? [] })
-        var seen: Set<String> = []
-        return networks.compactMap { spec, section in
-            if !used.contains(spec.name), let section {
-                report.warning(section.mark, "\(section.path) is not created, as in Swarm: no service uses it")
-            }
-            return used.contains(spec.name) && seen.insert(spec.name).inserted ? spec : nil
+        // Compose reads every version alike.
+        if top.text("version")?.hasPrefix("2") == true { report.isForCompose = true }
+        let named = top.text("name").map { ($0, top.mark(of: "name")) }
+        if named != nil { report.isForCompose = true }
+        // Compose has named the volumes after the project.
+        if let (name, mark) = variables[inFiles: Self.projectName] ?? named, name != context.stack,
+            !context.stack.isEmpty
+        {
+            report.warning(mark, "the name \(name.printable) is ignored: the stack is called \(context.stack)")
         }
     }
 
-    private func volumes(_ top: inout Section) -> [String: StackNames.Volume] {
-        var volumes: [String: StackNames.Volume] = [:]
-        for (key, _, given) in top.sections("volumes") {
-            var section = given
-            let (name, isExternal) = section.objectName(key, in: context.stack)
-            var volume = StackNames.Volume(name: name)
-            volume.driver = section.text("driver") ?? ""
-            for (option, value) in section.pairs("driver_opts") { volume.options[option] = value ?? "" }
-            for (label, value) in section.pairs("labels") { volume.labels[label] = value ?? "" }
-            if !isExternal {
-                volume.labels[StackLabel.namespace] = context.stack
-            } else if !(volume.driver.isEmpty && volume.options.isEmpty && volume.labels.isEmpty) {
-                report.error(section.mark, "volumes.\(key.printable) is external; it can only have a name")
-            }
-            if section.node("x-cluster-spec") != nil {
-                section.note("x-cluster-spec", "is ignored: each node asks the volume's driver itself")
-            }
-            section.reportUnknownKeys()
-            volumes[key] = volume
-        }
-        return volumes
-    }
 }
 
 /// Maps the keys of a stack file to names in the cluster.

@@ -17,43 +17,40 @@ struct WholeFile {
         "environment", "labels", "options", "driver_opts", "sysctls", "args", "extra_hosts", "x-seeds",
     ]
 
+    /// - Parameter inactive: the keys of the services that are left out.
+    func rewritten(_ root: YAMLNode, without inactive: Set<String>) -> YAMLNode {
+        let active = root.mappingValues { top in
+            guard top.key == "services" else { return top.value }
+            return top.value.keepingKeys { !inactive.contains($0) }.mappingValues { service in
+                service.value.keepingKeys { $0 != "profiles" }
+            }
+        }
+        let paths = StackPaths { path, isMount in isMount ? context.mountSource(path) : context.absolute(path) }
+        return rewritten(paths.rewritten(active), path: [])
+    }
+
     /// - Parameter path: the keys that lead to the node; a list item has the path of its list.
-    func rewritten(_ node: YAMLNode, path: [String] = []) -> YAMLNode {
+    private func rewritten(_ node: YAMLNode, path: [String]) -> YAMLNode {
         var node = node
         switch node.content {
-        case .scalar(let scalar):
-            node.content = .scalar(rewritten(scalar, path))
-        case .sequence(let items):
-            node.content = .sequence(items.map { rewritten($0, path: path) })
-        case .mapping(var mapping):
-            if path.count == 2, let command = mapping.pair("x-from-command"), mapping["x-working-dir"] == nil {
-                var folder = command.value
-                folder.content = .scalar(Scalar(".", isPlain: false))
-                mapping.set("x-working-dir", folder, at: command.mark)
-            }
-            // A volume's source is a name; a bind mount's source is a path.
-            let isBind = path.last == "volumes" && mapping["type"]?.text == "bind"
-            for pair in mapping.pairs {
-                let keys = isBind ? ["bind", pair.key] : [pair.key]
-                mapping.set(pair.key, rewritten(pair.value, path: path + keys), at: pair.mark)
-            }
-            node.content = .mapping(mapping)
+        case .scalar(let scalar): node.content = .scalar(rewritten(scalar, path, context.variables(at: node.mark)))
+        case .sequence(let items): node.content = .sequence(items.map { rewritten($0, path: path) })
+        case .mapping: return node.mappingValues { rewritten($0.value, path: path + [$0.key]) }
         }
         return node
     }
 
-    private func rewritten(_ scalar: Scalar, _ path: [String]) -> Scalar {
+    private func rewritten(_ scalar: Scalar, _ path: [String], _ variables: [String: String]) -> Scalar {
         if path.first == "services", path.dropFirst(2).first == "environment" {
-            if path.count == 4, scalar.isNull, let value = context.variables[path[3]] {
+            if path.count == 4, scalar.isNull, let value = variables[path[3]] {
                 return Scalar(Interpolation.escape(value), isPlain: false)
             }
-            if path.count == 3, !scalar.text.contains("="), let value = context.variables[scalar.text] {
+            if path.count == 3, !scalar.text.contains("="), let value = variables[scalar.text] {
                 return Scalar(Interpolation.escape("\(scalar.text)=\(value)"), isPlain: false)
             }
         }
         if Self.isTyped(path), Self.isNumberOrTruth(scalar.text) { return Scalar(scalar.text, isPlain: true) }
-        let text = scalar.isNull ? scalar.text : rewritten(scalar.text, path)
-        return Scalar(Interpolation.escape(text), isPlain: scalar.isPlain)
+        return Scalar(Interpolation.escape(scalar.text), isPlain: scalar.isPlain)
     }
 
     private static func isTyped(_ path: [String]) -> Bool {
@@ -66,18 +63,5 @@ struct WholeFile {
 
     private static func isNumberOrTruth(_ text: String) -> Bool {
         ["true", "false"].contains(text) || Double(text) != nil && text.allSatisfy("-.0123456789".contains)
-    }
-
-    private func rewritten(_ text: String, _ path: [String]) -> String {
-        switch (path.first, path.dropFirst(2).joined(separator: ".")) {
-        case ("secrets", "file"), ("configs", "file"), ("services", "env_file"), ("services", "env_file.path"),
-            ("services", "volumes.bind.source"), ("secrets", "x-working-dir"), ("configs", "x-working-dir"):
-            return context.absolute(text)
-        case ("services", "volumes"):
-            let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            guard parts.count == 2, parts[0].hasPrefix(".") || parts[0].hasPrefix("~") else { return text }
-            return "\(context.absolute(String(parts[0]))):\(parts[1])"
-        default: return text
-        }
     }
 }

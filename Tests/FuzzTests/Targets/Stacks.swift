@@ -72,6 +72,16 @@ extension FuzzTarget {
             secrets: {s: {x-generate: "hex:8"}}
             """, "services: {a: {environment: [TOKEN, API_KEY=é]}}", "TOKEN=t\nPASS='p w'",
         ],
+        [
+            """
+            include: [other.yml, {path: [a/b.yml], project_directory: ..}]
+            services:
+              app: {extends: {file: c/d.yml, service: base}, mem_limit: 1g, cpus: 1, platform: linux/amd64, links: ["db:d"],
+                environment: {PGUSER: u, PGPASSWORD: p, URL: "postgres://u:p@db"}, healthcheck: {test: a}}
+              db: {image: postgres, container_name: c, environment: {POSTGRES_USER: u, POSTGRES_PASSWORD: p}}
+              tool: {extends: db, profiles: [a], pull_policy: never, security_opt: [no-new-privileges]}
+            """, "services: {base: {image: a, volumes: [./a:/a]}}", "A: \"\\0101\" B=${A:-{x}}",
+        ],
         ["\u{feff}services:\r\n  a: {image: !!str 1, labels: {? b : c, d: ~}}\r\n---\r\n", "", ""],
     ]
 }
@@ -108,10 +118,15 @@ private struct StackInput {
     private func secure(_ files: [StackReader.File]) throws(Broken) {
         var reader = StackReader(context(folder: "/srv"))
         try? reader.add(variablesOf: StackReader.File(name: ".env", text: variables))
-        guard let found = try? StackCredentials(files, reader) else { return }
-        let secured = SecuredStack(found, moving: found.credentials, reader)
+        guard var found = try? StackCredentials(files, reader) else { return }
+        let logins = RotatingLogin.plan(every: "1d", for: found.credentials, in: &found).logins
+        let secured = SecuredStack(found, moving: found.credentials, rotating: logins)
+        _ = secured.oldVariables
+        reader =
+            (try? reader.renewed { $0.profiles = found.definition.inactiveServices.isEmpty ? ["*"] : nil }) ?? reader
         let added = (try? reader.readStack(secured.files)).map { $0.secrets.count - found.definition.secrets.count }
-        try Broken.unless(added == secured.moved.count, "the secured stack lacks its secrets")
+        try Broken.unless(
+            added == secured.moved.count + 2 * secured.logins.count, "the secured stack lacks its secrets")
     }
 
     /// Checks that a written tree parses back to an equivalent tree.
@@ -144,7 +159,7 @@ private struct StackInput {
 
     private func context(folder: String) -> StackContext {
         StackContext(stack: "s", variables: ["TAG": "$x", "HOME": "/home"], ignoresUnsupported: true, folder: folder) {
-            _ in .success(variables)
+            .success($0.hasSuffix(".yml") ? files[files.count - 1] : variables)
         }
     }
 

@@ -52,6 +52,22 @@ package struct YAMLNode: Hashable, Sendable {
     /// A mapping's value for the key.
     subscript(key: String) -> YAMLNode? { if case .mapping(let mapping) = content { mapping[key] } else { nil } }
 
+    /// A mapping's pairs; none for a list or a scalar.
+    var pairs: [YAMLMapping.Pair] { if case .mapping(let mapping) = content { mapping.pairs } else { [] } }
+
+    /// A mapping with only some of its keys.
+    func keepingKeys(_ isKept: (String) -> Bool) -> YAMLNode {
+        guard case .mapping(let mapping) = content else { return self }
+        return YAMLNode(.mapping(mapping.filter { isKept($0.key) }), mark, tag: tag)
+    }
+
+    /// A mapping with other values.
+    func mappingValues<Failed>(_ transform: (YAMLMapping.Pair) throws(Failed) -> YAMLNode) throws(Failed) -> YAMLNode {
+        guard case .mapping(var mapping) = content else { return self }
+        for pair in mapping.pairs { mapping.set(pair.key, try transform(pair), at: pair.mark) }
+        return YAMLNode(.mapping(mapping), mark, tag: tag)
+    }
+
     /// Whether the node is `null`, an empty list or mapping, or `false`.
     package var asksNothing: Bool {
         switch content {

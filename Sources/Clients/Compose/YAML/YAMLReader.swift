@@ -286,7 +286,7 @@ private struct YAMLReader {
 }
 
 /// The size of a tree.
-private struct YAMLExtent {
+struct YAMLExtent {
     private(set) var nodes = 1
     /// The bytes of the tree's scalars.
     private(set) var bytes = 0

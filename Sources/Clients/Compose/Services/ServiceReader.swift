@@ -2,13 +2,6 @@ import Model
 import Text
 import Wire
 
-/// Where the value of a task's variable is written.
-enum VariableOrigin {
-    /// The scalar under `environment`.
-    case stackFile(Mark)
-    case envFile(Mark)
-}
-
 /// Reads one service of a stack file.
 struct ServiceReader {
     var section: Section
@@ -19,7 +12,10 @@ struct ServiceReader {
     let names: StackNames
     let context: StackContext
     var report: Report { section.report }
-    private(set) var origins: [String: VariableOrigin] = [:]
+    var origins: [String: VariableOrigin] = [:]
+    /// The sources of its bind mounts that are created if no node has them.
+    var creatableSources: [String] = []
+    var isAlwaysPulled = false
 
     init(_ section: Section, name: String, mark: Mark, names: StackNames, context: StackContext) {
         self.section = section
@@ -51,6 +47,9 @@ struct ServiceReader {
         task.program = program
         readPolicies(&task)
         readDeploy(&spec, &task)
+        readLimits(&task)
+        readPlatform(&task)
+        readNames(&spec, on: task.networks)
         task.dockerAPI = readDockerAPI(label: spec.labels[DockerAPILevel.label])
         spec.labels[StackLabel.namespace] = context.stack
         readVolumePolicy(&spec.labels)
@@ -93,6 +92,7 @@ struct ServiceReader {
     private mutating func readContainer(_ program: inout ProgramSpec) -> ContainerSpec {
         var container = ContainerSpec()
         container.image = section.text("image") ?? ""
+        readPullPolicy(&container)
         if container.image.isEmpty {
             report.error(
                 mark, "\(section.path) needs an image, or x-conclave-process: true and a command to run on the host")
@@ -125,67 +125,6 @@ struct ServiceReader {
         program.dns = readDNS()
         program.health = readHealth()
         readRuntimeOptions(&program)
-    }
-
-    /// Variables from the files, overridden by the service's own. A variable without a value takes it from the
-    /// deploying user's environment.
-    private mutating func readEnvironment() -> [String] {
-        var order: [String] = []
-        var values: [String: String] = [:]
-        func set(_ name: String, _ value: String?) {
-            guard let value = value ?? context.variables[name] else { return }
-            if values.updateValue(value, forKey: name) == nil { order.append(name) }
-        }
-        for item in section.oneOrMore("env_file") {
-            for variable in fileVariables(item) {
-                set(variable.name, variable.value)
-                origins[variable.name] = .envFile(variable.mark)
-            }
-        }
-        for (name, value) in section.pairs("environment") {
-            if value == nil, context.variables[name] == nil { values[name] = nil }
-            set(name, value)
-        }
-        switch section.node("environment")?.content {
-        case .mapping(let mapping)?: for pair in mapping.pairs { origins[pair.key] = .stackFile(pair.value.mark) }
-        case .sequence(let items)?:
-            for pair in Merging.pairs(items).pairs { origins[pair.key] = .stackFile(pair.value.mark) }
-        case .scalar?, nil: break
-        }
-        return order.compactMap { name in values[name].map { "\(name)=\($0)" } }
-    }
-
-    private func fileVariables(_ item: YAMLNode) -> [VariableFile.Variable] {
-        var path: String?
-        var isRequired = true
-        var format: String?
-        if case .mapping(let mapping) = item.content {
-            var inner = Section(mapping, path: section.name("env_file"), mark: item.mark, report: report)
-            path = inner.text("path")
-            isRequired = inner.boolean("required") ?? true
-            format = inner.choice("format", ["raw": "raw"])
-            if path == nil { report.error(item.mark, "\(section.name("env_file")) needs a path") }
-            inner.reportUnknownKeys()
-        } else {
-            path = Section.text(item, section.name("env_file"), report)
-        }
-        guard let path else { return [] }
-        switch context.text(context.absolute(path)) {
-        case .success(let text):
-            do throws(ComposeError) {
-                let file = try VariableFile(
-                    text, name: path, variables: context.variables, format: format == "raw" ? .raw : .envFile)
-                report.warn(of: file.interpolation.missing)
-                for doubt in file.doubts { report.warning(doubt.mark, doubt.message) }
-                return file.variables
-            } catch {
-                report.error(error.mark, error.message)
-            }
-        case .failure(let reason) where isRequired || !reason.isAbsent:
-            report.error(item.mark, "\(section.name("env_file")): \(reason.text)")
-        case .failure: break
-        }
-        return []
     }
 
     private mutating func readUlimits() -> [Ulimit] {

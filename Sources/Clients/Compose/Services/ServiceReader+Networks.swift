@@ -36,7 +36,8 @@ extension ServiceReader {
         } else {
             if !isProcess {
                 section.note(
-                    "network_mode", "is obeyed, while Swarm ignores it; for the stack's default network, remove it")
+                    "network_mode", "is obeyed, while Swarm ignores it; for the stack's default network, remove it",
+                    isOnSwarm: true)
             }
             return mode
         }

@@ -12,7 +12,11 @@ extension ServiceReader {
             "replicated-job": (isGlobal: false, isJob: true), "global-job": (isGlobal: true, isJob: true),
         ]
         let mode = deploy.choice("mode", modes) ?? (isGlobal: false, isJob: !job.schedule.isEmpty)
-        let replicas = deploy.number("replicas")
+        let scale = section.number("scale")
+        let replicas = deploy.number("replicas") ?? scale
+        if scale != nil, scale != replicas {
+            report.error(section.mark(of: "scale"), "\(section.name("scale")) contradicts deploy.replicas; keep one")
+        }
         if mode.isGlobal {
             spec.global = GlobalMode()
             if replicas != nil {

@@ -16,9 +16,8 @@ struct DependencyReader {
 
     mutating func readKey(of service: String, _ section: inout Section, stack: String) {
         guard let node = section.node("depends_on"), !node.asksNothing else { return }
-        let advice =
-            "tasks start in any order; to wait for another, write condition: service_healthy or service_completed_successfully"
-        guard case .mapping = node.content else { return section.noteIgnoredKeys(["depends_on": advice]) }
+        guard case .mapping = node.content else { return }
+        section.report.isForCompose = true
         for (name, mark, given) in section.sections("depends_on") {
             var inner = given
             let conditions: KeyValuePairs<String, Bool?> = [
@@ -28,10 +27,7 @@ struct DependencyReader {
             inner.noteIgnoredKeys(["restart": "a service is not restarted when its dependency changes"])
             let isRequired = inner.boolean("required") ?? true
             inner.reportUnknownKeys()
-            guard let awaitsCompletion else {
-                section.noteIgnoredKeys(["depends_on": advice])
-                continue
-            }
+            guard let awaitsCompletion else { continue }
             guard isRequired else {
                 inner.report.warning(mark, "\(inner.path) is ignored, since it is not required")
                 continue
@@ -42,13 +38,15 @@ struct DependencyReader {
     }
 
     /// Gives the services their dependencies, except those that could never be met.
-    func link(_ services: inout [ServiceSpec], _ report: Report) {
+    func link(_ services: inout [ServiceSpec], inactive: Set<String>, _ report: Report) {
         guard !entries.isEmpty else { return }
         let places = Dictionary(zip(services.map(\.name), services.indices)) { first, _ in first }
         for entry in entries {
             guard let own = places[entry.service] else { continue }
             guard let other = places[entry.dependency.service] else {
-                report.warning(entry.mark, "\(entry.path) is ignored: the stack has no such service")
+                let isInactive = inactive.contains(entry.dependency.service)
+                let why = isInactive ? "that service's profile is not active" : "the stack has no such service"
+                report.warning(entry.mark, "\(entry.path) is ignored: \(why)")
                 continue
             }
             // Compose restarts a service only on request, so a migration in its files may have no restart policy.

@@ -9,7 +9,8 @@ extension ServiceReader {
         program.devices = section.items("devices").enumerated().compactMap { index, item in
             device(item, section.name("devices[\(index)]"))
         }
-        for option in PlainOption.all {
+        readSecurityOptions(&program)
+        for option in PlainOption.all where option.stackList == nil {
             let key = option.stackKey
             switch option.field {
             case .text(let path): program[keyPath: path] = section.text(key) ?? ""

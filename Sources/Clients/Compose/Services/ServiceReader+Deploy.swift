@@ -13,7 +13,8 @@ extension ServiceReader {
             task.restart = readRestartPolicy(restart)
         } else if task.restart?.condition == RestartCondition.none {
             section.note(
-                "restart", "is obeyed, while Swarm restarts the task anyway; remove it to get Swarm's behaviour")
+                "restart", "is obeyed, while Swarm restarts the task anyway; remove it to get Swarm's behaviour",
+                isOnSwarm: true)
         }
         if spec.job != nil {
             adaptToJob(&deploy, &task)
@@ -25,7 +26,7 @@ extension ServiceReader {
         if var resources = deploy.section("resources") {
             task.limits = resources.section("limits").map(limits)
             task.reservations = resources.section("reservations").map(reservations)
-            resources.reportUnsupportedKeys(["memory_swap": Self.oneEngine, "memory_swappiness": Self.oneEngine])
+            resources.reportUnsupportedKeys(["memory_swap": Self.noSwap, "memory_swappiness": Self.noSwap])
             resources.reportUnknownKeys()
         }
         let endpointMode = deploy.text("endpoint_mode")?.lowercased() ?? ""
@@ -60,8 +61,11 @@ extension ServiceReader {
     private func readRestartPolicy(_ given: Section) -> RestartPolicy {
         var inner = given
         var policy = RestartPolicy()
+        // Compose also takes the words of `restart` here.
+        let words: [String?: RestartCondition] = ["no": .none, "always": .any, "unless-stopped": .any]
         policy.condition =
-            inner.choice("condition", ["none": RestartCondition.none, "on-failure": .onFailure, "any": .any])
+            words[inner.node("condition")?.text]
+            ?? inner.choice("condition", ["none": RestartCondition.none, "on-failure": .onFailure, "any": .any])
             ?? .unspecified
         policy.delayMilliseconds = inner.milliseconds("delay")
         policy.maxAttempts = UInt32(clamping: inner.number("max_attempts") ?? 0)
