@@ -80,14 +80,18 @@ struct ImageResolution {
     }
 
     /// Sets how the nodes treat the tag of `container`, whose service is `held` before the deployment.
-    mutating func applyMode(to container: inout ContainerSpec, held: Service?) throws(Failure) {
-        let image = ImageName(container.image)
+    ///
+    /// - Parameter isAlwaysPulled: whether its file asks for `always`, which holds unless the flag is given.
+    mutating func applyMode(to container: inout ContainerSpec, held: Service?, isAlwaysPulled: Bool = false)
+        throws(Failure)
+    {
+        let (image, mode) = (ImageName(container.image), mode ?? (isAlwaysPulled ? .always : nil))
         guard image.digest == nil, image.isValid else { return }
         guard let held, let before = held.spec?.task?.container, before.image == container.image else {
             container.unpinned = mode == .never
-            if mode == .always || mode == .changed {
+            if mode == .always || mode == .changed, !container.neverPulls {
                 container.lookup = 1
-                _ = try outcome(for: image)
+                if self.mode != nil { _ = try outcome(for: image) }
             }
             return
         }
@@ -96,6 +100,9 @@ struct ImageResolution {
             if hasMoved(image, for: held) { moved.append(held.name) }
         }
         guard mode == .always else { return }
+        guard !container.neverPulls else {
+            return container.lookup = before.lookup &+ (rebuilt.contains(held.id) ? 1 : 0)
+        }
         let isDue =
             switch try outcome(for: image) {
             case .digest(let digest): digest != held.imageDigest

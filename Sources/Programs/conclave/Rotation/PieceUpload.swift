@@ -5,7 +5,8 @@ import Wire
 /// The pieces of a stack or a set on their way into the cluster, where they are invisible until they are published.
 struct PieceUpload {
     private let session: Session
-    private var deploy: DeployStack
+    /// The request that publishes them.
+    var deploy: DeployStack
 
     /// - Parameters:
     ///   - stack: empty for a set.
@@ -35,9 +36,9 @@ struct PieceUpload {
     func publishPieces() throws(Failure) -> Reply { try session.askDaemon(.deployStack(deploy)) }
 
     /// Shows what publishing would do, and drops the pieces; returns the exit code.
-    func previewPieces() throws(Failure) -> Int32 {
+    func previewPieces(fields: [String: [String]] = [:]) throws(Failure) -> Int32 {
         defer { discardPieces() }
-        return try session.showPreview(PreviewChange { $0.stack = deploy })
+        return try session.showPreview(PreviewChange { $0.stack = deploy }, fields: fields)
     }
 
     /// Cancels the upload by overstating its number of pieces, so that the cluster drops it.

@@ -41,8 +41,9 @@ extension Session {
 
     /// Shows what a change would do.
     ///
+    /// - Parameter fields: the lines below an object, such as `service shop_web`.
     /// - Returns: the exit code: 10 if anything would change.
-    func showPreview(_ request: PreviewChange) throws(Failure) -> Int32 {
+    func showPreview(_ request: PreviewChange, fields: [String: [String]] = [:]) throws(Failure) -> Int32 {
         guard case .preview(let preview)? = try askDaemon(.previewChange(request)).result else { throw .unexpected }
         guard !preview.objects.isEmpty else {
             printNote("Nothing would change")
@@ -53,6 +54,7 @@ extension Session {
             print(
                 "\(object.kind) \(object.name): \(object.action)"
                     + (object.after.isEmpty ? "" : ", once " + object.after.joined(separator: " and ")))
+            for line in fields["\(object.kind) \(object.name)"] ?? [] { print("    " + line) }
         }
         var table = Table(["BATCH", "SERVICE", "TASK", "NODE", "ACTION"])
         for task in preview.tasks {

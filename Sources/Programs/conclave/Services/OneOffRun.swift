@@ -113,7 +113,7 @@ struct OneOffRun {
             $0.name = "\(service.name.prefix(bytes: StoreLimits.serviceNameBytes - 11))-run-\(suffix)"
             $0.labels[StackLabel.namespace] = stack
             $0.labels[VolumePolicy.label] = service.spec?.labels[VolumePolicy.label]
-            ($0.task, $0.usesDNSRoundRobin) = (task, true)
+            ($0.task, $0.usesDNSRoundRobin, $0.links) = (task, true, service.spec?.links ?? [])
             $0.replicated = ReplicatedMode { $0.replicas = 1 }
             $0.job = JobSpec { $0.isOneOff = true }
         }

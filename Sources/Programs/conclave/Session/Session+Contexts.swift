@@ -11,6 +11,9 @@ extension Session {
         host.hasPrefix(ContextSource.scheme) ? String(host.dropFirst(ContextSource.scheme.count)) : nil
     }
 
+    /// Whether the command talks to a node through that node's own socket, and so sees its files.
+    var isOnNode: Bool { contextName == nil && !host.hasPrefix("ssh://") }
+
     /// The first of these that is set decides: `--host`, `--context`, their two variables, `CONCLAVE_CREDENTIAL`, and the
     /// context in use.
     var host: String {

@@ -3,6 +3,7 @@ import CommandLine
 import Compose
 import Glibc
 import Model
+import Store
 import Text
 import Wire
 
@@ -20,15 +21,21 @@ struct SecureCommand {
             each one. It stores the credentials as secrets, and writes compose.secure.yml next to compose.yml; with \
             the new file, every task gets the same variables as before. Your files are not changed, and nothing is \
             deployed.
+
+            With --rotate, the new file also gives the clients of PostgreSQL, MariaDB and MySQL a login that a driver \
+            replaces on that schedule. The command shows these changes, and says where it could not decide.
             """,
         examples: [
             Example("conclave stack secure -c compose.yml --dry-run shop", "Only list the credentials that it finds"),
+            Example("conclave stack secure --rotate 30d shop", "Also let the database's login rotate every 30 days"),
             Example(
                 "conclave stack secure -c compose.yml --also LICENCE shop",
                 "Also move a variable that it did not detect"),
         ],
-        flags: [
-            StackCommands.files, StackCommands.ignore,
+        flags: StackFiles.flags + [
+            StackCommands.ignore,
+            .text(
+                "rotate", nil, "schedule", "Give the clients of each database a login that rotates, such as every 30d"),
             .boolean("yes", "y", "Move every credential that is found, without asking"),
             .list("skip", nil, "list", "Name of a variable to leave as it is"),
             .list("also", nil, "list", "Name of a variable to move even though it does not look like a credential"),
@@ -47,6 +54,9 @@ struct SecureCommand {
             throw Failure(
                 .invalid, "stack secure can't read standard input", why: "it writes a new file beside the old one")
         }
+        if let schedule = session.parsed.text("rotate") {
+            try RotationSpec { $0.schedule = schedule }.checkScheduleForm()
+        }
         files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
         if let other = files.files.first(where: { String(validating: $0.text, as: UTF8.self) == nil }) {
             throw Failure(.invalid, "\(other.name.printable) is not text in UTF-8", try: "save it as UTF-8")
@@ -54,13 +64,20 @@ struct SecureCommand {
     }
 
     private func secureStack() throws(Failure) -> Int32 {
+        files.notes.forEach(session.printNote)
         var found: StackCredentials
         do { found = try StackCredentials(files.files, files.reader, also: Set(session.parsed.list("also"))) } catch {
             throw StackFiles.failure(error, "stack \(stack.printable) can't be read")
         }
         try checkNames(in: found)
         var chosen: [Credential] = []
-        for credential in found.credentials where try isChosen(credential) { chosen.append(credential) }
+        for credential in found.credentials where try isChosen(credential) {
+            if let twin = chosen.firstIndex(where: { isSameAccount($0, credential) }) {
+                chosen[twin].absorb(credential)
+            } else {
+                chosen.append(credential)
+            }
+        }
         let isDry = session.parsed.has("dry-run")
         var stored: Set<String> = []
         for place in chosen.indices where !isDry {
@@ -73,20 +90,23 @@ struct SecureCommand {
                 chosen[place].key = found.freeKey(like: chosen[place].key)
             }
         }
-        let secured = SecuredStack(found, moving: chosen, files.reader)
+        let plan = session.parsed.text("rotate").map { RotatingLogin.plan(every: $0, for: chosen, in: &found) }
+        let secured = SecuredStack(found, moving: chosen, rotating: plan?.logins ?? [])
         let outputs = zip(files.files, secured.files).filter { $0.text != $1.text }.map { (old: $0, new: $1) }
         if !isDry {
             for output in outputs { try checkWritable(output.new) }
             for credential in secured.moved where !stored.contains(credential.key) { try store(credential) }
             for output in outputs { try write(output.new) }
         }
-        showFindings(secured)
+        let report = SecureReport(secured: secured, files: files, session: session)
+        report.showFindings()
+        if let plan { report.showLogins(planned: plan.logins, undecided: plan.undecided) }
         guard !secured.moved.isEmpty else { return 0 }
         guard !isDry else {
             session.printNote("Nothing was changed (--dry-run)")
             return Session.changesPending
         }
-        showNextSteps(secured, changed: Set(outputs.map(\.old.name)))
+        report.showNextSteps(changed: Set(outputs.map(\.old.name)))
         return 0
     }
 
@@ -108,13 +128,22 @@ struct SecureCommand {
     private func isChosen(_ credential: Credential) throws(Failure) -> Bool {
         guard !credential.names.contains(where: session.parsed.list("skip").contains) else { return false }
         guard !session.parsed.has("yes"), !session.parsed.has("dry-run") else { return true }
-        guard let answer = session.ask("Move \(credential.names[0]) (\(place(credential.places[0]))) into a secret?")
+        guard
+            let answer = session.ask(
+                "Move \(credential.names[0]) (\(files.place(credential.places[0]))) into a secret?")
         else {
             throw Failure(
                 .invalid, "nothing was moved", why: "there is no terminal at which to ask for each credential",
                 try: "--dry-run to list them, or --yes to move all")
         }
         return answer
+    }
+
+    /// Only the user can tell whether a value is equal by chance.
+    private func isSameAccount(_ one: Credential, _ other: Credential) -> Bool {
+        guard one.mayBeSame(as: other), !session.parsed.has("yes"), !session.parsed.has("dry-run") else { return false }
+        return session.ask("\(other.names[0]) has the same value as \(one.names[0]). Must they always be equal?")
+            == true
     }
 
     // MARK: - Secrets
@@ -153,8 +182,9 @@ struct SecureCommand {
             $0.labels[StackLabel.namespace] = stack
             $0.labels[KeptSecret.label] = KeptSecret.external.rawValue
         }
+        let change = VersionChange { $0.note = Secret.plainTextNote }
         _ = try session.askDaemon(
-            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, value(of: credential), VersionChange()) }))
+            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, value(of: credential), change) }))
     }
 
     // MARK: - Files
@@ -197,58 +227,5 @@ struct SecureCommand {
         Failure(
             .unspecified, "\(path.printable) can't be written",
             why: unsafe String(cString: strerror(errno == 0 ? ENOSPC : errno)))
-    }
-
-    // MARK: - Telling the user
-
-    private func fileName(_ mark: Mark) -> String { String(mark.file.trimmingPrefix(files.folder + "/")).printable }
-
-    private func place(_ mark: Mark) -> String { "\(fileName(mark)):\(mark.line)" }
-
-    private func showFindings(_ secured: SecuredStack) {
-        var table = Table(["FOUND AT", "VARIABLES", "SECRET", "SERVICES"])
-        for credential in secured.moved {
-            table.append([
-                credential.places.map(place).joined(separator: ", "),
-                credential.names.joined(separator: ", ").printable,
-                secretName(credential), credential.services.joined(separator: ", "),
-            ])
-        }
-        if secured.moved.isEmpty {
-            session.printNote(
-                "No credential of stack \(stack.printable) was moved; --also NAME names one that was not found")
-        } else {
-            session.printText(table.text)
-        }
-        for left in secured.leftovers {
-            session.print("Not moved: \(place(left.mark)): \(left.subject.printable): \(left.reason)")
-        }
-    }
-
-    private func showNextSteps(_ secured: SecuredStack, changed: Set<String>) {
-        let paths = files.files.map { changed.contains($0.name) ? Self.newPath(for: $0.name) : $0.name }
-        var places = Set(secured.moved.flatMap(\.places).map(fileName)).sorted()
-        if isInRepository { places.append("the history of git, if they were ever committed") }
-        if (try? StackCommands.stackServices(stack, session))?.isEmpty == false {
-            places.append("each service's previous spec and earlier tasks, and the cluster's backups")
-        }
-        let ignore = session.parsed.has("ignore-unsupported") ? " --ignore-unsupported" : ""
-        session.print(
-            """
-
-            Every task gets the same variables from: conclave stack deploy \
-            \(paths.map { "-c \($0.printable)" }.joined(separator: " "))\(ignore) \(stack.printable)
-
-            The old values are still in \(places.joined(separator: "; ")), and in any copies.
-            After the deploy, remove them from the files, and replace each value: change it at its server, then run
-            "conclave secret update NAME". A database's login can rotate by itself, with a driver in the new file.
-            """)
-    }
-
-    private var isInRepository: Bool {
-        let parts = files.folder.split(separator: "/")
-        return (0...parts.count).contains {
-            unsafe access("/" + (parts.prefix($0) + [".git"]).joined(separator: "/"), F_OK) == 0
-        }
     }
 }

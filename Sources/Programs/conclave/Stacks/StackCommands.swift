@@ -16,11 +16,10 @@ enum StackCommands {
             """,
         commands: [
             config, deploy, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback, SecureCommand.command,
-            services, AllowanceCommands.allow, AllowanceCommands.disallow, AllowanceCommands.list,
+            PasswordRetirement.command, services, AllowanceCommands.allow, AllowanceCommands.disallow,
+            AllowanceCommands.list,
         ])
 
-    static let files = Flag.list("compose-file", "c", "list", "Compose file, or - for standard input").offering(
-        [.files])
     static let ignore = Flag.boolean(
         "ignore-unsupported", nil, "Skip compose keys that Conclave does not support, instead of failing")
 
@@ -31,7 +30,8 @@ enum StackCommands {
         discussion: """
             Deploy a new stack, or update an existing one.
 
-            Several compose files are merged, and later files override earlier ones. Variables come from the \
+            Without -c, the command reads the current folder's compose file and its override, as Compose does. Several \
+            compose files are merged, and later files override earlier ones. Variables come from the \
             environment, then from a .env file beside the first compose file. Secrets and configs whose files changed \
             get new versions, which reach the running tasks together, in one rollout. If any part of the stack is \
             refused, nothing is changed.
@@ -39,6 +39,9 @@ enum StackCommands {
             A service gets its new tasks and files once its drivers have supplied their values, and once the services \
             in its depends_on are healthy or have completed. The cluster keeps that order, whether or not this command \
             waits.
+
+            Relative bind mounts start from --project-directory, which the stack remembers. Without it they start from \
+            the compose file's folder; or, if you deploy from another machine, from the folder of the previous deploy.
 
             By default, a service whose image name is unchanged keeps its image. "--resolve-image always" also updates \
             the services whose tags now point to another image; "changed" looks up only new image names; "never" looks \
@@ -48,8 +51,9 @@ enum StackCommands {
             Example("conclave stack deploy -c compose.yml shop", "Create services named shop_web, shop_db and so on"),
             Example("conclave stack deploy -c compose.yml -c production.yml --wait shop", "Wait until all tasks run"),
         ],
-        flags: [
-            files, ignore, CommandValues.allowFlag,
+        flags: StackFiles.flags + [
+            StackFiles.folderFlag, ignore, CommandValues.allowFlag,
+            .boolean("notes", nil, "Show the notes about the files, even if the last deploy has shown the same"),
             .boolean("prune", nil, "Remove services that are no longer in the compose files"),
             .boolean("wait", nil, "Wait until the tasks run"),
             .boolean("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),
@@ -63,9 +67,8 @@ enum StackCommands {
         guard !session.parsed.has("wait") || !session.parsed.has("detach") else {
             throw Failure(.invalid, "--wait and --detach can't be used together")
         }
-        var files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
-        let definition = try files.definition("stack \(stack.printable) was not deployed", session)
-        var deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
+        let files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
+        var deployment = try StackDeployment(stack, files, session)
         guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
         let rollouts = try deployment.deployStack()
         guard session.parsed.has("wait") || session.parsed.isGiven("detach") && !session.parsed.has("detach") else {
@@ -74,6 +77,8 @@ enum StackCommands {
             }
             return 0
         }
+        defer { deployment.folders.announceCreatedFolders() }
+        let definition = deployment.definition
         let names = definition.services.map(\.name)
         var code = try HoldWatch.awaitOrder(of: names, session)
         guard code == 0 else { return code }
@@ -130,7 +135,9 @@ enum StackCommands {
 
             The output can be piped into "stack deploy -c -" in any folder. Errors and unsupported keys are reported.
             """,
-        flags: [files, .boolean("skip-interpolation", nil, "Do not substitute variables")]
+        flags: StackFiles.flags + [
+            StackFiles.folderFlag, .boolean("skip-interpolation", nil, "Do not substitute variables"),
+        ]
     ) { session throws(Failure) in
         var files = try StackFiles("", ignoresUnsupported: true, session)
         session.printText(try files.mergedDocument(session).yaml)

@@ -3,84 +3,130 @@ import CommandLine
 import Compose
 import Model
 import Registries
+import Store
 import Text
 import Wire
 
 /// One deployment of a stack: reads its values, stages its pieces, and publishes them all at once.
 struct StackDeployment {
     private let stack: String
-    private var definition: StackDefinition
-    private let variables: [String: String]
+    private let files: StackFiles
+    private(set) var definition: StackDefinition
+    private var context: StackContext
     private let session: Session
     private let networks: StackNetworks
+    private let before: StackObjects
+    var folders: StackFolders
     private var upload: PieceUpload
+    private var changes: StackChanges?
     private var keepsImage = false
     /// The services whose tags have moved, and were not asked to be resolved.
     private var movedTags: [String] = []
     /// The secrets whose drivers are asked to run again.
     private var repeated: Set<String> = []
     private var outputs = CommandValues()
-    /// A dry run assumes that existing objects whose content comes from a command are unchanged.
-    private var uncompared = Names()
 
-    init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
-        throws(Failure)
-    {
-        self.stack = stack
-        self.definition = definition
-        self.variables = variables
-        self.session = session
+    init(_ stack: String, _ files: StackFiles, _ session: Session) throws(Failure) {
+        let refusal = "stack \(stack.printable) was not deployed"
+        (self.stack, self.files, self.session, folders) = (stack, files, session, StackFolders(session))
+        (definition, context) = try files.readStack(refusal)
         guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
         upload = try PieceUpload(stack: stack, session)
         networks = try StackNetworks(session)
-        guard definition.services.contains(where: { !$0.dependencies.isEmpty }),
-            try !session.hasLevel(FeatureLevel.order)
-        else { return }
+        before = try StackObjects(of: stack, networks, session)
+        let held = before.services.lazy.compactMap(\.origin).first
+        var origin = StackOrigin {
+            ($0.folder, $0.isFolderGiven) = (context.mountSource("."), context.mountFolder != nil)
+        }
+        if let kept = StackFolders.remembered(by: held, session) {
+            (origin.folder, origin.isFolderGiven) = (kept.folder, kept.isFolderGiven)
+        }
+        if origin.folder != context.mountSource(".") {
+            let own = definition.services
+            (definition, context) = try files.readStack(mountingFrom: origin.folder, refusal)
+            if own != definition.services, !origin.isFolderGiven {
+                session.printNote(
+                    "Relative mounts start from \(origin.folder.printable), as before; --project-directory changes that"
+                )
+            }
+        }
+        origin.creatableSources = definition.creatableSources.sorted()
+        origin.notes = showNotes(unless: held?.notes)
+        try adaptToLevel(origin)
+    }
+
+    /// Shows the notes about the files, unless the last deploy had the same.
+    ///
+    /// - Returns: their hash, which does not depend on where the files are.
+    private func showNotes(unless shown: UInt64?) -> UInt64 {
+        var hash = RollingHash(0)
+        for warning in definition.warnings { hash.fold(Bytes(utf8: warning.message)) }
+        if hash.value != shown || session.parsed.has("notes") {
+            files.notes.forEach(session.printNote)
+            for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
+        }
+        return hash.value
+    }
+
+    /// Leaves out what the cluster can't store during an upgrade.
+    private mutating func adaptToLevel(_ origin: StackOrigin) throws(Failure) {
+        let spared = definition.inactiveServices.filter(Set(before.services.map(\.name)).contains)
+        if session.parsed.has("prune") { upload.deploy.spared = spared }
+        guard try !session.hasLevel(FeatureLevel.composeKeys) else { return upload.deploy.origin = origin }
+        let (written, keepsOrder) = (definition.services, try session.hasLevel(FeatureLevel.order))
+        for place in written.indices {
+            (definition.services[place].aliases, definition.services[place].links) = ([], [])
+            definition.services[place].task?.program?.forbidsNewPrivileges = false
+        }
+        if written != definition.services {
+            session.printWarning("container_name, links and security_opt are ignored until every manager is upgraded")
+        }
+        guard !keepsOrder, written.contains(where: { !$0.dependencies.isEmpty }) else { return }
         session.printWarning("depends_on is ignored until every manager is upgraded")
-        for place in definition.services.indices { self.definition.services[place].dependencies = [] }
+        for place in written.indices { definition.services[place].dependencies = [] }
     }
 
     /// Returns the rollouts of the secrets and configs that have changed.
     mutating func deployStack() throws(Failure) -> [RolloutID] {
+        try folders.confirmSources(of: definition, over: before)
         try checkSources()
-        let before = try listStackObjects()
         try keepExternalSecrets()
         let drivers = try StackDrivers(stack, definition, session)
-        let earlier = try deployDrivers(drivers)
-        let rollout = try publishStack(after: drivers)
-        guard let after = try? listStackObjects() else {
+        let rollouts = try deployDrivers(drivers) + [publishStack(after: drivers)]
+        if let after = try? StackObjects(of: stack, networks, session) {
+            reportChanges(after)
+        } else {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
-            return (earlier + [rollout]).filter { $0 != .none }
         }
-        reportChanges(before, after)
+        changes?.removals.forEach(session.printWarning)
+        return rollouts.filter { $0 != .none }
+    }
+
+    private mutating func reportChanges(_ after: StackObjects) {
+        let (lines, updated) = (after.changes(since: before), after.changedServices(since: before))
+        (lines.isEmpty ? ["Nothing has changed in stack \(stack.printable)"] : lines).forEach(session.printNote)
+        folders.announceCreatedFolders(of: updated)
         // Notes are about this deploy: in the log of every run, nobody would read them.
-        let changed = Set(after.services.filter { !before.services.contains($0) }.map(\.name))
-        if let advice = Self.socketAdvice(for: definition.services.filter { changed.contains($0.name) }) {
-            session.printNote(advice)
-        }
-        if let advice = secureAdvice(for: definition.services.filter { changed.contains($0.name) }) {
-            session.printNote(advice)
-        }
+        let changed = Set(updated.map(\.name))
+        let specs = definition.services.filter { changed.contains($0.name) }
+        for case let advice? in [Self.socketAdvice(for: specs), secureAdvice(for: specs)] { session.printNote(advice) }
         if !changed.isEmpty || before.services.count > after.services.count { noteLeftDrivers(in: after) }
-        let held = after.services.filter(\.isHeld).map(\.name)
+        let held = after.services.filter { $0.hold != nil }.map(\.name)
         if !held.isEmpty, !session.parsed.has("wait") {
             session.printNote(
                 "Held back until what they need is ready: \(held.joined(separator: ", ")); --wait waits for them")
         }
         // A changed service without a digest takes the tag's present image.
         let stale = after.services.filter {
-            movedTags.contains($0.name) && ($0.hasDigest || !changed.contains($0.name))
+            movedTags.contains($0.name) && (!$0.imageDigest.isEmpty || !changed.contains($0.name))
         }
         if !stale.isEmpty {
             session.printWarning(
                 "the image's tag has moved for \(stale.map(\.name).joined(separator: ", ")), and the earlier image keeps "
                     + "running; --resolve-image always deploys the new one")
-        } else if keepsImage, changed.isEmpty, before.secrets == after.secrets, before.sources == after.sources,
-            before.configs == after.configs
-        {
+        } else if keepsImage, lines.isEmpty {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
         }
-        return (earlier + [rollout]).filter { $0 != .none }
     }
 
     private mutating func publishStack(after drivers: StackDrivers) throws(Failure) -> RolloutID {
@@ -95,10 +141,10 @@ struct StackDeployment {
     }
 
     /// A deploy removes no secret, so a secret that is no longer in the files keeps getting new values.
-    private func noteLeftDrivers(in names: Names) {
+    private func noteLeftDrivers(in objects: StackObjects) {
         let declared = Set(definition.secrets.map { $0.name.lowercased() })
-        for (name, spec) in names.sources.sorted(by: { $0.key < $1.key })
-        where spec.driver != nil && !declared.contains(name.lowercased()) {
+        for (name, held) in objects.secrets.sorted(by: { $0.key < $1.key })
+        where held.secret.spec?.driver != nil && !declared.contains(name.lowercased()) {
             session.printNote(
                 "Secret \(name) is not in the files, and its driver still renews it; to remove it: conclave secret rm \(name)"
             )
@@ -108,10 +154,7 @@ struct StackDeployment {
     /// Marks the secrets that this stack has made and now calls external, so that they outlive it.
     private func keepExternalSecrets() throws(Failure) {
         let names = Set(definition.secrets.filter { $0.source == .external }.map(\.name))
-        guard !names.isEmpty else { return }
-        let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
-        guard case .secrets(let own)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
-        for secret in own.secrets.compactMap(\.secret) where names.contains(secret.name) {
+        for secret in names.sorted().compactMap({ before.secrets[$0]?.secret }) {
             if let requested = secret.keepAsExternal(of: stack) { _ = try session.askDaemon(.replaceSecret(requested)) }
         }
     }
@@ -129,20 +172,20 @@ struct StackDeployment {
 
     /// One line about the variables that seem to have credentials in plain text.
     private func secureAdvice(for services: [ServiceSpec]) -> String? {
-        let (names, paths) = (StackCredentials.plainVariables(of: services), session.parsed.list("compose-file"))
+        let names = StackCredentials.plainVariables(of: services)
         guard let first = names.first else { return nil }
-        let files = paths.map { "-c \($0 == "-" ? "FILE" : $0)" }.joined(separator: " ")
         return
             "\(first)\(names.count > 1 ? " and \(names.count - 1) more" : "") may be in plain text for anyone "
-            + "who inspects the service; to move that into secrets: conclave stack secure \(files) \(stack)"
+            + "who inspects the service; to move that into secrets: conclave stack secure \(files.commandLine(session))"
     }
 
     /// Shows what deploying would do; returns the exit code.
     mutating func previewStack() throws(Failure) -> Int32 {
+        try folders.confirmSources(of: definition, over: before)
         try checkSources()
-        if !commands.isEmpty { uncompared = try listStackObjects() }
         try uploadStack()
-        return try upload.previewPieces()
+        changes?.removals.forEach(session.printWarning)
+        return try upload.previewPieces(fields: changes?.fields ?? [:])
     }
 
     private mutating func uploadStack() throws(Failure) {
@@ -161,7 +204,7 @@ struct StackDeployment {
         }
         try stageSecrets(definition.secrets)
         for item in definition.configs where item.source != .external {
-            if case .command = item.source, uncompared.configs[item.name] != nil { continue }
+            if isUncompared(item), before.configs[item.name] != nil { continue }
             var put = PutConfig()
             var spec = ConfigSpec()
             spec.templating = item.templating
@@ -174,7 +217,9 @@ struct StackDeployment {
                 try upload.stagePiece(.config(put))
             }
         }
-        for service in try withImages() {
+        let services = try withImages()
+        changes = StackChanges(deploying: services, of: definition, over: before)
+        for service in services {
             let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try upload.stagePiece(.service(put))
@@ -182,19 +227,17 @@ struct StackDeployment {
         }
     }
 
+    /// A dry run assumes that an existing object whose content comes from a command is unchanged.
+    private func isUncompared(_ item: StackDefinition.Item) -> Bool {
+        if case .command = item.source { session.parsed.has("dry-run") } else { false }
+    }
+
     private var change: VersionChange? { session.parsed.has("force") ? VersionChange { $0.force = true } : nil }
 
     private mutating func stageSecrets(_ items: [StackDefinition.Item]) throws(Failure) {
         for item in items where item.isSent {
-            if case .command = item.source, uncompared.secrets[item.name] != nil { continue }
-            var put = PutSecret()
-            var spec = SecretSpec()
-            spec.templating = item.templating
-            (spec.driver, spec.rotation) = (item.driver, item.rotation)
-            spec.name = item.name
-            for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
-            put.spec = spec
-            put.change = change
+            if isUncompared(item), before.secrets[item.name] != nil { continue }
+            var put = PutSecret { ($0.spec, $0.change) = (item.secretSpec, change) }
             if repeated.contains(item.name) { put.change = VersionChange { $0.rotate = true } }
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
                 switch item.source {
@@ -243,7 +286,7 @@ struct StackDeployment {
     /// The services, each with the login to its image's registry: this user's, stored as a secret of the stack, or the
     /// one that the service already has. Their tags are treated as `--resolve-image` says.
     private mutating func withImages() throws(Failure) -> [ServiceSpec] {
-        let held = try StackCommands.stackServices(stack, session)
+        let held = before.services
         var logins: [String: SecretReference] = [:]
         if session.parsed.has("with-registry-auth") {
             let images = definition.services.compactMap { $0.task?.container?.image }
@@ -251,7 +294,7 @@ struct StackDeployment {
                 logins[registry] = try stageLogin(registry, for: images + held.compactMap(\.image))
             }
         }
-        let byName = Dictionary(held.map { ($0.spec?.name ?? "", $0) }) { first, _ in first }
+        let byName = before.servicesByName
         var resolution = ImageResolution(session)
         let images = Dictionary(definition.services.map { ($0.name, $0.task?.container?.image) }) { first, _ in first }
         try resolution.findRebuilt(among: held.filter { images[$0.name] == $0.spec?.task?.container?.image }, session)
@@ -260,7 +303,9 @@ struct StackDeployment {
             guard var container = service.task?.container else { continue }
             RegistrySecret.carryOverLogin(byName[service.name]?.spec?.task?.container, in: &container)
             if let login = logins[ImageName(container.image).registry] { container.registry = login }
-            try resolution.applyMode(to: &container, held: byName[service.name])
+            try resolution.applyMode(
+                to: &container, held: byName[service.name],
+                isAlwaysPulled: definition.alwaysPulled.contains(service.name))
             services[index].task?.container = container
         }
         for warning in resolution.warnings { session.printWarning(warning) }
@@ -336,93 +381,12 @@ struct StackDeployment {
     }
 
     private func variable(_ name: String, _ item: StackDefinition.Item) throws(Failure) -> String {
-        guard let value = variables[name] else {
+        guard let value = context.variables(at: item.mark)[name] else {
             throw Failure(.invalid, "\(item.mark): \(item.name) is the variable \(name.printable), which is not set")
         }
         return value
     }
 
-    // MARK: Reporting changes
-
-    /// The stack's objects by name, with the versions and revisions that show whether they changed.
-    private struct Names: Equatable {
-        struct OneService: Equatable {
-            var name: String
-            var id: ServiceID
-            var revision: Index
-            var isHeld: Bool
-            var hasDigest: Bool
-
-            static func == (left: Self, right: Self) -> Bool { (left.id, left.revision) == (right.id, right.revision) }
-        }
-
-        var services: [OneService] = []
-        /// The current version of each secret and config.
-        var secrets: [String: UInt64] = [:]
-        var configs: [String: UInt64] = [:]
-        /// Where each secret's values come from, and when.
-        var sources: [String: SecretSpec] = [:]
-        /// The revision of each network's spec.
-        var networks: [String: Index] = [:]
-    }
-
-    private func listStackObjects() throws(Failure) -> Names {
-        var list = ListObjects()
-        list.filters = [StackCommands.namespaceFilter(stack)]
-        var names = Names()
-        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
-            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
-        else { throw .unexpected }
-        for shown in secrets.secrets {
-            let spec = shown.secret?.spec ?? SecretSpec()
-            names.secrets[spec.name] = shown.current
-            names.sources[spec.name] = SecretSpec { ($0.driver, $0.rotation) = (spec.driver, spec.rotation) }
-        }
-        for shown in configs.configs { names.configs[shown.config?.spec?.name ?? ""] = shown.current }
-        for network in try networks.list(of: stack).compactMap(\.network) {
-            names.networks[network.name] = network.meta?.specRevision ?? .zero
-        }
-        for service in try StackCommands.stackServices(stack, session) {
-            names.services.append(
-                Names.OneService(
-                    name: service.spec?.name ?? "", id: service.id, revision: service.meta?.specRevision ?? .zero,
-                    isHeld: service.hold != nil, hasDigest: !service.imageDigest.isEmpty))
-        }
-        return names
-    }
-
-    /// Reports the changes in Docker's words; unchanged objects are not mentioned.
-    private func reportChanges(_ before: Names, _ after: Names) {
-        if before == after { return session.printNote("Nothing has changed in stack \(stack.printable)") }
-        for (name, revision) in after.networks.sorted(by: { $0.key.precedesNaturally($1.key) })
-        where revision != before.networks[name] {
-            session.printNote("\(before.networks[name] == nil ? "Creating" : "Updating") network \(name)")
-        }
-        for (kind, old, new) in [("secret", before.secrets, after.secrets), ("config", before.configs, after.configs)] {
-            for (name, version) in new.sorted(by: { $0.key.precedesNaturally($1.key) }) where version != old[name] {
-                session.printNote(
-                    old[name] == nil ? "Creating \(kind) \(name)" : "Updating \(kind) \(name) (version \(version))")
-            }
-        }
-        for name in after.sources.keys.sorted()
-        where before.secrets[name] == after.secrets[name] && before.sources[name] != after.sources[name] {
-            session.printNote("Updating the settings of secret \(name)")
-        }
-        let earlier = Dictionary(before.services.map { ($0.id, $0) }) { first, _ in first }
-        let remaining = Set(after.services.map(\.id))
-        for service in after.services {
-            guard let held = earlier[service.id] else {
-                session.printNote("Creating service \(service.name)")
-                continue
-            }
-            if held.revision != service.revision {
-                session.printNote("Updating service \(service.name) (id: \(service.id))")
-            }
-        }
-        for service in before.services where !remaining.contains(service.id) {
-            session.printNote("Removing service \(service.name)")
-        }
-    }
 }
 
 extension Failure {

@@ -4,18 +4,38 @@ import Glibc
 import Model
 import Text
 
-/// Reads the compose files that the command line names.
+/// Reads the compose files that the command line names, or that the current folder has.
 struct StackFiles {
+    static let flags: [Flag] = [
+        Flag.list(
+            "compose-file", "c", "list",
+            "Compose file, or - for standard input (default the folder's compose.yaml, with its override file)"
+        ).offering([.files]),
+        Flag.list("env-file", nil, "list", "File of variables to read in place of .env").offering([.files]),
+        .list("profile", nil, "list", "Profile whose services are included, or * for all (default $COMPOSE_PROFILES)"),
+    ]
+    static let folderFlag = Flag.text(
+        "project-directory", nil, "path", "Folder on the nodes from which relative bind mounts start")
+
     let files: [StackReader.File]
+    /// It has read the variable files, and no stack file.
     private(set) var reader: StackReader
     /// The `.env` and the stack files are in it.
     let folder: String
+    /// Says which files were read without being named.
+    private(set) var notes: [String] = []
 
     /// - Parameter ignoresUnsupported: whether an unsupported key is a warning instead of a failure.
     init(_ stack: String, ignoresUnsupported: Bool, _ session: Session) throws(Failure) {
-        let paths = session.parsed.list("compose-file")
-        guard let first = paths.first else {
-            throw Failure(.invalid, "please specify a compose file (with --compose-file)")
+        var paths = session.parsed.list("compose-file")
+        var context = StackContext(
+            stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported,
+            folder: try Self.folder(of: "-"), text: Self.text)
+        if paths.isEmpty {
+            let here = try Self.readVariables(context, below: ".", session).reader
+            paths = try StackFileSearch.findPaths(variables: here.context.variables)
+            context.isForCompose = true
+            notes = ["Reading \(paths.joined(separator: " and ").printable)"]
         }
         guard paths.count(where: { $0 == "-" }) <= 1 else {
             throw Failure(.invalid, "only one compose file can come from standard input")
@@ -26,30 +46,33 @@ struct StackFiles {
             files.append(StackReader.File(name: path == "-" ? "standard input" : path, text: text))
         }
         self.files = files
-        folder = try Self.folder(of: first)
-        reader = StackReader(
-            StackContext(
-                stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported, folder: folder,
-                text: Self.text))
-        try addVariables(below: folder, session)
+        folder = try Self.folder(of: paths[0])
+        context.folder = folder
+        context.mountFolder = try Self.givenFolder(session)
+        if session.parsed.isGiven("profile") { context.profiles = session.parsed.list("profile") }
+        let read = try Self.readVariables(context, below: folder, session)
+        reader = read.reader
+        if let path = read.dotEnv { notes.append("Reading variables from \(path.printable)") }
     }
 
-    /// The stack that the files describe; warnings are printed.
+    /// The stack that the files describe.
     ///
+    /// - Parameter folder: for relative mounts, in place of the one that the command line implies.
     /// - Throws: all problems, each with its location.
-    mutating func definition(_ message: String, _ session: Session) throws(Failure) -> StackDefinition {
+    func readStack(mountingFrom folder: String? = nil, _ message: String) throws(Failure) -> (
+        definition: StackDefinition, context: StackContext
+    ) {
         do throws(StackProblems) {
-            let definition = try reader.readStack(files)
-            for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
-            return definition
+            var reader = try reader.renewed { $0.mountFolder = folder ?? $0.mountFolder }
+            return (try reader.readStack(files), reader.context)
         } catch {
             throw Self.failure(error, message)
         }
     }
 
-    /// The files merged into one.
+    /// The files merged into one; warnings are printed.
     mutating func mergedDocument(_ session: Session) throws(Failure) -> YAMLNode {
-        let message = "the files can't be read"
+        notes.forEach(session.printNote)
         do throws(StackProblems) {
             guard !session.parsed.has("skip-interpolation") else {
                 return try reader.merged(files, interpolates: false)
@@ -59,31 +82,50 @@ struct StackFiles {
             for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
             return reader.selfContained(merged)
         } catch {
-            throw Self.failure(error, message)
+            throw Self.failure(error, "the files can't be read")
         }
     }
 
-    /// Reads the variables of the `.env` beside the first file, as `docker compose` does, and says so.
-    private mutating func addVariables(below folder: String, _ session: Session) throws(Failure) {
-        let path = "\(folder)/.env"
-        switch Self.text(path) {
-        case .success(let text):
-            session.printNote("Reading variables from \(path.printable)")
-            do throws(StackProblems) {
-                try reader.add(variablesOf: StackReader.File(name: path, text: text))
-            } catch {
-                throw Self.failure(error, "the variables can't be read")
-            }
-        case .failure(let reason):
-            if !reason.isAbsent { throw Failure(.invalid, reason.text) }
+    /// The options with which another command reads the same stack.
+    func commandLine(paths: [String]? = nil, _ session: Session) -> String {
+        let named = (paths ?? session.parsed.list("compose-file")).map { "-c \($0 == "-" ? "FILE" : $0.shellWord) " }
+        let others = ["env-file", "profile"].flatMap { flag in
+            session.parsed.list(flag).map { "--\(flag) \($0.shellWord) " }
         }
+        let ignore = session.parsed.has("ignore-unsupported") ? ["--ignore-unsupported "] : []
+        return (named + others + ignore).joined() + reader.context.stack.printable
+    }
+
+    /// Reads the files of `--env-file`, or else the folder's `.env`, as `docker compose` does.
+    private static func readVariables(_ context: StackContext, below folder: String, _ session: Session) throws(Failure)
+        -> (reader: StackReader, dotEnv: String?)
+    {
+        var (reader, named) = (StackReader(context), session.parsed.list("env-file"))
+        if named.isEmpty {
+            named = (context.variables["COMPOSE_ENV_FILES"] ?? "").split(separator: ",").map(String.init)
+        }
+        let isOff = ["1", "true"].contains(context.variables["COMPOSE_DISABLE_ENV_FILE"]?.lowercased())
+        let dotEnv = named.isEmpty && !isOff && context.hasFile("\(folder)/.env") ? "\(folder)/.env" : nil
+        for path in dotEnv.map({ [$0] }) ?? named {
+            let file = StackReader.File(name: path, text: try ValueInput.text(path, limit: YAMLLimits.bytes))
+            do { try reader.add(variablesOf: file) } catch { throw failure(error, "the variables can't be read") }
+        }
+        return (reader, dotEnv)
+    }
+
+    private static func givenFolder(_ session: Session) throws(Failure) -> String? {
+        guard let given = session.parsed.text(folderFlag.name) else { return nil }
+        guard given.hasPrefix("/") || !given.isEmpty && !given.hasPrefix("~") && session.isOnNode else {
+            throw session.invalid(given, folderFlag.name, "give the folder's absolute path on the nodes")
+        }
+        return try folder(of: given + "/.")
     }
 
     /// The absolute path of a file's folder; for standard input, the current directory.
     private static func folder(of path: String) throws(Failure) -> String {
         let parts = path == "-" ? [] : path.split(separator: "/", omittingEmptySubsequences: false).dropLast()
         let folder = parts.joined(separator: "/")
-        guard !path.hasPrefix("/") else { return folder }
+        guard !path.hasPrefix("/") else { return folder.isEmpty ? "/" : folder }
         guard let current = unsafe getcwd(nil, 0) else {
             throw Failure(.unspecified, "the current directory no longer exists")
         }

@@ -8,6 +8,12 @@ import Wire
 
 // MARK: - Programs inside tasks
 
+struct ExecResult {
+    var code: Int32 = 125
+    var output = ""
+    var errors = ""
+}
+
 extension ClusterClient {
     /// Runs a program inside a task until it ends, or is detached, and returns its exit code.
     ///
@@ -44,6 +50,37 @@ extension ClusterClient {
             default: break
             }
         }
+    }
+
+    /// Runs a program with a short input, and collects the beginning of its output.
+    func exec(_ given: ExecStart, input: Bytes) throws(Failure) -> ExecResult {
+        let stream = openStream()
+        defer { closeStream(stream) }
+        var (start, result) = (given, ExecResult())
+        start.input = true
+        connection.sendFrame(.execStart, stream: stream, start.encoded())
+        connection.sendFrame(.execInput, stream: stream, ExecInput { ($0.data, $0.end) = (input, true) }.encoded())
+        while let message = try nextMessage(stream, unless: { false }) {
+            defer { message.body.wipe() }
+            switch message.type {
+            case .execOutput:
+                guard let output = try? ExecOutput.decode(message.body) else { break }
+                let part = output.error ? \ExecResult.errors : \.output
+                if result[keyPath: part].utf8.count < 65_536 {
+                    result[keyPath: part] += String(decoding: output.data.array, as: UTF8.self)
+                }
+                connection.returnCredit(message.body.count, of: stream)
+            case .execExit:
+                let exit = try? ExecExit.decode(message.body)
+                if let failure = exit?.failure { throw failure }
+                result.code = exit?.code ?? result.code
+                return result
+            case .failure:
+                throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the task can't be reached")
+            default: break
+            }
+        }
+        return result
     }
 
     /// Puts this terminal into raw mode, if the program has a terminal and reads input.

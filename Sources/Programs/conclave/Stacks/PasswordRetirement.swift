@@ -1,0 +1,167 @@
+import Bytes
+import CommandLine
+import Compose
+import DriverContract
+import Model
+import Text
+import Wire
+
+/// `conclave stack retire-passwords`.
+///
+/// The new passwords are staged as secrets before the server gets them, so no interruption can lose them.
+struct PasswordRetirement {
+    static let command: Verb = Verb(
+        "retire-passwords", "Replace the database passwords that were in a stack's files",
+        discussion: """
+            Replace the database passwords that were in a stack's files.
+
+            After "stack secure --rotate" and a deploy, applications have a rotating login, but PostgreSQL, MariaDB or \
+            MySQL still accepts the passwords of its administrator and of the application's first user. This command \
+            gives those accounts random passwords, on the server and in their secrets. The database restarts once, and \
+            so does any service that still uses such a secret. If the command is interrupted, run it again.
+            """,
+        examples: [Example("conclave stack retire-passwords shop", "End the passwords that were in shop's .env file")],
+        flags: [
+            .boolean(
+                "force", nil,
+                "Also replace passwords that were never in a file, and those that a service still has in plain text"),
+            .boolean("quiet", "q", "Show no progress"),
+        ], arguments: [Argument("STACK", offering: [.stacks])]
+    ) { session throws(Failure) in try PasswordRetirement(session).retirePasswords() }
+
+    private static let note = "set by stack retire-passwords"
+
+    private let session: Session
+    private let stack: String
+    private let objects: StackObjects
+
+    private init(_ session: Session) throws(Failure) {
+        (self.session, stack) = (session, session.parsed.arguments[0])
+        try StackCommands.checkStackName(stack)
+        objects = try StackObjects(of: stack, StackNetworks(session), session)
+    }
+
+    private func retirePasswords() throws(Failure) -> Int32 {
+        var kinds: [String: DatabaseServer.Kind] = [:]
+        for (_, login) in objects.secrets.values {
+            guard let server = login.boundServices.first?.service else { continue }
+            kinds[server] = kinds[server] ?? DatabaseServer.Kind(rawValue: login.spec?.driver?.name ?? "")
+        }
+        guard objects.services.contains(where: { kinds[$0.name] != nil }) else {
+            throw Failure(
+                .notFound, "stack \(stack.printable) has no database with a rotating login",
+                try: "conclave stack secure --rotate 30d \(stack.printable), and deploy the file that it writes")
+        }
+        // Tasks of an earlier spec have the old password in plain text.
+        let unfinished: [UpdateState] = [.updating, .paused, .rollbackStarted, .rollbackPaused]
+        if let busy = objects.services.first(where: {
+            $0.hold != nil || unfinished.contains($0.updateStatus?.state ?? .unspecified)
+        }) {
+            throw Failure(
+                .conflict, "the deploy of service \(busy.name) has not finished",
+                try: "conclave service ps \(busy.name)")
+        }
+        for service in objects.services {
+            guard let kind = kinds[service.name] else { continue }
+            let code = try retirePasswords(of: service, kind)
+            guard code == 0 else { return code }
+        }
+        return 0
+    }
+
+    private func retirePasswords(of service: Service, _ kind: DatabaseServer.Kind) throws(Failure) -> Int32 {
+        let program = service.spec?.task?.program ?? ProgramSpec()
+        let server = DatabaseServer(kind, variables: program.variables)
+        let accounts = server.accounts.compactMap { account -> (account: DatabaseServer.Account, secret: Secret)? in
+            let secret = program.secret(inVariable: account.variable).flatMap { objects.secrets[$0.secretName]?.secret }
+            return secret.flatMap { $0.wasPlainText || session.parsed.has("force") ? (account, $0) : nil }
+        }
+        guard !accounts.isEmpty else {
+            session.printNote("\(service.name) has no password that stack secure has found in a file")
+            return 0
+        }
+        let task = try DatabaseTask(server, of: service, session)
+        let earlier = accounts.map(\.secret).first { $0.newest?.note == Self.note && $0.newest?.number != $0.completed }
+        var rollout = try earlier.flatMap(stagedRollout)
+        if try task.acceptsAdministrator() {
+            for (account, _) in accounts where !session.parsed.has("force") {
+                try checkUnused(task.password(of: account), of: account, at: service)
+            }
+            if let rollout { try steer(rollout, .abort) }
+            // Two accounts that share a secret get the same password.
+            let new = Dictionary(accounts.map { ($0.secret.name, Self.randomPassword()) }) { first, _ in first }
+            rollout = try stage(new)
+            do { try task.setPasswords(accounts.map { ($0.account, new[$0.secret.name] ?? "") }) } catch {
+                throw Failure(error.code, error.message, why: error.why, try: "run this command again")
+            }
+        }
+        guard let rollout else {
+            throw Failure(
+                .conflict, "\(service.name) refuses the administrator's password that its task has",
+                try: "store the right one with conclave secret update")
+        }
+        try steer(rollout, .resume)
+        session.printNote(
+            "\(service.name) has new passwords for \(accounts.map(\.account.user).joined(separator: " and ").printable), and restarts"
+        )
+        return try RolloutWatch.followRollout(rollout, session)
+    }
+
+    /// Refuses while a service has the password outside a secret, and would be locked out.
+    private func checkUnused(_ password: String, of account: DatabaseServer.Account, at server: Service) throws(Failure)
+    {
+        for service in objects.services {
+            guard let key = StackCredentials.plainUse(of: password, in: service.spec ?? ServiceSpec()) else { continue }
+            throw Failure(
+                .conflict,
+                "service \(service.name) has the password of \(account.user.printable) in plain text, in its \(key.printable)",
+                why: "it could no longer log in at \(server.name)",
+                try:
+                    "let it read the password from a variable, as in sh -c '… \"$$\(account.variable)\"', and deploy; or --force"
+            )
+        }
+    }
+
+    private static func randomPassword() -> String {
+        let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
+        return String((0..<32).compactMap { _ in letters.randomElement() })
+    }
+
+    // MARK: - The rollout
+
+    private func stage(_ passwords: [String: String]) throws(Failure) -> RolloutID {
+        var upload = try PieceUpload(stack: "", session)
+        // The server would refuse the old values, so nothing may bring them back.
+        upload.deploy.rollout = RolloutSpec {
+            ($0.stage, $0.pace) = (true, UpdateConfig { $0.failureAction = .continue })
+        }
+        for (name, password) in passwords.sorted(by: { $0.key < $1.key }) {
+            let bytes = Bytes(utf8: password)
+            defer { bytes.wipe() }
+            var put = PutSecret {
+                ($0.spec, $0.value) = (SecretSpec { $0.name = name }, SecretBox(SecretBytes(copying: bytes)))
+            }
+            put.change = VersionChange { $0.note = Self.note }
+            try upload.stagePiece(.secret(put))
+        }
+        return try upload.publishPieces().rolloutID
+    }
+
+    /// The rollout that an interrupted run has left.
+    private func stagedRollout(of secret: Secret) throws(Failure) -> RolloutID? {
+        guard let id = secret.standing?.rolloutID, id != .none else { return nil }
+        let list = try session.askDaemon(.listRollouts(session.objectRequest(id.description)))
+        let state = try RolloutCommands.rollout(in: list).rollout?.state
+        guard state == .staged || state?.hasEnded == true else {
+            throw Failure(
+                .conflict, "the new password is still on its way to the tasks",
+                try: "conclave secret rollout inspect --wait \(secret.name)")
+        }
+        return state == .staged ? id : nil
+    }
+
+    private func steer(_ rollout: RolloutID, _ action: RolloutAction) throws(Failure) {
+        _ = try session.askDaemon(
+            .changeRollout(ChangeRollout { ($0.reference, $0.action) = (rollout.description, action) }))
+    }
+}

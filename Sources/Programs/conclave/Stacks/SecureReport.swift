@@ -1,0 +1,115 @@
+import CommandLine
+import Compose
+import Glibc
+import Model
+import Text
+
+/// Tells the user what `stack secure` has done, and what is left to do.
+struct SecureReport {
+    let secured: SecuredStack
+    let files: StackFiles
+    let session: Session
+
+    private var stack: String { files.reader.context.stack }
+    private func secretName(_ key: String) -> String { SecuredStack.secretName(key, in: stack) }
+
+    func showFindings() {
+        var table = Table(["FOUND AT", "VARIABLES", "SECRET", "SERVICES"])
+        for credential in secured.moved {
+            table.append([
+                credential.places.map(files.place).joined(separator: ", "),
+                credential.names.joined(separator: ", ").printable, secretName(credential.key),
+                credential.services.joined(separator: ", "),
+            ])
+        }
+        if secured.moved.isEmpty {
+            session.printNote(
+                "No credential of stack \(stack.printable) was moved; --also NAME names one that was not found")
+        } else {
+            session.printText(table.text)
+        }
+        for (place, credential) in secured.moved.enumerated() {
+            guard let twin = secured.moved[..<place].first(where: credential.hasValue) else { continue }
+            session.print(
+                "Kept apart: \(secretName(credential.key)) has the same value as \(secretName(twin.key)), but "
+                    + (twin.mayBeSame(as: credential) ? "may belong" : "belongs") + " to another account")
+        }
+        for left in secured.leftovers {
+            session.print("Not moved: \(files.place(left.mark)): \(left.subject.printable): \(left.reason)")
+        }
+    }
+
+    func showLogins(planned: [RotatingLogin], undecided: [String]) {
+        let schedule = (session.parsed.text("rotate") ?? "").printable
+        for login in secured.logins {
+            session.print(
+                "\nRotating: \(secretName(login.key)) and \(secretName(login.nameKey)), by the driver \(login.driver) "
+                    + "at \(login.server), on the schedule \(schedule)")
+            for client in login.clients {
+                let order =
+                    client.whyStopFirst.map { "it pauses at each rotation, since \($0)" }
+                    ?? "it now updates start-first"
+                session.print(
+                    "    \(client.service) gets that login in \(client.variables.joined(separator: " and ").printable)"
+                        + (client.runsOnce ? "" : "; \(order)"))
+            }
+        }
+        let failed = planned.map(\.server).filter { !secured.logins.map(\.server).contains($0) }
+        let reasons = failed.map {
+            "\($0): its clients' variables can't be changed alone, as when an anchor shares them with it"
+        }
+        for reason in undecided + reasons { session.print("Not rotating: \(reason.printable)") }
+    }
+
+    /// - Parameter changed: the names of the files that have a new copy.
+    func showNextSteps(changed: Set<String>) {
+        let paths = files.files.map { changed.contains($0.name) ? SecureCommand.newPath(for: $0.name) : $0.name }
+        let deploy =
+            "conclave stack deploy \(secured.logins.isEmpty ? "" : "--wait ")\(files.commandLine(paths: paths, session))"
+        if secured.logins.isEmpty {
+            session.print("\nEvery task gets the same variables from: \(deploy)\n")
+        } else {
+            session.print("\nDeploy the new file: \(deploy)")
+            session.print(
+                "Once the application works, end the old passwords: conclave stack retire-passwords \(stack.printable)\n"
+            )
+        }
+        var places = Set(secured.moved.flatMap(\.places).map { files.shortName($0.file) }).sorted()
+        if isInRepository { places.append("the history of git, if they were ever committed") }
+        if (try? StackCommands.stackServices(stack, session))?.isEmpty == false {
+            places.append("each service's previous spec and earlier tasks, and the cluster's backups")
+        }
+        session.print("The old values are still in \(places.joined(separator: "; ")), and in any copies.")
+        showOldVariables(andFiles: files.files.map(\.name).filter(changed.contains))
+        session.print(
+            "To replace \(secured.logins.isEmpty ? "a" : "any other") value, change it at its server, then run \"conclave secret update NAME\"."
+        )
+        if !session.parsed.isGiven("rotate") {
+            session.print("With --rotate 30d, this command also lets a database's login rotate by itself.")
+        }
+    }
+
+    private func showOldVariables(andFiles replaced: [String]) {
+        let variables = secured.oldVariables
+        let unused = Dictionary(grouping: variables.filter { !$0.isUsed }, by: \.file).sorted { $0.key < $1.key }.map {
+            "\($0.value.map(\.name).joined(separator: ", ").printable) from \(files.shortName($0.key))"
+        }
+        session.print("After the deploy, remove \((unused + replaced.map(files.shortName)).joined(separator: "; ")).")
+        for kept in variables where kept.isUsed {
+            session.print("Keep \(kept.name.printable) in \(files.shortName(kept.file)): the new file still uses it.")
+        }
+    }
+
+    private var isInRepository: Bool {
+        let parts = files.folder.split(separator: "/")
+        return (0...parts.count).contains {
+            unsafe access("/" + (parts.prefix($0) + [".git"]).joined(separator: "/"), F_OK) == 0
+        }
+    }
+}
+
+extension StackFiles {
+    func shortName(_ path: String) -> String { String(path.trimmingPrefix(folder + "/")).printable }
+
+    func place(_ mark: Mark) -> String { "\(shortName(mark.file)):\(mark.line)" }
+}

@@ -1,0 +1,47 @@
+import Compose
+import Model
+import Text
+import Wire
+
+/// What a deploy is about to change in a stack's services and secrets.
+struct StackChanges {
+    /// The changed fields by object, such as `service shop_web`.
+    private(set) var fields: [String: [String]] = [:]
+    /// A sentence for each schedule, check or driver that is taken away.
+    private(set) var removals: [String] = []
+
+    /// - Parameter services: the definition's, as they are sent.
+    init(deploying services: [ServiceSpec], of definition: StackDefinition, over held: StackObjects) {
+        for item in definition.secrets where item.isSent {
+            guard let old = held.secrets[item.name]?.secret else { continue }
+            var spec = item.secretSpec
+            spec.keepRotation(of: old)
+            add(SpecDifference(from: old.spec ?? SecretSpec(), to: spec, in: definition), of: "secret \(item.name)")
+        }
+        let byName = held.servicesByName
+        for spec in services {
+            guard let old = byName[spec.name]?.spec else { continue }
+            add(SpecDifference(from: old, to: spec, in: definition), of: "service \(spec.name)")
+            let dropped = Set(old.task.files.map(\.name)).subtracting(spec.task.files.map(\.name))
+            for name in dropped.sorted() where held.secrets[name]?.secret.spec?.driver != nil {
+                removals.append(
+                    "this deploy takes secret \(name), which a driver renews, away from service \(spec.name)")
+            }
+        }
+    }
+
+    private mutating func add(_ difference: SpecDifference, of object: String) {
+        fields[object] = difference.lines
+        removals += difference.removedSafeguards.map { "this deploy takes \($0) away from \(object)" }
+    }
+}
+
+extension StackDefinition.Item {
+    var secretSpec: SecretSpec {
+        var spec = SecretSpec {
+            ($0.name, $0.templating, $0.driver, $0.rotation) = (name, templating, driver, rotation)
+        }
+        for key in labels.keys.sorted() { spec.labels[key] = labels[key] }
+        return spec
+    }
+}
