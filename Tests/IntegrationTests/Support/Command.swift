@@ -105,12 +105,13 @@ func run(
 /// The pause between two polls is three times the cost of one, to leave the CPU to the work being waited for.
 func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) rethrows -> Bool {
     let clock = ContinuousClock()
-    let end = clock.now + .seconds(scaled(seconds))
-    while clock.now < end {
+    let start = clock.now
+    while clock.now < start + .seconds(scaled(seconds)) {
         let begin = clock.now
         if try condition() { return true }
-        let pause = max(.milliseconds(20), (clock.now - begin) * 3)
-        usleep(UInt32(min(pause, .milliseconds(500)) / .microseconds(1)))
+        // Most conditions start programs, so a long wait asks less often.
+        let pause = max(.milliseconds(20), (clock.now - begin) * 4, (clock.now - start) / 8)
+        usleep(UInt32(min(pause, .milliseconds(900)) / .microseconds(1)))
     }
     return try condition()
 }
