@@ -20,6 +20,44 @@ struct StackLoginsTests {
         try Tour.certificates.followPages(on: rig)
     }
 
+    @Test func `MariaDB goes from a Compose file to a rotating login in three commands`() throws {
+        let rig = try Rig("maria", ["m1": "docker"])
+        defer { rig.tearDown() }
+        let image = rig.cluster.base.appending(path: "image").path
+        try rig.cluster.shell(
+            """
+            cp -R \(Repository.root.path)/Tests/IntegrationTests/Stacks/mariadb \(image) && mariadb-install-db --no-defaults \
+                --datadir=\(image)/seed --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
+            """)
+        try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb"])
+        let file = """
+            services:
+              app: {image: mariadb, command: sleep 1d, init: true, environment: {DB_USER: ann, DB_PASSWORD: $PW}}
+              db:
+                image: mariadb
+                environment: {MYSQL_ROOT_PASSWORD: $PW, MYSQL_USER: ann, MYSQL_PASSWORD: $PW, MYSQL_DATABASE: board}
+                volumes: [./db:/var/lib/mysql]
+            """
+        _ = try rig.run(on: "m1", "cat >docker-compose.yml; echo 'PW=#s3cret' >.env", input: file)
+        #expect(try rig.must(1, "conclave stack secure --yes --rotate 30d board").contains("remove PW from .env"))
+        try rig.must(1, "conclave stack deploy -q --wait -c docker-compose.secure.yml board")
+        func logIn(_ user: String, _ password: String) -> String {
+            "conclave exec board_app.1 sh -c 'MYSQL_PWD=\"\(password)\" mariadb -h db -u \(user) -e status board'"
+        }
+        try rig.waitFor(1, "conclave problem ls | grep old-password-works && \(logIn("ann", "#s3cret"))")
+        try rig.must(1, "conclave stack retire-passwords -q board")
+        try rig.waitFor(
+            1, "\(logIn("$DB_USER", "$DB_PASSWORD")) && conclave secret check board_login && conclave status --check")
+        for user in ["ann", "root"] {
+            #expect(try rig.run(on: "m1", logIn(user, "#s3cret")).output.contains("Access denied"))
+        }
+        try rig.must(
+            1,
+            "conclave exec board_db.1 sh -c '! grep -qF -e $MYSQL_PASSWORD -e $MYSQL_ROOT_PASSWORD /var/lib/mysql/general.log'"
+        )
+        #expect(try rig.must(1, "conclave stack retire-passwords board").contains("has no password that"))
+    }
+
     /// The images of `Tools/quickstart web`; the migration of `shop:2` fails.
     private func makeImages(_ rig: Rig) throws {
         let (programs, web) = (try #require(DatabaseHosts.programs), Repository.root.path + "/Tools/Demos/Web")

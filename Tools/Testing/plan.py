@@ -20,7 +20,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
 # The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
 HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
-HEAVY += ["DataSafety", "ComposeStories"]
+HEAVY += ["DataSafety", "ComposeStories", "ComposeProject"]
 HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
 HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]

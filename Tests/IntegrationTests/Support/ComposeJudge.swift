@@ -1,0 +1,66 @@
+import Compose
+import Foundation
+import Model
+
+/// A folder whose Compose project is read twice: by `docker-compose config`, and by Conclave's reader.
+final class ComposeJudge {
+    typealias Object = [String: Any]
+
+    let folder = FileManager.default.temporaryDirectory.appending(path: "conclave-judge-\(UUID().uuidString)")
+    var variables = ["HOME": "/home/user"]
+    /// The files of `--env-file`.
+    var variableFiles: [String] = []
+
+    deinit { try? FileManager.default.removeItem(at: folder) }
+
+    func write(_ name: String, _ text: String) throws {
+        let url = folder.appending(path: name)
+        try FileManager.default.createDirectory(at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
+        try Data(text.utf8).write(to: url)
+    }
+
+    /// Compose's project; `nil`: Compose refuses the files.
+    func composeProject() throws -> Object? {
+        let options = variableFiles.flatMap { ["--env-file", folder.appending(path: $0).path] }
+        let command = [FetchedProgram.compose ?? "", "-p", "shop", "-f", folder.appending(path: "compose.yml").path]
+        let settings = variables.map { "\($0.key)=\($0.value)" }
+        let finished = try run("/usr/bin/env", ["-i"] + settings + command + options + ["config", "--format", "json"])
+        guard finished.code == 0 else { return nil }
+        // Its output is a compose file again.
+        let text = Data(
+            finished.output.utf8.split(separator: "$$".utf8, omittingEmptySubsequences: false).joined(
+                separator: "$".utf8))
+        return try JSONSerialization.jsonObject(with: text) as? Object
+    }
+
+    func definition() throws -> StackDefinition {
+        let context = StackContext(stack: "shop", variables: variables, folder: folder.path) { path in
+            FileManager.default.contents(atPath: path).map { .success([UInt8]($0)) }
+                ?? .failure(ComposeError.Reason("it is absent", isAbsent: true))
+        }
+        func file(_ name: String) throws -> StackReader.File {
+            StackReader.File(name: name, text: try context.text(context.absolute(name)).get())
+        }
+        var reader = StackReader(context)
+        for name in variableFiles.isEmpty && context.hasFile(".env") ? [".env"] : variableFiles {
+            try reader.add(variablesOf: file(name))
+        }
+        return try reader.readStack([file("compose.yml")])
+    }
+}
+
+extension [String: Any] {
+    subscript(object key: String) -> [String: Any] { self[key] as? [String: Any] ?? [:] }
+    subscript(objects key: String) -> [[String: Any]] { self[key] as? [[String: Any]] ?? [] }
+    subscript(texts key: String) -> [String] { self[key] as? [String] ?? [] }
+    subscript(text key: String) -> String { self[key].map { $0 is NSNull ? "" : "\($0)" } ?? "" }
+
+    /// A service's variables as `NAME=value`, in bytes and sorted.
+    var variableBytes: [[UInt8]] {
+        self[object: "environment"].compactMap { name, value in (value as? String).map { "\(name)=\($0)" } }.sortedBytes
+    }
+}
+
+extension [String] {
+    var sortedBytes: [[UInt8]] { map { [UInt8]($0.utf8) }.sorted { $0.lexicographicallyPrecedes($1) } }
+}
