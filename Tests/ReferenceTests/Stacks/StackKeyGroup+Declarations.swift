@@ -3,7 +3,13 @@ extension StackKeyGroup {
     static let topLevel = StackKeyGroup(
         title: "Top level", sections: [""],
         keys: [
-            Key("version", .works, "Optional. If present, it must be `3` or `3.x`."),
+            Key("version", .works, "Optional. Every version is read alike."),
+            Key(
+                "include include.path include.project_directory include.env_file", .differs,
+                """
+                Adds the services and objects of other local files, as in Compose. Their paths start from their own \
+                folder, whose `.env` gives them further variables. The including file overrides them.
+                """),
             Key("name", .ignored, "The stack's name comes from the command line."),
             Key("services", .works, "See [Services](#services)."),
             Key("secrets configs", .works, "See [Secrets and configs](#secrets-and-configs)."),

@@ -35,6 +35,37 @@ extension StackKeyGroup {
                 The long form, which Swarm lacks. With `required: false` the file may be missing, and with `format: \
                 raw` each line is read literally.
                 """),
+            Key(
+                "extends extends.service extends.file", .differs,
+                "Starts from the keys of another service, of this file or of another local one, as in Compose."),
+            Key(
+                "profiles", .differs,
+                """
+                The service is deployed only if `--profile` or `COMPOSE_PROFILES` names one of them. Otherwise it is \
+                left as it is, also by `--prune`.
+                """),
+            Key(
+                "pull_policy", .differs,
+                """
+                With `always`, or a period such as `daily`, each deploy [looks the tag up](../Users/Services/Images.md#stacks). \
+                With `never` or `build`, nodes never pull the image.
+                """),
+            Key("platform", .differs, "`linux/amd64` or `linux/arm64`. Tasks run only on nodes with that processor."),
+            Key("container_name", .differs, "A further name of the service on each of its networks."),
+            Key(
+                "links external_links", .differs,
+                "With `NAME:ALIAS`, this service's tasks resolve the alias like the name. No other task does."),
+            Key(
+                "mem_limit mem_reservation cpus cpu_quota cpu_period pids_limit scale", .differs,
+                "They mean the same as `deploy.resources` and `deploy.replicas`."),
+            Key(
+                "cpu_shares cpuset", .differs,
+                "The container's weight when processors are scarce, and those that it may use."),
+            Key(
+                "memswap_limit mem_swappiness oom_kill_disable", .ignored,
+                "A task with a memory limit gets no swap, so that no secret reaches a disk, and is killed at that limit."
+            ),
+            Key("security_opt", .differs, "`no-new-privileges` works. Other items are ignored, as in Swarm."),
             Key("labels", .works, "Labels of the containers. A host program can't have them; use `deploy.labels`."),
             Key("user working_dir hostname", .works, "The program's user, working directory and host name."),
             Key("group_add", .differs, "Further groups of the user. This works although Swarm does not support it."),
@@ -104,8 +135,8 @@ extension StackKeyGroup {
                 "depends_on depends_on.NAME.condition depends_on.NAME.required", .differs,
                 """
                 The conditions `service_healthy` and `service_completed_successfully` give a deploy [an \
-                order](../Users/Services/DeployOrder.md), unless `required` is false. The short form is ignored, as \
-                in Swarm, and so is `service_started`.
+                order](../Users/Services/DeployOrder.md), unless `required` is false. The short form and \
+                `service_started` order nothing, as in Swarm.
                 """),
             Key("deploy", .works, "See [Deployment](#deployment)."),
             Key("ports", .differs, "See [Ports](#ports)."),
@@ -293,6 +324,12 @@ extension StackKeyGroup {
                 """),
             Key("target read_only", .works, "The path in the task, and whether it is read-only."),
             Key("bind bind.propagation", .works, "The propagation mode of a bind mount."),
+            Key(
+                "bind.create_host_path", .differs,
+                """
+                The service's first start [creates a missing source](../Users/Services/DeployStack.md#where-relative-mounts-lie). \
+                A relative source in the short form implies this.
+                """),
             Key("volume volume.nocopy", .works, "With `nocopy`, a new volume is not filled with the image's files."),
             Key("tmpfs tmpfs.size tmpfs.mode", .works, "The size and permissions of a folder in memory."),
         ])

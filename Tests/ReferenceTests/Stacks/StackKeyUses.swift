@@ -8,7 +8,9 @@ struct StackKeyUses {
     private(set) var byPath: [String: Set<KeyUse>] = [:]
 
     private static let sample = """
+        include: [{path: other.yml}]
         services:
+          NAME3: {extends: {service: NAME2}}
           NAME1:
             image: app
             env_file: [{path: app.env}]
@@ -47,7 +49,10 @@ struct StackKeyUses {
         """
 
     init() throws {
-        var reader = StackReader(StackContext(stack: "shop", variables: [:], folder: "/srv") { _ in .success([]) })
+        var reader = StackReader(
+            StackContext(stack: "shop", variables: [:], folder: "/srv") { path in
+                .success(path.hasSuffix(".yml") ? Array("{}".utf8) : [])
+            })
         var seen: [String: Set<KeyUse>] = [:]
         reader.report.keyObserver = { path, use in
             let parts = path.split(separator: ".").map { $0.hasPrefix("NAME") ? "NAME" : $0.prefix { $0 != "[" } }
