@@ -161,9 +161,9 @@ private let inspectText = """
           "DNSConfig": {"Nameservers": ["10.0.0.2"], "Search": ["lan"], "Options": ["ndots:1"]},
           "Sysctls": {"net.core.somaxconn": "9"},
           "Devices": [{"PathOnHost": "/dev/a", "PathInContainer": "/dev/b", "CgroupPermissions": "r"}],
-          "ShmSize": 64, "OomScoreAdj": -5, "NoNewPrivileges": true, "CpuShares": 512, "CpusetCpus": "0-1",
+          "ShmSize": 64, "OomScoreAdj": -5,
           "Reaction": {"OnChange": "signal:SIGHUP", "Verify": ["check"], "Timeout": 1000000000}, "Image": "nginx:1",
-          "Labels": {"role": "proxy"}
+          "Labels": {"role": "proxy"}, "NoNewPrivileges": true, "CpuShares": 512, "CpusetCpus": "0-1"
         },
         "Resources": {
           "Limits": {"NanoCPUs": 20, "MemoryBytes": 21, "Pids": 22},

@@ -91,6 +91,6 @@ extension MessageKind {
         .of(TaskEndpoint.self), .of(FolderStatus.self), .of(Consumer.self), .of(GrantSpec.self),
         .of(GrantRefusals.self), .of(GrantRefusal.self), .of(GrantDemands.self), .of(GrantPosition.self),
         .of(Withdrawal.self), .of(NextImage.self), .of(WatchedPlaces.self), .of(PlaceFacts.self),
-        .of(KeptVolume.self), .of(NodePlaces.self), .of(EarlierImage.self),
+        .of(KeptVolume.self), .of(NodePlaces.self), .of(EarlierImage.self), .of(StackOrigin.self),
     ]
 }

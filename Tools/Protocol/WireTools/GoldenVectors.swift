@@ -165,7 +165,8 @@ extension GoldenVectors {
         program.dns = DNSConfig { $0.servers = ["192.0.2.53"] }
         program.devices = [Device { $0.source = "/dev/fuse" }]
         program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
-        return [append, heartbeat, program, ClusterStatus { $0.asker = User { $0.name = "ann" } }]
+        let options = ProgramSpec { ($0.forbidsNewPrivileges, $0.cpuShares, $0.cpuSet) = (true, 512, "0-1") }
+        return [append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }]
     }
 
     private func write(_ name: String, _ vectors: [Vector]) throws(Failure) {
