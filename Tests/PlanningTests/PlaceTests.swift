@@ -180,8 +180,10 @@ struct PlaceTests {
         left.until = world.now
         world.report(3, volumes: [], places: [], kept: [left])
         world.report(world.nodeNumbers[0], volumes: [], places: [], kept: [kept])
+        var observed = Observations()
+        observed.suspects = []
         func problem() -> Problem? {
-            ProblemFinder(world.store, at: world.now).problems.first { $0.knownCode == .volumeLeftBehind }
+            ProblemFinder(world.store, observed, at: world.now).problems.first { $0.knownCode == .volumeLeftBehind }
         }
         #expect(problem()?.fault?.text.contains("its unnamed volume at /data has stayed on node n3") == true)
         spec.task?.container?.image = "db:2"
@@ -224,6 +226,11 @@ struct PlaceTests {
         world.changedTasks.insert(old.id)
         world.settle()
         #expect(world.running.count == 1 && (world.running[0].id == old.id) == !error.isEmpty)
+        #expect(world.status?.state == (error.isEmpty ? .completed : .paused))
+        // A task that is lost while the update is paused is not replaced from the spec that can't start.
+        let running = world.running.map(\.spec)
+        crash(&world)
+        #expect(world.running.map(\.spec) == running && world.running.map(\.id) != [old.id])
         #expect(world.status?.state == (error.isEmpty ? .completed : .paused))
     }
 

@@ -36,6 +36,8 @@ struct Orchestrator {
     var hasProxy: Bool?
     /// What the new tasks of the service in hand have in common; `nil`: it has got none yet.
     var newTask: NewTaskTraits?
+    /// The spec from which the service in hand replaces the tasks that ran it; `nil`: all new tasks get the present one.
+    var earlierSpec: TaskSpec?
     /// The tasks that must leave their node but serve on for now.
     private(set) var displaced: [TaskID: Displacement] = [:]
 
@@ -49,7 +51,7 @@ struct Orchestrator {
 
     /// Plans one service; false: the batch is full, and the service must be planned again.
     mutating func planService(_ id: ServiceID) -> Bool {
-        (awaitsTasks, awaitedTask, newTask) = (false, nil, nil)
+        (awaitsTasks, awaitedTask, newTask, earlierSpec) = (false, nil, nil, nil)
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         if service.hold != nil { return planHeldService(service) }
         if service.isWithdrawn { return planWithoutNewTasks(service) }
@@ -77,6 +79,7 @@ struct Orchestrator {
             }
         }
         guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
+        earlierSpec = specToKeep(of: service, supervisor, positions.values)
         for position in wanted {
             guard !plan.isFull else { return false }
             if !displaced.isEmpty { replaceDisplacedTasks(&positions[position, default: Occupied(position)], service) }
@@ -274,6 +277,12 @@ extension Orchestrator {
     /// Creates the next task of a vacant position, if the restart policy allows it.
     private mutating func fillPosition(_ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard occupied.isVacant else { return }
+        if let earlierSpec, let last = occupied.tasks.last, last.spec == earlierSpec,
+            case .create(let start, let failures) = RestartSupervisor.successor(
+                after: last, earlierSpec.restart ?? RestartPolicy(), at: view.time)
+        {
+            return createTask(service, &occupied, failures, after: start)
+        }
         guard let last = occupied.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
             let leftRoom = occupied.tasks.last.map { $0.nodeID != .none } ?? false
             createTask(service, &occupied)
@@ -375,9 +384,10 @@ extension Orchestrator {
         task.failures = failures
         task.startAfter = start
         addTraits(to: &task, of: service, after: occupied.tasks)
+        keepEarlierSpec(in: &task, of: service, after: occupied.tasks.last)
         plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
-        task.spec = service.spec?.task
+        task.spec = task.spec ?? service.spec?.task
         task.desired = .running
         created.append(task)
         occupied.tasks.append(task)
