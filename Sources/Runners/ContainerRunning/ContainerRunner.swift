@@ -309,6 +309,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     private func sweepVolumes() {
         guard let engine, unavailable == nil else { return }
+        for task in tasks.values where task.lifecycle.isRunning { task.describeVolumes(engine) }
         unnamed.sweep(engine) { [weak self] in
             guard let all = self?.tasks.values.filter({ $0.keeping != nil }),
                 all.allSatisfy({ $0.unnamedVolumes != nil || $0.lifecycle.isRunning })

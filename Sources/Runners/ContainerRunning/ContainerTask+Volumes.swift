@@ -44,6 +44,16 @@ extension ContainerTask {
             }, done: done)
     }
 
+    /// Finds the volumes of a container that an earlier daemon started, which may not have entered them.
+    func describeVolumes(_ engine: Engine) {
+        guard hasUnknownVolumes, let id = lifecycle.containerID else { return }
+        engine.send(.inspectContainer(id)) { [weak self] answer in
+            if case .success(let container) = answer, self?.hasUnknownVolumes == true {
+                self?.noteVolumes(of: container)
+            }
+        }
+    }
+
     /// Podman writes an image's ID with or without its algorithm.
     private static func bare(_ id: String) -> String { String(id.split(separator: ":").last ?? "") }
 

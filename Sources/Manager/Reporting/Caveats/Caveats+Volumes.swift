@@ -77,7 +77,7 @@ extension Caveats {
         let replaced = store.tasks(of: service.id).filter {
             $0.isPlaced && $0.spec?.container?.image != service.spec?.task?.container?.image
         }
-        guard !replaced.isEmpty, service.meta?.specRevision == store.index else { return [] }
+        guard !replaced.isEmpty, service.meta?.specRevision ?? .zero >= store.index else { return [] }
         return store.unnamedVolumes(of: service).filter { $0.volume.until == .zero }.map { node, kept in
             "the new image of service \(service.name) gets an empty unnamed volume at \(kept.target.printable); the "
                 + "present data stays on node \(node.name), in volume \(kept.name.printable)"

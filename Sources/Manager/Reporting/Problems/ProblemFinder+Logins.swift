@@ -22,7 +22,14 @@ extension ProblemFinder {
         let users = DatabaseServer(kind, variables: program.variables).accounts.filter { account in
             program.secret(inVariable: account.variable).flatMap { store.secret($0.secretID) }?.wasPlainText == true
         }
-        guard !users.isEmpty else { return nil }
+        guard let account = users.last else { return nil }
+        let secret = program.secret(inVariable: account.variable).flatMap { store.secret($0.secretID) }
+        guard secret?.newest?.number == secret?.completed else {
+            return Problem(
+                .oldPasswordWorks, ProblemObject(server), since: login.meta?.created ?? .zero,
+                "\(server.name) may have a new password that its secret does not use yet",
+                try: "finish the change: conclave stack retire-passwords \(server.stack)")
+        }
         return Problem(
             .oldPasswordWorks, ProblemObject(server), since: login.meta?.created ?? .zero,
             "\(server.name) still accepts \(users.count > 1 ? "the passwords that were" : "the password that was") in the stack's files",

@@ -3,7 +3,9 @@ import Store
 
 extension ProblemFinder {
     var workloadProblems: [Problem] {
-        (observed.suspects ?? store.allServiceIDs).lazy.compactMap(store.service).flatMap {
+        let scattered = nodesWithUnnamedVolumes.filter { $0.value.count > 1 }.keys
+        let suspects = observed.suspects.map { Set($0 + scattered).sorted() } ?? store.allServiceIDs
+        return suspects.lazy.compactMap(store.service).flatMap {
             service -> [Problem] in
             switch service.kind {
             case _ where service.isWithdrawn: []
