@@ -11,8 +11,10 @@ as_root() {
 # Installs the named Debian packages that are missing, without starting any of their services.
 need_packages() {
     missing=""
+    # One query for all: each reads the whole database.
+    installed=$(dpkg-query -W -f '${Status} ${Package},' "$@" 2>/dev/null) || true
     for package in "$@"; do
-        dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing="$missing $package"
+        case $installed in *"ok installed $package,"*) ;; *) missing="$missing $package" ;; esac
     done
     [ -z "$missing" ] && return 0
     say "installing from Debian:$missing"
