@@ -18,7 +18,7 @@ struct DifferenceTests {
         #expect(
             lines == [
                 "environment.A: changed", "environment.B: removed", "environment.C: added",
-                "ports: 81:81/tcp → 82:81/tcp", "user: ann → bob", "container_name: added site (no restart)",
+                "ports: 81:81/tcp → 82:81/tcp", "user: now bob", "container_name: added site (no restart)",
                 "deploy.replicas: 1 → 2 (no restart)",
             ])
     }

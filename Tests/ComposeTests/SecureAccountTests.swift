@@ -34,6 +34,9 @@ struct SecureAccountTests {
         ),
         ("{PGUSER: shop, PGPASSWORD: shop, ADMIN_USER: shop}", "PGUSER=N PGPASSWORD=P ADMIN_USER=shop"),
         ("{URL: 'postgres://shop:shop@db/shop'}", "URL=postgres://N:U@db/shop"),
+        ("{ORM_HOST: 'db:5432', ORM_USER: shop, ORM_PASS: shop}", "ORM_HOST=db:5432 ORM_USER=N ORM_PASS=P"),
+        ("{CONNECTION: 'host=db user=shop password=shop'}", "CONNECTION=host=db user=N password=P"),
+        ("{PG_PASS: shop, URL: 'postgres://shop:shop@db'}", #"PG_PASS={{secret "pg_pass"}} URL=postgres://N:U@db"#),
         ("{DB: 'Host=db;Username=shop;Password=shop'}", "DB=Host=db;Username=N;Password=P"),
     ])
     func `a client gets the login wherever it has the user and the password`(variables: String, wanted: String) throws {
@@ -42,7 +45,7 @@ struct SecureAccountTests {
             .replacing(#"{{secret "login_name"}}"#, with: "N").replacing(#"{{secret "login"}}"#, with: "P")
             .replacing(#"{{secret "login" | url}}"#, with: "U")
         #expect(
-            got == wanted && after.services[0].task.files.map(\.name).sorted() == ["shop_login", "shop_login_name"])
+            got == wanted && after.services[0].task.files.count { $0.name.hasPrefix("shop_login") } == 2)
         let login = try #require(after.secrets.first { $0.name == "shop_login" })
         #expect(
             login.driver?.options.pairs.map(\.value) == ["shop", "shop", "db", "shop"]
@@ -73,11 +76,13 @@ struct SecureAccountTests {
     @Test(arguments: [
         (mariadb, "{DB_PASS: $PW}", "none is written beside DB_PASS"),
         (mariadb, "{DB_USER: root, DB_PASS: $PW}", "logs in as root"),
-        (mariadb, "{A: b}", "no other service has its password"),
+        (mariadb, "{A: b}", "no other service was found"),
         (
             "db: {image: mysql, environment: {MYSQL_USER: a, MYSQL_PASSWORD: $PW}}", "{}",
             "MYSQL_ROOT_PASSWORD is not set"
         ),
+        (mariadb, "{DB_HOST: other.example.org, DB_USER: ann, DB_PASS: $PW}", "no other service was found"),
+        (mariadb, "{DB_HOST: pooler, DB_USER: ann, DB_PASS: $PW}", "connects to another host"),
         ("db: {image: bitnami/mariadb}", "{}", "no service runs the usual image"),
     ])
     func `what can't be decided is said, and stays`(database: String, variables: String, cause: String) throws {

@@ -85,7 +85,8 @@ struct SecureTests {
 
     @Test func `the URL of a webhook is a credential`() throws {
         let secured = try Secured(
-            "services: {a: {image: a, environment: {SLACK_URL: 'https://h/T', HOME_URL: 'https://h'}}}")
+            "services: {a: {image: a, environment: {SLACK_URL: 'https://h/T', HOME_URL: 'https://h', WEBHOOK_URL: 'https://h/'}}}"
+        )
         #expect(try secured.keepsVariables() && secured.values == ["https://h/T"])
     }
 

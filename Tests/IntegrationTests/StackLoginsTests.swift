@@ -32,7 +32,7 @@ struct StackLoginsTests {
         try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb"])
         let file = """
             services:
-              app: {image: mariadb, command: sleep 1d, init: true, environment: {DB_USER: ann, DB_PASSWORD: $PW}}
+              app: {image: mariadb, command: sleep 1d, init: true, environment: {DB_USER: ann, DB_PASSWORD: $PW, OTHER_PASS: $PW}}
               db:
                 image: mariadb
                 environment: {MYSQL_ROOT_PASSWORD: $PW, MYSQL_USER: ann, MYSQL_PASSWORD: $PW, MYSQL_DATABASE: board}
@@ -45,7 +45,9 @@ struct StackLoginsTests {
             "conclave exec board_app.1 sh -c 'MYSQL_PWD=\"\(password)\" mariadb -h db -u \(user) -e status board'"
         }
         try rig.waitFor(1, "conclave problem ls | grep old-password-works && \(logIn("ann", "#s3cret"))")
-        try rig.must(1, "conclave stack retire-passwords -q board")
+        let refused = try rig.run(on: "m1", "conclave stack retire-passwords board")
+        #expect(refused.output.contains("if OTHER_PASS of board_app logs in"), "\(refused.all)")
+        try rig.must(1, "conclave stack retire-passwords -q --force board")
         try rig.waitFor(
             1, "\(logIn("$DB_USER", "$DB_PASSWORD")) && conclave secret check board_login && conclave status --check")
         for user in ["ann", "root"] {

@@ -13,7 +13,10 @@ extension Section {
     func reportUnknownKeys() {
         for pair in mapping.pairs where !taken.contains(pair.key) {
             guard pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") else {
-                let hint = Self.nearest(pair.key, in: taken.sorted()).map { "; did you mean \($0)?" } ?? ""
+                let hint =
+                    Self.nearest(pair.key, in: taken.sorted { ($0.count, $0) < ($1.count, $1) }).map {
+                        "; did you mean \($0)?"
+                    } ?? ""
                 report.error(
                     pair.mark, "\(path.isEmpty ? "the file" : path) has an unknown key '\(pair.key.printable)'\(hint)")
                 continue

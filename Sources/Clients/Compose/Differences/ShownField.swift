@@ -12,8 +12,14 @@ struct ShownField {
     let items: [String]?
     /// Further keys that may be written for it.
     var otherKeys: [String] = []
+    /// Whether its items are free text. An earlier one is then not shown, since it may have come from a variable.
+    var isFreeText: Bool { Self.freeTexts.contains(key) }
     /// What it is, if its removal must be announced.
     var safeguard: String?
+
+    private static let freeTexts = Set(
+        ["container_name", "deploy.placement.constraints", "extra_hosts", "group_add", "links", "networks", "sysctls"]
+            + PlainOption.all.filter { if case .text = $0.field { true } else { false } }.map(\.stackKey))
 
     init(_ key: String, _ items: [String], identity: String? = nil, or otherKeys: String...) {
         let items = items.filter { !$0.isEmpty }

@@ -62,6 +62,7 @@ package struct SpecDifference {
         let (gone, come) = (before.filter { !after.contains($0) }, after.filter { !before.contains($0) })
         let (from, to) = (gone.joined(separator: ", "), come.joined(separator: ", "))
         if gone.isEmpty { return come.isEmpty ? verb : "added \(to)" }
+        if old?.isFreeText == true { return after.isEmpty ? verb : "now \(after.joined(separator: ", "))" }
         return come.isEmpty ? "removed \(from)" : "\(from) → \(to)"
     }
 }

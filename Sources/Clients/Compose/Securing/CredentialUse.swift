@@ -27,8 +27,10 @@ struct CredentialUse {
     let source: String?
     /// The name with which the service logs in, if that is written beside the password.
     private(set) var user: (name: String, span: Span)?
-    /// Set if the password follows the user's name in an address, as in `scheme://user:password@host`.
-    private(set) var address: (scheme: String, host: String)?
+    /// The server at which it logs in, if that is written beside the password; it may have a port.
+    private(set) var host: String?
+    /// What precedes the user's name, if the password is in an address such as `scheme://user:password@host`.
+    private(set) var scheme: String?
     var account: Account?
 
     /// - Parameter variables: all of the service's.
@@ -39,47 +41,62 @@ struct CredentialUse {
         (self.service, self.span, self.place, self.source) = (service, span, place, source)
         (value, isEncoded) = (decoded ?? text.text(in: span.range), decoded != nil)
         guard span.range.count < text.utf8.count else {
-            user = Self.userVariable(beside: span.variable, in: variables)
+            let name = Self.variable(
+                ["user", "username", "login", "usr", "uid", ""], beside: span.variable, in: variables)
+            user = name.map { ($0.value, Span(variable: $0.key, range: 0..<$0.value.utf8.count)) }
+            let endings = ["host", "hostname", "server", "addr", "address", "url", "uri"]
+            host = Self.variable(endings, beside: span.variable, in: variables).flatMap { Self.host(in: $0.value) }
             return
         }
         let bytes = Array(text.utf8)
-        var range = Self.assignedUser(in: bytes)
+        var range = Self.assignedValue(["user", "username", "user id", "userid", "uid"], in: bytes)
+        host = Self.assignedValue(["host", "server", "data source"], in: bytes).map(text.text) ?? Self.host(in: text)
         if bytes[..<span.range.lowerBound].last == UInt8(ascii: ":"), bytes[span.range.upperBound...].first == 0x40 {
             let end = span.range.lowerBound - 1
             range = (bytes[..<end].lastIndex(where: "/:=@ \"'".utf8.contains).map { $0 + 1 } ?? 0)..<end
-            let host = bytes[(span.range.upperBound + 1)...].prefix { !":/?,".utf8.contains($0) }
-            address = (text.text(in: 0..<(range?.lowerBound ?? 0)), String(decoding: host, as: UTF8.self))
+            scheme = text.text(in: 0..<(range?.lowerBound ?? 0))
+            host = Self.host(in: text.text(in: span.range.upperBound + 1..<bytes.count))
         }
         if let range, !range.isEmpty { user = (text.text(in: range), Span(variable: span.variable, range: range)) }
     }
 
-    // MARK: - The user's name
+    // MARK: - The user and the host
 
-    /// `DB_USER` for `DB_PASSWORD`.
-    private static func userVariable(beside password: String, in variables: [String: String]) -> (String, Span)? {
+    /// `DB_USER` for `DB_PASSWORD`, by the first ending that a variable has. An empty one finds `DB_USER` for `DB_USER_PASSWORD`.
+    private static func variable(_ endings: [String], beside password: String, in variables: [String: String])
+        -> (key: String, value: String)?
+    {
         func letters(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
         let own = letters(password)
         guard let ending = ["password", "passwd", "pass", "pwd", "pw"].first(where: own.hasSuffix) else { return nil }
-        let stem = own.dropLast(ending.count)
-        let wanted =
-            ["user", "username", "login", "usr", "uid"].map { stem + $0 } + (stem.hasSuffix("user") ? [stem] : [])
-        let found = variables.filter { !$0.value.isEmpty && wanted.contains(letters($0.key)[...]) }.min {
-            $0.key < $1.key
-        }
-        return found.map { ($0.value, Span(variable: $0.key, range: 0..<$0.value.utf8.count)) }
+        let stem = String(own.dropLast(ending.count))
+        let named = variables.filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }
+        return endings.lazy.filter { !$0.isEmpty || stem.hasSuffix("user") }.compactMap { ending in
+            named.first { letters($0.key) == stem + ending }
+        }.first
     }
 
-    /// The value after `user=` in a connection string or a query.
-    private static func assignedUser(in bytes: [UInt8]) -> Range<Int>? {
+    /// The value after a key such as `user=`, in a connection string or a query.
+    private static func assignedValue(_ keys: [String], in bytes: [UInt8]) -> Range<Int>? {
         let small = bytes.map { (0x41...0x5a).contains($0) ? $0 | 0x20 : $0 }
-        for word in ["user=", "username=", "user id=", "userid=", "uid="] {
-            guard let key = small.firstRange(of: Array(word.utf8)),
+        for word in keys {
+            guard let key = small.firstRange(of: Array("\(word)=".utf8)),
                 small[..<key.lowerBound].last.map(" ;&?".utf8.contains) ?? true
             else { continue }
             return key.upperBound..<bytes[key.upperBound...].prefix { !" ;&\"'\n".utf8.contains($0) }.endIndex
         }
         return nil
     }
+
+    /// The host in `db`, `db:5432/shop`, `jdbc:mysql://db/shop` or `tcp(db:3306)/shop`.
+    private static func host(in text: String) -> String? {
+        let rest = text.split(separator: "://", maxSplits: 1).last ?? ""
+        let name = rest.prefix { !"/?".contains($0) }.split(separator: "@").last?.trimmingPrefix("tcp(") ?? ""
+        return name.isEmpty || name.contains { " =".contains($0) } ? nil : String(name)
+    }
+
+    /// Whether the host beside the password has one of these names.
+    func leads(to names: Set<String>) -> Bool { names.contains(String((host ?? "").prefix { !":,)".contains($0) })) }
 
     // MARK: - The account
 
@@ -95,36 +112,47 @@ struct CredentialUse {
         return families.lastIndex { family in family.contains { start in words.contains { $0.hasPrefix(start) } } }
     }
 
+    /// Whether a variable's name allows that its value is a database's password.
+    static func mayBeForDatabase(_ name: String) -> Bool {
+        let words = CredentialWords.words(of: name)
+        return family(of: name).map { $0 == 0 } ?? !["admin", "secret", "key", "token", "salt"].contains(
+            where: words.contains)
+    }
+
     private var words: [String] { CredentialWords.words(of: span.variable) }
     private var isOfAdministrator: Bool { words.contains("admin") }
     var isOfRoot: Bool { user.map { $0.name == "root" } ?? words.contains("root") }
 
     private var family: Int? {
-        address.flatMap { Self.family(of: $0.scheme) } ?? Self.family(of: span.variable)
+        scheme.flatMap(Self.family) ?? Self.family(of: span.variable)
             ?? source.flatMap { isOfAdministrator ? nil : Self.family(of: $0) }
     }
 
     /// Whether it looks like the login of a database's account, whose password it equals.
     func fits(_ account: DatabaseServer.Account, of server: DatabaseServer, named hosts: Set<String>) -> Bool {
-        guard family == 0 || hosts.contains(address?.host ?? "") else { return false }
+        // A name without a dot may be a pooler in front of the server.
+        let isElsewhere = host?.contains(".") == true && !leads(to: ["127.0.0.1"])
+        guard leads(to: hosts) || family == 0 && !isElsewhere else { return false }
         return user.map { $0.name == account.user }
             ?? (server.kind == .postgres || isOfRoot == (account.user == "root"))
     }
 
     /// Whether an equal value is certain to be another account's.
     func contradicts(_ other: CredentialUse) -> Bool {
-        guard account == nil, other.account == nil else { return account != other.account }
-        if let user, let otherUser = other.user { return user.name != otherUser.name }
+        if let account, let otherAccount = other.account { return account != otherAccount }
+        if let name = account?.user ?? user?.name, let otherName = other.account?.user ?? other.user?.name {
+            return name != otherName
+        }
         return isOfRoot != other.isOfRoot && family == 0 && other.family == 0
     }
 
     /// Whether the files show that an equal value is the same credential.
     func agrees(with other: CredentialUse) -> Bool {
+        guard account == nil, other.account == nil else { return account == other.account }
         func leads(_ one: CredentialUse, to two: CredentialUse) -> Bool {
-            one.address != nil
-                && (one.address?.host == two.service || one.service == two.service && !two.isOfAdministrator)
+            one.leads(to: [two.service]) || one.scheme != nil && one.service == two.service && !two.isOfAdministrator
         }
-        return account != nil || place == other.place || source != nil && source == other.source
+        return place == other.place || source != nil && source == other.source
             || span.variable == other.span.variable && !isOfAdministrator || family != nil && family == other.family
             || leads(self, to: other) || leads(other, to: self)
     }

@@ -30,7 +30,7 @@ enum CredentialWords {
         "port", "ttl", "timeout", "lifetime", "expiry", "expiration", "expires", "expire", "age", "policy", "header",
         "prefix", "mode", "method", "format", "provider", "backend", "rounds", "min", "max", "reset", "encryption",
         "converter", "serializer", "deserializer", "issuer", "audience", "authentication", "auth", "login", "access",
-        "interval", "days", "minutes", "seconds", "source", "class", "realm", "service",
+        "interval", "days", "minutes", "seconds", "source", "class", "realm", "service", "region", "bucket",
     ]
     private static let switches: Set = [
         "allow", "random", "use", "enable", "disable", "require", "no", "skip", "generate", "empty",
@@ -79,7 +79,7 @@ enum CredentialWords {
         let inner = parts(in: value)
         // Anybody who knows the URL of a webhook can post to it.
         let isWebhook =
-            value.hasPrefix("https://")
+            value.hasPrefix("https://") && value.split(separator: "/").count > 2
             && !["slack", "discord", "webhook"].allSatisfy { !words(of: name).contains($0) }
         guard isWebhook || isCredential(name: name), !inner.contains(where: \.isInURL) else { return inner }
         return whole(value)

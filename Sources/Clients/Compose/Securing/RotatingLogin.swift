@@ -38,7 +38,11 @@ package struct RotatingLogin {
         -> (logins: [RotatingLogin], undecided: [String])
     {
         var undecided: [String] = []
-        if found.databases.isEmpty { undecided = ["no service runs the usual image of PostgreSQL, MariaDB or MySQL"] }
+        if found.databases.isEmpty {
+            undecided = [
+                "no service runs the usual image of PostgreSQL, MariaDB or MySQL with passwords in its variables"
+            ]
+        }
         let logins = found.databases.compactMap { RotatingLogin($0, schedule, credentials, &found, &undecided) }
         return (logins, undecided)
     }
@@ -72,9 +76,11 @@ package struct RotatingLogin {
         }
         for spec in found.definition.services {
             let service = found.key(of: spec)
-            let own = all.filter { $0.service == service }
-            guard !own.isEmpty else { continue }
-            if let obstacle = Self.obstacle(for: spec, with: own, database) {
+            let held = all.filter { $0.service == service }
+            // A shared `env_file` gives a service passwords that it does not use. They stay with their own secrets.
+            let own = held.filter { Self.obstacle(to: $0, database) == nil }
+            guard let first = held.first else { continue }
+            if let obstacle = own.isEmpty ? Self.obstacle(to: first, database) : Self.obstacle(for: spec) {
                 undecided.append("\(service) keeps the fixed login of \(server): \(obstacle)")
                 continue
             }
@@ -85,7 +91,7 @@ package struct RotatingLogin {
                 Client(
                     service: service, variables: variables, whyStopFirst: Self.whyStopFirst(spec), runsOnce: runsOnce))
         }
-        if all.isEmpty { undecided.append("\(server): no other service has its password in a variable") }
+        if all.isEmpty { undecided.append("\(server): no other service was found to log in with its password") }
         if clients.isEmpty { return nil }
     }
 
@@ -103,18 +109,19 @@ package struct RotatingLogin {
         return host == "%" ? nil : "root may not log in from the managers"
     }
 
-    private static func obstacle(for spec: ServiceSpec, with uses: [CredentialUse], _ database: StackDatabase)
-        -> String?
-    {
-        if let use = uses.first(where: { $0.user == nil }) {
+    private static func obstacle(to use: CredentialUse, _ database: StackDatabase) -> String? {
+        guard use.user != nil else {
             return "each login has a new user name, and none is written beside \(use.span.variable)"
         }
-        if uses.contains(where: {
-            $0.account?.user != database.server.application?.user || $0.isOfRoot && database.server.kind != .postgres
-        }) {
+        if use.account?.user != database.server.application?.user || use.isOfRoot && database.server.kind != .postgres {
             return "it logs in as root, and a rotating login has rights on one database only"
         }
+        return use.host == nil || use.leads(to: database.hosts) ? nil : "it connects to another host, such as a pooler"
+    }
+
+    private static func obstacle(for spec: ServiceSpec) -> String? {
         let image = ImageName(spec.task?.container?.image ?? "").repository.split(separator: "/").last ?? ""
+        if image.contains("pgbouncer") { return "a pooler must accept the login that its own clients have" }
         return savingImages.contains(image) ? "its image saves the login when it is installed" : nil
     }
 

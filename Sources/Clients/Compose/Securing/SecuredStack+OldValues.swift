@@ -25,7 +25,8 @@ extension SecuredStack {
         guard var whole = try? reader.renewed(), let wanted = try? whole.readStack(files) else { return [] }
         let mentioned = Set(whole.uses.values.joined())
         let items = wanted.secrets + wanted.configs
-        return all.withoutRepeats.map { pair in
+        // One file may be both the `.env` and an `env_file`.
+        return all.map { [$0[0], reader.context.absolute($0[1])] }.withoutRepeats.map { pair in
             var without = try? reader.renewed { $0.omitted = [pair[0]] }
             let got = try? without?.readStack(files)
             let isUsed =

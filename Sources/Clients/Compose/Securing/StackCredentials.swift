@@ -78,7 +78,8 @@ package struct StackCredentials {
         examineOtherKeys(merged)
         for (name, mark) in reader.variables.marks.sorted(by: { $0.value.line < $1.value.line })
         where !CredentialWords.parts(ofVariable: name, reader.context.variables[name] ?? "").isEmpty {
-            let isUsed = credentials.contains { $0.places.contains(mark) || $0.value == reader.context.variables[name] }
+            let value = reader.context.variables[name] ?? ""
+            let isUsed = credentials.contains { $0.names.contains(name) || value.contains($0.value) }
             if !isUsed {
                 leftovers.append(
                     Leftover(mark: mark, subject: name, reason: "no variable of a task gets its value from here"))
@@ -93,6 +94,15 @@ package struct StackCredentials {
             lines.filter { !CredentialWords.parts(ofVariable: $0.variableName, $0.variableValue).isEmpty }.map(
                 \.variableName)
         ).sorted()
+    }
+
+    /// The variables of a service that have a secret, and whose names allow that it is a database's password.
+    package static func possibleLogins(using secret: String, in spec: ServiceSpec) -> [String] {
+        let program = spec.task?.program ?? ProgramSpec()
+        let targets = program.secrets.filter { $0.secretName == secret }.compactMap(\.target?.name)
+        return program.variables.filter { name, value in
+            CredentialUse.mayBeForDatabase(name) && targets.contains { value.contains("{{secret \"\($0)\"") }
+        }.keys.sorted()
     }
 
     /// The key of a service under which a password is written out, if the service would need it there to work.
@@ -296,7 +306,7 @@ extension String {
 }
 
 extension Array where Element: Hashable {
-    var withoutRepeats: [Element] {
+    package var withoutRepeats: [Element] {
         var seen: Set<Element> = []
         return filter { seen.insert($0).inserted }
     }

@@ -26,7 +26,7 @@ struct StackEdits {
         for login in logins {
             for use in login.uses {
                 if let span = use.user?.span { addSecret(login.nameKey, at: span, of: use.service, isEncoded: false) }
-                let isInURL = use.address?.scheme.contains("://") == true
+                let isInURL = use.scheme?.contains("://") == true
                 addSecret(login.key, at: use.span, of: use.service, isEncoded: isInURL)
             }
             declarations += login.declarations

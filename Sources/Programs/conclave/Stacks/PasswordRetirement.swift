@@ -24,7 +24,7 @@ struct PasswordRetirement {
         flags: [
             .boolean(
                 "force", nil,
-                "Also replace passwords that were never in a file, and those that a service still has in plain text"),
+                "Also replace passwords that were never in a file, and those of which a service still has a copy"),
             .boolean("quiet", "q", "Show no progress"),
         ], arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in try PasswordRetirement(session).retirePasswords() }
@@ -85,7 +85,9 @@ struct PasswordRetirement {
         var rollout = try earlier.flatMap(stagedRollout)
         if try task.acceptsAdministrator() {
             for (account, _) in accounts where !session.parsed.has("force") {
-                try checkUnused(task.password(of: account), of: account, at: service)
+                let password = try task.password(of: account)
+                try checkUnused(password, of: account, at: service)
+                try checkUncopied(password, of: account, in: accounts.map(\.secret.name))
             }
             if let rollout { try steer(rollout, .abort) }
             // Two accounts that share a secret get the same password.
@@ -122,6 +124,25 @@ struct PasswordRetirement {
         }
     }
 
+    /// Refuses while a service may log in with the password from another secret, which would keep the old value.
+    private func checkUncopied(_ password: String, of account: DatabaseServer.Account, in own: [String]) throws(Failure)
+    {
+        for (name, held) in objects.secrets.sorted(by: { $0.key < $1.key })
+        where held.secret.wasPlainText && !own.contains(name) {
+            let users = objects.services.flatMap { service in
+                StackCredentials.possibleLogins(using: name, in: service.spec ?? ServiceSpec()).map {
+                    "\($0) of \(service.name)"
+                }
+            }
+            guard let user = users.first, try session.isValue(password, of: held.secret) else { continue }
+            throw Failure(
+                .conflict, "secret \(name) has the same value as the password of \(account.user.printable)",
+                why: "if \(user.printable) logs in at the database with it, it would be locked out",
+                try: "give that variable the database's own secret, and deploy; or, if it is another account's, --force"
+            )
+        }
+    }
+
     private static func randomPassword() -> String {
         let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
         return String((0..<32).compactMap { _ in letters.randomElement() })
@@ -136,11 +157,7 @@ struct PasswordRetirement {
             ($0.stage, $0.pace) = (true, UpdateConfig { $0.failureAction = .continue })
         }
         for (name, password) in passwords.sorted(by: { $0.key < $1.key }) {
-            let bytes = Bytes(utf8: password)
-            defer { bytes.wipe() }
-            var put = PutSecret {
-                ($0.spec, $0.value) = (SecretSpec { $0.name = name }, SecretBox(SecretBytes(copying: bytes)))
-            }
+            var put = PutSecret { ($0.spec, $0.value) = (SecretSpec { $0.name = name }, SecretBox(text: password)) }
             put.change = VersionChange { $0.note = Self.note }
             try upload.stagePiece(.secret(put))
         }

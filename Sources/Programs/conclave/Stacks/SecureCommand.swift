@@ -150,12 +150,6 @@ struct SecureCommand {
 
     private func secretName(_ credential: Credential) -> String { SecuredStack.secretName(credential.key, in: stack) }
 
-    private func value(of credential: Credential) -> SecretBox {
-        let bytes = Bytes(utf8: credential.value)
-        defer { bytes.wipe() }
-        return SecretBox(SecretBytes(copying: bytes))
-    }
-
     /// Whether the secret of the credential's name is this stack's, and has its value; `nil`: there is none.
     private func compareStored(_ credential: Credential) throws(Failure) -> Bool? {
         let name = secretName(credential)
@@ -164,15 +158,7 @@ struct SecureCommand {
         guard let held = answer.secrets.compactMap(\.secret).first(where: { $0.name.lowercased() == name.lowercased() })
         else { return nil }
         guard held.spec?.labels[StackLabel.namespace] == stack, !held.isObtained else { return false }
-        // Only the leader can compare a value.
-        let requested = ReplaceSecret {
-            ($0.reference, $0.value, $0.change) = (held.id.description, value(of: credential), VersionChange())
-        }
-        guard
-            case .preview(let preview)? = try session.askDaemon(.previewChange(PreviewChange { $0.secret = requested }))
-                .result
-        else { throw .unexpected }
-        return preview.objects.allSatisfy { $0.action == "change settings" }
+        return try session.isValue(credential.value, of: held)
     }
 
     /// The secret is the stack's, so that its file may later generate or fetch the value; and it outlives the stack.
@@ -184,7 +170,8 @@ struct SecureCommand {
         }
         let change = VersionChange { $0.note = Secret.plainTextNote }
         _ = try session.askDaemon(
-            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, value(of: credential), change) }))
+            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, SecretBox(text: credential.value), change) })
+        )
     }
 
     // MARK: - Files

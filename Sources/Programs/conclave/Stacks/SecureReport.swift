@@ -17,7 +17,7 @@ struct SecureReport {
         var table = Table(["FOUND AT", "VARIABLES", "SECRET", "SERVICES"])
         for credential in secured.moved {
             table.append([
-                credential.places.map(files.place).joined(separator: ", "),
+                credential.places.map(files.place).withoutRepeats.joined(separator: ", "),
                 credential.names.joined(separator: ", ").printable, secretName(credential.key),
                 credential.services.joined(separator: ", "),
             ])
@@ -109,7 +109,10 @@ struct SecureReport {
 }
 
 extension StackFiles {
-    func shortName(_ path: String) -> String { String(path.trimmingPrefix(folder + "/")).printable }
+    func shortName(_ path: String) -> String {
+        let start = reader.context.absolute(".") + "/"
+        return String(path.trimmingPrefix(folder + "/").trimmingPrefix(start).trimmingPrefix("./")).printable
+    }
 
     func place(_ mark: Mark) -> String { "\(shortName(mark.file)):\(mark.line)" }
 }

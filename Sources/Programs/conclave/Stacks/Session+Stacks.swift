@@ -1,3 +1,4 @@
+import Bytes
 import CommandLine
 import Model
 import Wire
@@ -17,5 +18,26 @@ extension Session {
             || parsed.list("label-rm").contains(StackLabel.namespace)
         guard isNamed, (try? hasLevel(FeatureLevel.networks)) == true else { return }
         printWarning("the label \(StackLabel.namespace) is not changed: an object's stack is set when it is created")
+    }
+}
+
+extension Session {
+    /// Whether a secret has this value now. Only the leader can compare values.
+    func isValue(_ text: String, of secret: Secret) throws(Failure) -> Bool {
+        let requested = ReplaceSecret {
+            ($0.reference, $0.value, $0.change) = (secret.id.description, SecretBox(text: text), VersionChange())
+        }
+        guard
+            case .preview(let preview)? = try askDaemon(.previewChange(PreviewChange { $0.secret = requested })).result
+        else { throw .unexpected }
+        return preview.objects.allSatisfy { $0.action == "change settings" }
+    }
+}
+
+extension SecretBox {
+    convenience init(text: String) {
+        let bytes = Bytes(utf8: text)
+        defer { bytes.wipe() }
+        self.init(SecretBytes(copying: bytes))
     }
 }

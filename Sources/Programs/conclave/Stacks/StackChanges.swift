@@ -11,7 +11,7 @@ struct StackChanges {
     private(set) var removals: [String] = []
 
     /// - Parameter services: the definition's, as they are sent.
-    init(deploying services: [ServiceSpec], of definition: StackDefinition, over held: StackObjects) {
+    init(deploying services: [ServiceSpec], of definition: StackDefinition, over held: StackObjects) throws(Failure) {
         for item in definition.secrets where item.isSent {
             guard let old = held.secrets[item.name]?.secret else { continue }
             var spec = item.secretSpec
@@ -21,6 +21,12 @@ struct StackChanges {
         let byName = held.servicesByName
         for spec in services {
             guard let old = byName[spec.name]?.spec else { continue }
+            if old.job?.schedule.isEmpty == false, old.job?.isFromLabels == false, spec.job == nil {
+                throw Failure(
+                    .unimplemented, "service \(spec.name) would lose its schedule, and so no longer be a job",
+                    why: "service mode change is not allowed",
+                    try: "to keep the job, write deploy: {mode: replicated-job}; else conclave service rm \(spec.name)")
+            }
             add(SpecDifference(from: old, to: spec, in: definition), of: "service \(spec.name)")
             let dropped = Set(old.task.files.map(\.name)).subtracting(spec.task.files.map(\.name))
             for name in dropped.sorted() where held.secrets[name]?.secret.spec?.driver != nil {

@@ -124,7 +124,7 @@ struct StackDeployment {
             session.printWarning(
                 "the image's tag has moved for \(stale.map(\.name).joined(separator: ", ")), and the earlier image keeps "
                     + "running; --resolve-image always deploys the new one")
-        } else if keepsImage, lines.isEmpty {
+        } else if keepsImage, changed.isEmpty, after.changedValues(since: before).isEmpty {
             session.printNote("Unchanged tags keep their images; --resolve-image always looks them up")
         }
     }
@@ -218,7 +218,7 @@ struct StackDeployment {
             }
         }
         let services = try withImages()
-        changes = StackChanges(deploying: services, of: definition, over: before)
+        changes = try StackChanges(deploying: services, of: definition, over: before)
         for service in services {
             let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in
@@ -365,9 +365,7 @@ struct StackDeployment {
                 .invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes",
                 why: "\(item.mark): secret \(item.name) has \(text.utf8.count)")
         }
-        let bytes = Bytes(utf8: text)
-        defer { bytes.wipe() }
-        return SecretBox(SecretBytes(copying: bytes))
+        return SecretBox(text: text)
     }
 
     private func data(_ item: StackDefinition.Item) throws(Failure) -> Bytes {

@@ -19,7 +19,8 @@ enum StackFileSearch {
             guard let first = names.first(where: exists) else {
                 throw Failure(
                     .invalid, "please specify a compose file (with --compose-file)",
-                    why: "this folder has no compose.yaml, compose.yml or docker-compose.yml")
+                    why: "this folder has no compose.yaml, compose.yml or docker-compose.yml",
+                    try: names.map(SecureCommand.newPath).first(where: exists).map { "-c \($0)" } ?? "")
             }
             paths = [first] + overrides.filter(exists).prefix(1)
         }

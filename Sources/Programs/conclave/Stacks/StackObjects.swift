@@ -34,13 +34,9 @@ struct StackObjects {
         return services.filter { earlier[$0.id] != .some($0.meta?.specRevision) }
     }
 
-    /// The changes in Docker's words; unchanged objects are not mentioned.
-    func changes(since before: StackObjects) -> [String] {
+    /// The lines of `changes` about secrets and configs.
+    func changedValues(since before: StackObjects) -> [String] {
         var lines: [String] = []
-        for (name, revision) in networks.sorted(by: { $0.key.precedesNaturally($1.key) })
-        where revision != before.networks[name] {
-            lines.append("\(before.networks[name] == nil ? "Creating" : "Updating") network \(name)")
-        }
         let versions = [before, self].map { $0.secrets.mapValues(\.current) }
         for (kind, old, new) in [("secret", versions[0], versions[1]), ("config", before.configs, configs)] {
             for (name, version) in new.sorted(by: { $0.key.precedesNaturally($1.key) }) where version != old[name] {
@@ -56,6 +52,17 @@ struct StackObjects {
             else { continue }
             lines.append("Updating the settings of secret \(name)")
         }
+        return lines
+    }
+
+    /// The changes in Docker's words; unchanged objects are not mentioned.
+    func changes(since before: StackObjects) -> [String] {
+        var lines: [String] = []
+        for (name, revision) in networks.sorted(by: { $0.key.precedesNaturally($1.key) })
+        where revision != before.networks[name] {
+            lines.append("\(before.networks[name] == nil ? "Creating" : "Updating") network \(name)")
+        }
+        lines += changedValues(since: before)
         let (earlier, remaining) = (Set(before.services.map(\.id)), Set(services.map(\.id)))
         lines += changedServices(since: before).map {
             earlier.contains($0.id) ? "Updating service \($0.name) (id: \($0.id))" : "Creating service \($0.name)"
