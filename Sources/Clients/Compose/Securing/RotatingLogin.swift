@@ -103,7 +103,9 @@ package struct RotatingLogin {
             return "the driver needs the administrator's password, and \(variable) is not set"
         }
         guard hasSeed else { return "the driver needs the password in \(administrator.variable), which is not moved" }
-        guard let name = server.database else { return "no variable names the application's database" }
+        guard let name = server.database else {
+            return "its own variables create no database, and a rotating login has rights on one database only"
+        }
         if (name + administrator.user).contains("{{") { return "its user or database comes from a template" }
         let host = variables["MARIADB_ROOT_HOST"] ?? variables["MYSQL_ROOT_HOST"] ?? "%"
         return host == "%" ? nil : "root may not log in from the managers"

@@ -18,13 +18,16 @@ extension ProblemFinder {
             let present = store.tasks(of: service.id).last(where: \.isPlaced).flatMap({ store.node($0.nodeID) }),
             let (old, kept) = store.unnamedVolumes(of: service).first(where: { $0.node.id != present.id })
         else { return nil }
+        // The constraint would otherwise stop the service.
+        let first = old.takesTasks ? "" : "make node \(old.name) active and ready, then "
         return Problem(
             .volumeLeftBehind, ProblemObject(service), since: kept.until,
             Fault(
                 text:
                     "service \(service.name) has moved to node \(present.name), and the data of its unnamed volume at "
                     + "\(kept.target.printable) has stayed on node \(old.name), in volume \(kept.name.printable)"),
-            try: "to move back: conclave service update --constraint-add node.hostname==\(old.name) \(service.name); "
+            try:
+                "to move back: \(first)conclave service update --constraint-add node.hostname==\(old.name) \(service.name); "
                 + "to stay: docker volume rm there; if it needs no data: conclave service update --volume-policy move \(service.name)"
         )
     }
