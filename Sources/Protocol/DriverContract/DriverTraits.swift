@@ -48,3 +48,13 @@ package struct DriverTraits: Sendable {
     /// - Parameter driver: `nil`: the secret has none.
     package static func of(_ driver: String?) -> DriverTraits { driver.flatMap { shipped[$0] } ?? DriverTraits() }
 }
+
+extension DriverTraits {
+    /// Whether `conclave-driver` has this program for the leader's own use. No secret can name it as its driver.
+    package static func isBuiltIn(_ name: String, program: String) -> Bool {
+        [
+            (TokenContract.name, "verify"), (NotifyContract.name, NotifyContract.message),
+            (NotifyContract.name, NotifyContract.heartbeat), (ImageContract.name, ImageContract.program),
+        ].contains { $0 == (name, program) }
+    }
+}

@@ -16,6 +16,8 @@ package struct WorkItem: Hashable, Sendable {
         case running = 5
         /// Saving one service and its tasks; without a service, the rest of a snapshot.
         case saving = 6
+        /// Looking for problems, to log and send them.
+        case reporting = 7
     }
 
     package var kind: Kind

@@ -16,6 +16,7 @@ extension WorkItem {
                 ("sending to \(node)", "it sends nothing until a service there is removed or the node is drained")
             case .listening: ("listening to \(node)", "it turns that node away \(restart)")
             case .running: ("running \(service)", "it rejects the tasks \(change)")
+            case .reporting: ("looking for problems", "it logs and sends none \(restart)")
             case .saving where object == .none:
                 ("saving the state", "it takes no snapshots or scheduled backups \(restart)")
             case .saving:

@@ -11,6 +11,8 @@ public struct JobRun: Message {
     public var isSkipped = false
     /// The run with this number has ended; 0: none.
     public var endedIteration: UInt64 = 0
+    /// Absent: it stays as it is. Level 12.
+    @Boxed public var record: JobRecord?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -22,6 +24,7 @@ public struct JobRun: Message {
         try coder.uint64(3, "scheduled", &scheduled)
         try coder.bool(4, "skipped", &isSkipped)
         try coder.uint64(5, "ended_iteration", &endedIteration)
+        try coder.message(6, "record", &_record)
         try coder.unknown(&unknown)
     }
 }

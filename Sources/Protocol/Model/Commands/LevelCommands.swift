@@ -42,6 +42,7 @@ extension Command {
         case .raiseLevel(let raise): raise.level
         case .recordExec: FeatureLevel.audit
         case .rotationResult: FeatureLevel.drivers
+        case .noteNotifications, .resetTimes: FeatureLevel.slowFaults
         case .moveVolume: FeatureLevel.volumes
         case .undoDeploy: FeatureLevel.provenSpecs
         case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users

@@ -78,6 +78,8 @@ public indirect enum Command: OneOf {
     case changeAllowances(ChangeAllowances)
     case admitKey(AdmitKey)
     case recordAccess(RecordAccess)
+    case noteNotifications(NoteNotifications)
+    case resetTimes(ResetTimes)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -191,6 +193,12 @@ public indirect enum Command: OneOf {
         }
         try coder.message(84, "record_access", &value, Self.recordAccess) {
             if case .recordAccess(let message) = $0 { message } else { nil }
+        }
+        try coder.message(85, "note_notifications", &value, Self.noteNotifications) {
+            if case .noteNotifications(let message) = $0 { message } else { nil }
+        }
+        try coder.message(86, "reset_times", &value, Self.resetTimes) {
+            if case .resetTimes(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -154,6 +154,8 @@ public struct ChangeCluster: Message {
     public var nodePool = ""
     /// Steers the replacement of the certificate authority's root; the other fields are then ignored.
     public var authority: AuthorityStep?
+    /// Has the leader send a test message and a heartbeat; nothing else changes. Level 12.
+    public var testsNotifications = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -177,6 +179,7 @@ public struct ChangeCluster: Message {
         try coder.uint32(15, "subnet_prefix", &subnetPrefix)
         try coder.string(16, "node_pool", &nodePool)
         try coder.message(17, "authority", &authority)
+        try coder.bool(18, "tests_notifications", &testsNotifications)
         try coder.unknown(&unknown)
     }
 }

@@ -307,6 +307,7 @@ extension ListObjects {
 
 extension ChangeCluster {
     fileprivate var level: UInt32? {
+        if testsNotifications { return FeatureLevel.slowFaults }
         if authority != nil { return FeatureLevel.certificates }
         if concernsPools { return FeatureLevel.paths }
         return accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets

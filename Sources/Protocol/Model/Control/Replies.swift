@@ -288,6 +288,8 @@ public struct ClusterStatus: Message {
     @Boxed public var asker: User?
     /// Absent: the cluster has no certificate authority.
     @Boxed public var authority: ShownAuthority?
+    /// From the leader; absent: there has been none.
+    @Boxed public var notificationTest: NotificationTest?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -335,6 +337,7 @@ public struct ClusterStatus: Message {
         try coder.messages(39, "acceptances", &acceptances)
         try coder.message(40, "asker", &_asker)
         try coder.message(41, "authority", &_authority)
+        try coder.message(42, "notification_test", &_notificationTest)
         try coder.unknown(&unknown)
     }
 }

@@ -52,6 +52,8 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
 }
 
 extension Fault {
+    package static let outOfMemory = Fault(.outOfMemory, text: "killed: out of memory")
+
     /// The same fault with words before its text, and perhaps with another reason.
     package func prefixed(_ words: String, as reason: FaultReason? = nil) -> Fault {
         var fault = self

@@ -22,6 +22,8 @@ public struct FaultReason: WireEnum {
     public static let rollbackFailed = FaultReason(rawValue: 7)
     /// A node that could take the task has no container engine.
     public static let noContainerRunner = FaultReason(rawValue: 8)
+    /// The program was killed for lack of memory.
+    public static let outOfMemory = FaultReason(rawValue: 9)
     /// The node's container engine does not answer, or starts no container.
     public static let engineFailed = FaultReason(rawValue: 16)
     /// The node's disk or run directory is full, or refuses writes.
@@ -56,6 +58,14 @@ public struct FaultReason: WireEnum {
     public static let notIsolated = FaultReason(rawValue: 41)
     /// The host has a route of its own in the range of the nodes' addresses. `subject` is a range that it does not use.
     public static let rangeOverlaps = FaultReason(rawValue: 42)
+    /// Many of the node's probes are lost. `subject` is the other node's ID, if there is one.
+    public static let packetLoss = FaultReason(rawValue: 43)
+    /// The disk of the folder in `subject` has little room left.
+    public static let diskFilling = FaultReason(rawValue: 44)
+    /// The same, with almost none.
+    public static let diskNearlyFull = FaultReason(rawValue: 45)
+    /// The node's container engine answers, but does not list its volumes.
+    public static let volumesUnlisted = FaultReason(rawValue: 46)
     public static let names: [(Int32, String)] = [
         (0, "FAULT_REASON_UNSPECIFIED"),
         (1, "FAULT_REASON_UNHEALTHY"),
@@ -66,6 +76,7 @@ public struct FaultReason: WireEnum {
         (6, "FAULT_REASON_ASKED_BACK"),
         (7, "FAULT_REASON_ROLLBACK_FAILED"),
         (8, "FAULT_REASON_NO_CONTAINER_RUNNER"),
+        (9, "FAULT_REASON_OUT_OF_MEMORY"),
         (16, "FAULT_REASON_ENGINE_FAILED"),
         (17, "FAULT_REASON_DISK_FAILED"),
         (18, "FAULT_REASON_NETWORK_FAILED"),
@@ -83,6 +94,10 @@ public struct FaultReason: WireEnum {
         (40, "FAULT_REASON_BRIDGE_CLOSED"),
         (41, "FAULT_REASON_NOT_ISOLATED"),
         (42, "FAULT_REASON_RANGE_OVERLAPS"),
+        (43, "FAULT_REASON_PACKET_LOSS"),
+        (44, "FAULT_REASON_DISK_FILLING"),
+        (45, "FAULT_REASON_DISK_NEARLY_FULL"),
+        (46, "FAULT_REASON_VOLUMES_UNLISTED"),
     ]
 }
 

@@ -44,6 +44,9 @@ extension Fault {
             case .networkFailed, .linkFailed: (.nodeNetworkFailed, "conclaved diagnose on that host")
             case .peerSilent, .firewallDrops, .pathBroken, .wrongRoute, .packetsTooLarge:
                 (.networkPathBroken, "conclave network check")
+            case .packetLoss: (.packetLoss, "conclave network check")
+            case .diskFilling, .diskNearlyFull: (.diskFilling, "make room on that disk")
+            case .volumesUnlisted: (.volumesUnlisted, "restart Docker or Podman on that host")
             case .bridgeClosed: (.networkPathBroken, drain)
             case .engineRulesLost: (.engineRulesLost, journal)
             case .notIsolated: (.networkNotIsolated, isName ? "conclave service update --force \(subject)" : drain)
@@ -57,6 +60,8 @@ extension Fault {
         var fault = self
         fault.advice = ""
         let isPlain = !advice.isEmpty && advice.utf8.allSatisfy { (0x20..<0x7f).contains($0) }
-        return Problem(code, node, since: since, fault, try: isPlain ? "on that host, \(advice)" : usual)
+        var problem = Problem(code, node, since: since, fault, try: isPlain ? "on that host, \(advice)" : usual)
+        if reason == .diskNearlyFull { problem.severity = .critical }
+        return problem
     }
 }

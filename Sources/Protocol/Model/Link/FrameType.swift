@@ -43,6 +43,8 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case renewalDue = 42
     case renew = 43
     case renewed = 44
+    case imageQuestion = 45
+    case imageAnswer = 46
 
     // MARK: Programs inside tasks
 
@@ -165,6 +167,8 @@ extension FrameType {
         case .renewalDue: Row("RenewalDue", .control, .normal, from: .managers)
         case .renew: Row("Renew", .control, .normal, from: .nodes)
         case .renewed: Row("Renewed", .control, .normal, from: .managers, .secret)
+        case .imageQuestion: Row("ImageQuestion", .control, .normal, from: .nodes)
+        case .imageAnswer: Row("ImageAnswer", .control, .normal, from: .managers)
         case .execStart: Row("ExecStart", .bulk, .normal, from: .anyone, .opening)
         case .execInput: Row("ExecInput", .bulk, .normal, from: .anyone, .secretStream)
         case .execOutput: Row("ExecOutput", .bulk, .normal, from: .nodes, .secretStream)

@@ -61,6 +61,8 @@ public struct BackupRecord: Message {
     public var failure = ""
     /// When the latest backup that passed a test restore was taken.
     public var restorable = Timestamp.zero
+    /// The first of the failures since the last stored backup; zero: there is none.
+    public var failingSince = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -74,6 +76,38 @@ public struct BackupRecord: Message {
         try coder.uint64(5, "failed", &failed)
         try coder.string(6, "failure", &failure)
         try coder.uint64(7, "restorable", &restorable)
+        try coder.uint64(8, "failing_since", &failingSince)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The credentials that came back with the last restore, and may have been revoked after its backup. `RestoreRecord` in
+/// `proto/model.proto`.
+@frozen
+public struct RestoreRecord: Message {
+    /// When the backup was created.
+    public var taken = Timestamp.zero
+    public var restored = Timestamp.zero
+    public var workerToken = Handle.none
+    public var managerToken = Handle.none
+    /// The certificate authority's secret; none: there was no authority.
+    public var authorityID = SecretID.none
+    public var authorityVersion: UInt64 = 0
+    /// 0: the managers were not locked.
+    public var unlockEpoch: UInt32 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "taken", &taken)
+        try coder.uint64(2, "restored", &restored)
+        try coder.bytes(3, "worker_token", &workerToken)
+        try coder.bytes(4, "manager_token", &managerToken)
+        try coder.bytes(5, "authority_id", &authorityID)
+        try coder.uint64(6, "authority_version", &authorityVersion)
+        try coder.uint32(7, "unlock_epoch", &unlockEpoch)
         try coder.unknown(&unknown)
     }
 }

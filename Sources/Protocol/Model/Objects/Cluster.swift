@@ -163,6 +163,12 @@ public struct Cluster: Message {
     public var acceptances: [Acceptance] = []
     /// The entry that last gave a volume another home on request. Level 12.
     public var volumeMoved = Index.zero
+    /// Level 12.
+    @Boxed public var notifications: NotificationRecord?
+    /// The entry that last replaced a join token, or began to replace the authority's root. Level 12.
+    public var revoked = Index.zero
+    /// Absent: the cluster was never restored from a backup.
+    @Boxed public var restore: RestoreRecord?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -190,6 +196,9 @@ public struct Cluster: Message {
         try coder.uint64(19, "managers_revision", &managersRevision)
         try coder.messages(20, "acceptances", &acceptances)
         try coder.uint64(21, "volume_moved", &volumeMoved)
+        try coder.message(22, "notifications", &_notifications)
+        try coder.uint64(23, "revoked", &revoked)
+        try coder.message(24, "restore", &_restore)
         try coder.unknown(&unknown)
     }
 }

@@ -53,4 +53,6 @@ package enum FeatureLevel {
     package static let successors: UInt32 = 12
     /// A stack remembers its folder, a first start creates missing folders, and services have Compose's further options.
     package static let composeKeys: UInt32 = 12
+    /// Notifications, a record of scheduled runs and of revocations, and times that are corrected after a wrong clock.
+    package static let slowFaults: UInt32 = 12
 }

@@ -52,6 +52,12 @@ public struct ImageName: Hashable, Sendable {
             ?? digests.first { name($0).hasSuffix("/" + repository) } ?? digests.first
     }
 
+    /// Whether an engine's own name for an image is this one's repository, which the engine may have written in full.
+    package func hasRepository(of other: ImageName) -> Bool {
+        Self.familiar(other.repository[...]) == Self.familiar(repository[...])
+            || other.repository.hasSuffix("/" + repository)
+    }
+
     /// A repository without the default registry and `library/`.
     private static func familiar(_ repository: Substring) -> Substring {
         var short = repository

@@ -42,6 +42,8 @@ public struct JobStatus: Message {
     public var scheduled = Timestamp.zero
     /// When the run of a scheduled job ended; it gets no task after that. 0: it goes on, or the job has no schedule.
     public var ended = Timestamp.zero
+    /// Level 12.
+    @Boxed public var record: JobRecord?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -52,6 +54,38 @@ public struct JobStatus: Message {
         try coder.uint64(2, "started", &started)
         try coder.uint64(3, "scheduled", &scheduled)
         try coder.uint64(4, "ended", &ended)
+        try coder.message(5, "record", &_record)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// How a scheduled job's latest runs have gone, as the leader has decided. `JobRecord` in `proto/model.proto`.
+@frozen
+public struct JobRecord: Message {
+    /// The runs in a row that the next one has stopped.
+    public var cutOff: UInt32 = 0
+    /// The runs that were skipped for the one that is running.
+    public var skipped: UInt32 = 0
+    /// How long the last successful run took.
+    public var successMilliseconds: UInt64 = 0
+    /// When the job was found not to finish; 0: it has succeeded since.
+    public var stuckSince = Timestamp.zero
+    /// The time of the schedule that was last served.
+    public var lastDue = Timestamp.zero
+    /// The last time that stood for several times of the schedule.
+    public var leaptTo = Timestamp.zero
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint32(1, "cut_off", &cutOff)
+        try coder.uint32(2, "skipped", &skipped)
+        try coder.uint64(3, "success_milliseconds", &successMilliseconds)
+        try coder.uint64(4, "stuck_since", &stuckSince)
+        try coder.uint64(5, "last_due", &lastDue)
+        try coder.uint64(6, "leapt_to", &leaptTo)
         try coder.unknown(&unknown)
     }
 }

@@ -63,6 +63,8 @@ public struct NodeDescription: Message {
     public var fetchesAhead = false
     /// Absent: its version examines none.
     @Boxed public var places: NodePlaces?
+    /// The interval of this manager's scheduled backups; 0: it has no schedule, or its version does not say.
+    public var backupSeconds: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -91,6 +93,7 @@ public struct NodeDescription: Message {
         try coder.message(19, "lock", &_lock)
         try coder.bool(20, "fetches_ahead", &fetchesAhead)
         try coder.message(21, "places", &_places)
+        try coder.uint64(22, "backup_seconds", &backupSeconds)
         try coder.unknown(&unknown)
     }
 }

@@ -62,6 +62,8 @@ public struct RotationStatus: Message {
     @Boxed public var recordedWarning: Fault?
     /// The source has asked not to be run before this time.
     public var restsUntil = Timestamp.zero
+    /// The leader's time when it last computed the times above. Level 12.
+    public var recorded = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -83,6 +85,7 @@ public struct RotationStatus: Message {
         try coder.message(13, "fault", &_recordedFault)
         try coder.message(14, "warning_fault", &_recordedWarning)
         try coder.uint64(15, "rests_until", &restsUntil)
+        try coder.uint64(16, "recorded", &recorded)
         try coder.unknown(&unknown)
     }
 }

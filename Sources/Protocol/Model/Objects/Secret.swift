@@ -134,6 +134,8 @@ public struct Secret: Message {
     @Boxed public var lastCheck: CredentialCheck?
     /// Set for the certificate authority's keys, which no task and no other program gets.
     @Boxed public var authority: AuthorityState?
+    /// It holds a URL for notifications, and is given to nothing else. Level 12.
+    public var isOfNotifications = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -152,6 +154,7 @@ public struct Secret: Message {
         try coder.messages(9, "bound_services", &boundServices)
         try coder.message(10, "last_check", &_lastCheck)
         try coder.message(11, "authority", &_authority)
+        try coder.bool(12, "is_of_notifications", &isOfNotifications)
         try coder.unknown(&unknown)
     }
 }

@@ -134,6 +134,8 @@ public struct StoredTask: Message {
     public var aliases: [String] = []
     /// Only in an assignment: those of its `ServiceSpec`.
     public var links: [String] = []
+    /// For a grant's folder: since when its predecessors have failed. Level 12.
+    public var failingSince = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -173,6 +175,7 @@ public struct StoredTask: Message {
         try coder.strings(30, "created_sources", &createdSources)
         try coder.strings(31, "aliases", &aliases)
         try coder.strings(32, "links", &links)
+        try coder.uint64(33, "failing_since", &failingSince)
         try coder.unknown(&unknown)
     }
 }

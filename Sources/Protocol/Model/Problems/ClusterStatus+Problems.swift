@@ -15,11 +15,7 @@ extension ClusterStatus {
             : EarlierTexts.problems(in: self).filter { old in
                 old.object == .cluster || !new.contains { $0.code == old.code && $0.object == old.object }
             }
-        let marked = (known + new).map { problem in
-            var problem = problem
-            problem.accepted = problem.accepted || acceptances.contains { $0.covers(problem.code, problem.object) }
-            return problem
-        }
+        let marked = (known + new).map { $0.marked(by: acceptances) }
         var counts: [String: Int] = [:]
         let all = Self.ordered(marked)
         recordedProblems = all.filter { problem in

@@ -46,6 +46,13 @@ extension Problem {
         (self.fault, self.advice) = (fault.bounded, advice.abridged)
     }
 
+    /// The problem, marked as accepted if one of `acceptances` covers it.
+    package func marked(by acceptances: [Acceptance]) -> Problem {
+        var problem = self
+        problem.accepted = accepted || acceptances.contains { $0.covers(code, object) }
+        return problem
+    }
+
     /// `nil`: a later release has added the code.
     package var knownCode: ProblemCode? { ProblemCode(rawValue: code) }
 
@@ -63,6 +70,11 @@ extension Problem {
 
     package static let backupBeforeMove = Problem(
         .backupOutdated, .cluster, "the last backup has a volume's earlier home, since the volume was moved after it",
+        try: "conclave backup create")
+
+    package static let backupBeforeRevocation = Problem(
+        .backupOutdated, .cluster,
+        "the last backup would bring back a join token or the authority's root, which was replaced after it",
         try: "conclave backup create")
 
     package static let noLeader = Problem(

@@ -20,7 +20,7 @@ public struct Severity: WireEnum {
 /// What a problem is about. `ProblemObject` in `proto/model.proto`.
 @frozen
 public struct ProblemObject: Message {
-    /// `cluster`, `node`, `service`, `job`, `grant`, `secret`, `config` or `network`.
+    /// `cluster`, `node`, `service`, `job`, `grant`, `secret`, `config`, `network`, `stack` or `credential`.
     public var kind = ""
     /// Empty for the cluster.
     public var name = ""

@@ -53,9 +53,17 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// Docker or Podman on a node does not answer, or can't start containers.
     /// - Remedy: Start the engine. If the host needs no engine, set the daemon's `engine` to `none`.
     case engineDown = "engine-down"
+    /// A node's engine has failed to list its volumes for a minute, so the managers can't tell where a task's data is.
+    /// - Remedy: Run `docker volume ls` on that host, and fix the error or restart the engine.
+    case volumesUnlisted = "volumes-unlisted"
     /// A node can't write files in its state directory.
     /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
     case nodeDiskFailed = "node-disk-failed"
+    /// The disk of a node's state directory, engine or volume has used over 90 % of its inodes, or over 90 % of its
+    /// bytes with less than 20 GiB free. The problem is critical below 2 % or 200 MiB free, and ends once 5 % of the
+    /// disk more is free than when it would begin.
+    /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
+    case diskFilling = "disk-filling"
     /// A node can't set up its networks.
     /// - Remedy: Check that `/run` has free space, and run `conclaved diagnose` on that node.
     case nodeNetworkFailed = "node-network-failed"
@@ -73,6 +81,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// - Remedy: Follow the advice that comes with the problem, and [check the
     ///   network](../Users/Services/CheckNetworks.md).
     case networkPathBroken = "network-path-broken"
+    /// Over 10 % of the probes between two nodes were lost for a minute. The problem ends after five minutes under 2 %.
+    /// - Remedy: Find and repair the link that loses packets.
+    case packetLoss = "packet-loss"
     /// Tasks that were started before an upgrade can reach more than their networks allow.
     /// - Remedy: Replace those tasks with the command that the problem shows.
     case networkNotIsolated = "network-not-isolated"
@@ -86,12 +97,24 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// volume](../Users/Services/Volumes.md), or no node suits a job's task.
     /// - Remedy: Read each task's error in `conclave service ps --no-trunc`.
     case serviceBelowReplicas = "service-below-replicas"
+    /// A service's tasks have failed five times in 15 minutes, or were killed for memory twice in an hour. The problem
+    /// ends after as long without a failure, or when the service is changed.
+    /// - Remedy: Raise the memory limit, or read the tasks' logs and correct the service.
+    case tasksKeepFailing = "tasks-keep-failing"
+    /// A daily check has found that the registry refuses a service's login or no longer has its image, and a node that
+    /// could get the task lacks that image.
+    /// - Remedy: [Store a new login, or push the image again](../Users/Services/Images.md).
+    case imageUnavailable = "image-unavailable"
     /// An update or its rollback has stopped after a failure.
     /// - Remedy: [Correct the service, or roll it back](../Users/Services/UpdateService.md).
     case updatePaused = "update-paused"
     /// A task of the job's latest run has failed, and no replacement has succeeded.
     /// - Remedy: Read the job's logs, and [run it again](../Users/Services/Jobs.md).
     case jobFailed = "job-failed"
+    /// Two runs of a scheduled job in a row were stopped by the next, or were skipped for a run that has lasted an hour
+    /// and three times as long as the last success. The problem ends when a run succeeds.
+    /// - Remedy: Read the job's logs, correct it, and [run it again](../Users/Services/Jobs.md).
+    case jobNotFinishing = "job-not-finishing"
     /// A service keeps its old version, or has not started, because one of its dependencies has failed or is taking
     /// more than 15 minutes.
     /// - Remedy: [Fix the dependency and deploy again, or roll back](../Users/Services/DeployOrder.md).
@@ -190,9 +213,25 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
     /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
-    /// The last backup lacks the cluster's current keys, or a volume was moved after it.
+    /// The last backup lacks the cluster's current keys, or is older than the move of a volume, the replacement of a join
+    /// token, or that of the authority's root.
     /// - Remedy: [Take a backup](../Users/Cluster/Backups.md).
     case backupOutdated = "backup-outdated"
+    /// A scheduled backup has failed, and none has succeeded since.
+    /// - Remedy: Fix the cause that the problem reports. The manager [tries again](../Users/Cluster/Backups.md) by
+    ///   itself.
+    case backupFailed = "backup-failed"
+    /// Backups are scheduled, but none has succeeded for two intervals.
+    /// - Remedy: Bring back the manager that has the schedule, or [take a backup](../Users/Cluster/Backups.md).
+    case backupOverdue = "backup-overdue"
+    /// A restore has brought back a join token, the authority's root or the unlock key, which may have been revoked
+    /// after the backup.
+    /// - Remedy: [Replace it, or accept the problem](../Users/Failures/AllManagersLost.md). An acceptance covers only
+    ///   this restore.
+    case credentialRevived = "credential-revived"
+    /// A message or a heartbeat has failed three times in a row. The leader keeps retrying.
+    /// - Remedy: Fix the receiver or [its URL](../Users/Monitoring/Notifications.md), and run `conclave notify test`.
+    case notificationFailed = "notification-failed"
     /// The unlock key has changed, and nobody has read the new one.
     /// - Remedy: Run `conclave swarm unlock-key`, and store the key.
     case unlockKeyUnseen = "unlock-key-unseen"
@@ -214,7 +253,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
-            .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .unclassified:
+            .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
+            .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
+            .credentialRevived, .notificationFailed, .unclassified:
             .warning
         }
     }

@@ -1,0 +1,10 @@
+/// How the leader has `conclave-driver` ask a registry whether it still gives out an image.
+///
+/// The program's standard input is the login, if there is one. It ends with `DriverExit.refused` for a login that the
+/// registry refuses, and with `DriverExit.gone` for an image that it lacks.
+package enum ImageContract {
+    package static let name = "check-image"
+    package static let program = "lookup"
+    /// The variable with the image's name.
+    package static let image = "CONCLAVE_IMAGE"
+}
