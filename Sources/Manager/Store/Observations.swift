@@ -19,6 +19,8 @@ package struct Observations: Sendable {
     package var suspects: [ServiceID]?
     /// The managers' health, and the nodes' certificates and clocks.
     package var ofLinks: [Problem] = []
+    /// The slow faults that the leader has counted or checked.
+    package var remembered: [Problem] = []
 
     package init(tasks: [TaskID: TaskStatus] = [:], begun: Timestamp = .zero) {
         (self.tasks, self.begun) = (tasks, begun)

@@ -46,6 +46,10 @@ extension ReplicatedStore {
             return try steerAuthority(command.authority ?? AuthorityStep(), at)
         case .changeCluster(let command) where command.concernsProblem && at.level >= FeatureLevel.problems:
             return try changeAcceptances(command, at)
+        case .changeCluster(let command) where command.testsNotifications && at.level >= FeatureLevel.slowFaults:
+            return try askForNotificationTest(at)
+        case .noteNotifications(let command): return recordNotifications(command, at)
+        case .resetTimes(let command): return rotationRules.resetTimes(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
         case .raiseLevel(let command): return try raiseLevel(command, at)
         case .changeUser(let command): return try changeUser(command, at)
@@ -136,6 +140,8 @@ extension ReplicatedStore {
             return AuditRecord(
                 change.accept == nil ? "problem.reopen" : "problem.accept", at, name: problem.code,
                 detail: [problem.object?.text ?? "", problem.note].filter { !$0.isEmpty }.joined(separator: ": "))
+        case .changeCluster(let change) where change.testsNotifications && at.level >= FeatureLevel.slowFaults:
+            return AuditRecord("notify.test", at)
         case .changeCluster(let change) where change.unlocked != .none:
             return auditRecord("unlock", .node(change.unlocked), at)
         case .changeCluster(let change) where !change.compromised.isEmpty && at.level >= FeatureLevel.sets:
@@ -154,7 +160,9 @@ extension ReplicatedStore {
             var audited = AuditRecord(record.action, at, name: record.name, detail: record.detail)
             audited.refusal = record.isRefusal ? UInt32(FailureCode.denied.exitCode) : 0
             return audited
-        case .observeNodes, .approveMember, .changeTasks, .stagePiece, .renewNode, .hookResult: return nil
+        case .observeNodes, .approveMember, .changeTasks, .stagePiece, .renewNode, .hookResult, .noteNotifications,
+            .resetTimes:
+            return nil
         }
     }
 

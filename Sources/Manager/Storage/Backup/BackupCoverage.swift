@@ -2,7 +2,7 @@ import Model
 import Store
 
 /// Decides whether a manager's folder needs a backup at once, because its newest one lacks the keys that workers need
-/// to reconnect, or a volume's new home.
+/// to reconnect, a volume's new home, or a revocation.
 ///
 /// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
 /// counts if it appeared in the folder after the rotation, and the cluster has recorded one that is new enough.
@@ -23,11 +23,12 @@ package struct BackupCoverage {
             self.index = index
         }
 
-        /// Whether the store has rotated a key or moved a volume since. A store that still replays its log has done neither.
+        /// Whether the store has since rotated a key, moved a volume, or revoked a token or root. A store that still
+        /// replays its log has done none of that.
         package func areOutdated(in store: ReplicatedStore) -> Bool {
             guard let cluster = store.cluster else { return false }
             return cluster.linkEpoch > link || cluster.rootEpoch > root || cluster.keyState?.turned ?? .zero > index
-                || cluster.volumeMoved > index
+                || max(cluster.volumeMoved, cluster.revoked) > index
         }
     }
 

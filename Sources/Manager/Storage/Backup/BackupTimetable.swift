@@ -71,6 +71,8 @@ package struct BackupTimetable {
         self.nodeName = nodeName
     }
 
+    package var isRestingAfterFailure: Bool { if case .resting = state { failures > 0 } else { false } }
+
     /// Takes one event at `now`, which never goes back, and returns what the driver must do, in order.
     package mutating func step(_ event: Event, at now: Moment) -> [Effect] {
         let effects = handleEvent(event, at: now)

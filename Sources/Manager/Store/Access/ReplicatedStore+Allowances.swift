@@ -67,7 +67,7 @@ extension ReplicatedStore {
         switch given.kind {
         case .secret:
             let secret = try findSecret(given.value)
-            try CertificateRules.checkUse(of: secret)
+            try secret.checkCanBeGiven()
             (allowance.value, allowance.id) = (secret.name, secret.id.bytes)
         case .config:
             let config = try findConfig(given.value)

@@ -51,7 +51,7 @@ extension Rights {
         case .moveNetwork, .changeUser, .changeAllowances, .changeCluster, .rotateToken, .noteBackup, .updateNode,
             .removeNode,
             .bootstrap, .addNode, .observeNodes, .approveMember, .changeTasks, .renewNode, .turnKeys, .hookResult,
-            .rotationResult, .raiseLevel:
+            .rotationResult, .raiseLevel, .noteNotifications, .resetTimes:
             throw needsAdmin(to: "change the cluster itself")
         }
     }

@@ -72,15 +72,6 @@ enum CertificateRules {
         )
     }
 
-    /// Refuses any use of the authority's keys as a file, a seed or a member of a set.
-    static func checkUse(of secret: Secret) throws(Failure) {
-        guard secret.authority != nil else { return }
-        throw Failure(
-            .denied, "secret \(secret.name) can't be given to anything",
-            why: "it holds the certificate authority's key",
-            try: "x-certificate in the service; conclave authority bundle prints the roots")
-    }
-
     static func checkRemoval(of secret: Secret, _ store: ReplicatedStore) throws(Failure) {
         guard secret.authority != nil, secret.spec?.driver != nil, case let names = store.certificates.map(\.name),
             !names.isEmpty

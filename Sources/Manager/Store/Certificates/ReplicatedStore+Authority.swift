@@ -68,6 +68,8 @@ extension ReplicatedStore {
             secret.authority = state
             put(secret, at)
             guard state.stage != .unspecified else { continue }
+            // A later backup has the new root, and its restore completes the replacement.
+            if old.stage == .unspecified, at.level >= FeatureLevel.slowFaults { cluster?.revoked = at.index }
             for var certificate in certificates {
                 // A run that is under way has the earlier bundle.
                 certificate.rotation?.turn = at.index

@@ -39,3 +39,11 @@ extension StoredTask {
         max(meta?.specRevision ?? .zero, renewed) < version.hook?.keptUntil ?? .zero
     }
 }
+
+extension StoredTask {
+    /// Since when a grant's folder and its predecessors have failed; `nil`: it has not failed.
+    package var failureStart: Timestamp? {
+        guard state == .failed || state == .rejected, let status else { return nil }
+        return status.started == .zero ? failingSince.unlessZero ?? status.since : status.since
+    }
+}

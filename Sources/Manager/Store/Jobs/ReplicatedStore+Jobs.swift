@@ -43,6 +43,7 @@ extension ReplicatedStore {
         if run.endedIteration == service.openRun { status.ended = at.time }
         if run.scheduled > run.after, !run.isSkipped { status.beginRun(at) }
         status.scheduled = run.scheduled
+        if let record = run.record { status.record = record }
         guard status != service.jobStatus else { return }
         service.jobStatus = status
         put(service, at)

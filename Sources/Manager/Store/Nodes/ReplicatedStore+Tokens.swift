@@ -30,6 +30,11 @@ extension ReplicatedStore {
         } else if cluster.standingToken(token.role) != nil {
             cluster.rotateTokens { $0.role == token.role }
         }
+        if at.level >= FeatureLevel.slowFaults, !token.limited,
+            cluster.tokens.contains(where: { $0.role == token.role })
+        {
+            cluster.revoked = at.index
+        }
         cluster.tokens.append(token)
         let ended = cluster.tokens.filter { $0.refusal(at: at.time) != nil }
         let forgotten = ended.dropLast(StoreLimits.endedTokens).map(\.handle)

@@ -24,7 +24,7 @@ extension ReplicatedStore {
     /// Refuses a reference to a driver's value that does not work.
     func checkObtained(_ reference: SourceReference, _ at: ApplyContext) throws(Failure) {
         guard case .secret(let id) = reference.source, let secret = secrets[id] else { return }
-        try CertificateRules.checkUse(of: secret)
+        try secret.checkCanBeGiven()
         guard secret.isObtained else { return }
         if reference.pin != 0, !pinnedVersions(of: secret.source).contains(reference.pin) {
             try rotationRules.checkNotEnded(SourceVersion(secret.source, reference.pin), at)
@@ -43,7 +43,7 @@ extension ReplicatedStore {
         let names = head.rotationSpec.memberNames
         for name in names {
             guard let held = secret(named: name), held.head != head.name else { continue }
-            try CertificateRules.checkUse(of: held)
+            try held.checkCanBeGiven()
             guard let old, held.head.isEmpty, held.isPlain, held.meta?.stack == old.meta?.stack,
                 rotationRules.seededSecrets(of: held).isEmpty
             else {

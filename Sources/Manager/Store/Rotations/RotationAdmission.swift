@@ -43,6 +43,12 @@ package struct RotationAdmission {
         return timetable.nextRun(after: timetable.resumption(after: next, at: time)) ?? .zero
     }
 
+    /// The command that computes a secret's times again, from now.
+    package func timeReset(of secret: Secret) -> ResetTimes {
+        let next = secret.rotationSpec.hasTimetable ? try? timetable(secret.rotationSpec).nextRun(after: time) : nil
+        return ResetTimes { ($0.secretID, $0.next) = (secret.id, next ?? secret.rotation?.next ?? .zero) }
+    }
+
     private func admitSpec(
         _ spec: SecretSpec?, of id: SecretID, _ change: VersionChange?, _ absence: (String) -> String?
     )

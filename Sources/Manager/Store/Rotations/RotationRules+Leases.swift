@@ -46,7 +46,7 @@ extension RotationRules {
     func completingSets(_ asked: [SourceVersion], _ at: ApplyContext) throws(Failure) -> [SourceVersion] {
         var targets = asked
         for target in asked {
-            if let secret = self.secrets[target.secretID] { try CertificateRules.checkUse(of: secret) }
+            if let secret = self.secrets[target.secretID] { try secret.checkCanBeGiven() }
             guard let secret = self.secrets[target.secretID], secret.isObtained else { continue }
             try checkNotEnded(target, at)
             let (head, isObtained) = (self.head(of: secret), secret[version: target.version]?.obtained != nil)

@@ -53,6 +53,7 @@ extension RotationRules {
             let seconds = min(result.restSeconds, Self.longestRestSeconds)
             status.restsUntil = seconds == 0 ? .zero : at.time.adding(milliseconds: seconds * 1000)
         }
+        status.stamp(at)
         secret.rotation = status
         let made: [StoredVersion]
         do throws(Failure) { made = try makeVersions(result, of: secret, at) } catch {
@@ -171,7 +172,10 @@ extension RotationRules {
         guard let secret = self.secrets[id] else { return }
         let pause = min(secret.twelfthOfLifeMilliseconds ?? 60_000, Self.longestRenewalPauseMilliseconds)
         let isDue = secret.renewalTime.map { $0 <= at.time } == true
-        amendRotation(of: id) { $0.retry = isDue ? at.time.adding(milliseconds: pause) : .zero }
+        amendRotation(of: id) { status in
+            status.retry = isDue ? at.time.adding(milliseconds: pause) : .zero
+            status.stamp(at)
+        }
     }
 
     private mutating func amendRotation(of id: SecretID, _ edit: (inout RotationStatus) -> Void) {
@@ -198,6 +202,7 @@ extension Secret {
         let grown: UInt64 = 1000 << UInt64(min(status.failures, 20))
         let pause = min(grown, Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
         status.retry = at.time.adding(milliseconds: isRefusal ? RotationStatus.refusalMilliseconds : pause)
+        status.stamp(at)
         rotation = status
     }
 }

@@ -42,7 +42,7 @@ extension RotationRules {
                     .notFound, "the secret for seed \(key) was not found",
                     why: "a seed is given by the name of a secret, never by its value", try: "conclave secret ls")
             }
-            if user.authority == nil { try CertificateRules.checkUse(of: seed) }
+            if user.authority == nil || seed.isOfNotifications { try seed.checkCanBeGiven() }
             guard seed.spec?.templating == nil else {
                 throw Failure(.invalid, "secret \(name) can't be a seed", why: "only a task's node renders a template")
             }

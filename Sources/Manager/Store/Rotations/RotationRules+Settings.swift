@@ -50,6 +50,7 @@ extension RotationRules {
             status.owed = status.owed.unlessZero ?? at.time
             status.request = isAsked ? change : nil
         }
+        if status != secret.rotation { status.stamp(at) }
         secret.rotation = status
         if isAsked, change?.force == true { secret.redirectFailedRetires(at) }
     }

@@ -53,3 +53,18 @@ extension ReplicatedStore {
             try: "conclave \(kind) ls")
     }
 }
+
+extension Secret {
+    /// Refuses any use of the cluster's own secrets as a file, a seed or a member of a set.
+    func checkCanBeGiven() throws(Failure) {
+        guard authority != nil || isOfNotifications else { return }
+        let (why, advice) =
+            isOfNotifications
+            ? ("it holds a URL for notifications", "a secret of its own for that URL")
+            : (
+                "it holds the certificate authority's key",
+                "x-certificate in the service; conclave authority bundle prints the roots"
+            )
+        throw Failure(.denied, "secret \(name) can't be given to anything", why: why, try: advice)
+    }
+}

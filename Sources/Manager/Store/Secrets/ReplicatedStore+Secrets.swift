@@ -19,10 +19,12 @@ extension ReplicatedStore {
         secret.id = command.id
         secret.spec = spec
         try CertificateRules.admit(&secret, isNew: true, command.change, self, at)
+        try admitReceiver(&secret, isNew: true, at)
         if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
         let mayRotate = secret.mayRotate || command.change?.rotate == true
         if mayRotate { try rotationRules.settleRotation(of: &secret, after: nil, command.change, at) }
         put(secret, at, spec: true)
+        noticeReceiver(secret, at)
         if mayRotate { arrangeMembers(of: secret, after: nil, at) }
         if secret.hasPrograms, at.level >= FeatureLevel.logins, !at.awaitsValues {
             rotationRules.bindServices(of: secret.id, after: nil)
@@ -68,6 +70,7 @@ extension ReplicatedStore {
         if secret.mayRotate || secret.authority?.issuer != nil {
             try CertificateRules.admit(&secret, isNew: false, command.change, self, at)
         }
+        try admitReceiver(&secret, isNew: false, at)
         if !at.sealed.isEmpty {
             try Self.checkEnvelope(envelope: at.sealed)
         } else if command.spec == nil, command.change == nil {
@@ -96,6 +99,7 @@ extension ReplicatedStore {
         } else {
             try putChanged(&secret, after: before.value, by: command, at)
         }
+        noticeReceiver(secret, at)
         return update
     }
 

@@ -19,6 +19,7 @@ extension ReplicatedStore {
     package func hasWork(for workItem: WorkItem) -> Bool {
         guard workItem.object != .none else { return true }
         switch workItem.kind {
+        case .reporting: return true
         case .listening: return nodes[workItem.node] != nil
         case .sending: return nodes[workItem.node] != nil && workItem == self.workItem(sendingTo: workItem.node)
         case .planning, .assigning, .running, .saving:

@@ -63,6 +63,7 @@ extension ReplicatedStore {
         index = nextBootstrapIndex
         // The removals below are not departures: tokens and keys stay, so that the workers can reconnect.
         guard var cluster else { return }
+        if let backup { cluster.restore = restoreRecord(of: backup, at: time) }
         // No row counts as a member while the old managers are removed, whatever member ID it claims.
         configuration = Configuration()
         let at = ApplyContext(index: index, time: time, actor: nil, sealed: Bytes())
@@ -92,6 +93,7 @@ extension ReplicatedStore {
             record.stored = backup.taken
             record.storedIndex = backup.index
             cluster.backups = record
+            cluster.acceptances.removeAll { $0.code == ProblemCode.credentialRevived.rawValue }
             rotationRules.warnOfRestoredCredentials()
         }
         // The old cluster may have gone on to stage keys, which this manager may hold.
@@ -116,47 +118,5 @@ extension ReplicatedStore {
         stateHash = hash.value
         changes = []
         watched = ChangeRing(from: index)
-    }
-}
-
-// MARK: - Backups
-
-extension ReplicatedStore {
-    /// Whether the last stored backup lacks the keys that the cluster's workers connect with.
-    package var isLastBackupOutdated: Bool {
-        guard let record = cluster?.backups, record.stored != .zero, record.storedIndex < keyState?.turned ?? .zero
-        else { return false }
-        return indexes.nodes.workerRows > 0
-    }
-
-    /// Whether the last stored backup would send a task to a copy of its data that was left behind.
-    package var isLastBackupBeforeMove: Bool {
-        cluster?.backups.map { $0.stored != .zero && $0.storedIndex < cluster?.volumeMoved ?? .zero } == true
-    }
-
-    /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
-    mutating func recordBackup(_ command: NoteBackup, _ at: ApplyContext) throws(Failure) -> Outcome {
-        guard var cluster else {
-            throw Failure(.unavailable, "This node is not part of a swarm").because(.notInCluster)
-        }
-        var record = cluster.backups ?? BackupRecord()
-        switch command.news {
-        case .stored:
-            record.stored = at.time
-            record.storedIndex = command.index
-            record.failed = .zero
-            record.failure = ""
-        case .rehearsed:
-            record.rehearsed = at.time
-            record.restorable = command.taken == .zero ? at.time : min(command.taken, at.time)
-            record.rehearsedIndex = command.index
-        case .failed:
-            record.failed = at.time
-            record.failure = command.reason.prefix(bytes: Limits.sentenceBytes)
-        default: throw Failure(.invalid, "the backup record is of an unknown kind")
-        }
-        cluster.backups = record
-        put(cluster, at)
-        return Self.successOutcome(cluster.id, at)
     }
 }
