@@ -115,6 +115,19 @@ extension World {
         #expect(world.folders.map(\.failures) == [1])
     }
 
+    @Test func `a folder's problem keeps its age through the retries`() {
+        var world = World(grant: { _ in })
+        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        world.demand(["a"], on: 1)
+        let began = world.now
+        for _ in 0..<4 {
+            world.finish(world.folders, as: .rejected)
+            #expect(world.problems.filter { $0.knownCode == .grantFolderFailed }.map(\.since) == [began])
+            world.now = world.now.adding(milliseconds: 300_000)
+            world.plan()
+        }
+    }
+
     @Test func `a folder that a full disk has refused is made again, after delays that grow to a minute`() {
         var world = World(grant: { _ in })
         world.demand(["a"], on: 1)

@@ -67,30 +67,50 @@ struct JobSupervisor {
 
     // MARK: - The schedule
 
-    /// - Parameter isBusy: whether a task has not ended, or a position still needs one.
-    func decideSchedule(isBusy: Bool) -> Decision {
+    /// - Parameters:
+    ///   - isBusy: whether a task has not ended, or a position still needs one.
+    ///   - hasSucceeded: whether every position's task of the latest run has.
+    func decideSchedule(isBusy: Bool, hasSucceeded: @autoclosure () -> Bool) -> Decision {
         guard job.isScheduled, service.jobStatus != nil else { return Decision() }
-        var decision = Decision()
+        var (decision, record) = (Decision(), status.record ?? JobRecord())
         var run = JobRun()
         (run.serviceID, run.after, run.scheduled) = (service.id, status.scheduled, status.scheduled)
         let isGoing = isBusy || service.openRun != nil && awaitsNodes
-        if !isGoing { run.endedIteration = service.openRun ?? 0 }
+        let lasted = (view.time.rawValue - min(status.started, view.time).rawValue) / 1_000_000
+        if !isGoing, let open = service.openRun {
+            run.endedIteration = open
+            record.noteEnd(succeededAfter: hasSucceeded() ? lasted : nil)
+        }
         let timetable = try? Timetable(job, zones: view.zones)
-        if status.scheduled > view.time.adding(milliseconds: PlanLimits.clockCorrectionMilliseconds) {
+        if isScheduleAhead(record) {
             (run.scheduled, run.isSkipped) = (view.time, true)
         } else if let timetable, let due = timetable.nextRun(after: status.scheduled) {
-            if due <= view.time {
+            if due > view.time {
+                decision.wakeAt = due
+            } else if let served = record.servedTime(after: status.scheduled, timetable, at: view.time) {
+                (run.scheduled, run.isSkipped) = (served, true)
+            } else {
                 run.scheduled = timetable.resumption(after: status.scheduled, at: view.time)
                 run.isSkipped = isGoing && job.skipsWhileRunning
-            } else {
-                decision.wakeAt = due
+                record.lastDue = run.scheduled
+                if timetable.nextRun(after: due).map({ $0 <= view.time }) == true { record.leaptTo = run.scheduled }
+                if isGoing { record.noteOverrun(isSkipped: run.isSkipped, lasted: lasted, at: view.time) }
             }
         } else {
             // This leader lacks the zone's file, which may yet be installed.
             decision.wakeAt = view.time.adding(milliseconds: PlanLimits.zoneRetryMilliseconds)
         }
+        if view.store.level >= FeatureLevel.slowFaults { run.record = record }
         if run.scheduled != run.after || run.endedIteration != 0 { decision.run = run }
         return decision
+    }
+
+    /// Whether the schedule must go back to the present. After a small step of the clock it stays where it is, if the
+    /// times in between have had their runs.
+    private func isScheduleAhead(_ record: JobRecord) -> Bool {
+        let soon = view.time.adding(milliseconds: RotationRules.clockSlackMilliseconds)
+        return status.scheduled > view.time.adding(milliseconds: PlanLimits.clockCorrectionMilliseconds)
+            || status.scheduled > soon && (status.iteration == 0 || record.leaptTo > soon)
     }
 
     /// After a restore, a global run waits until every node has either registered or been marked down.

@@ -69,7 +69,11 @@ extension Orchestrator {
         // Room may come from another grant's folder, which does not make this grant due.
         guard !room.isFull else { return plan.wake(at: view.time.adding(milliseconds: 1000)) }
         folderRooms[node.id]?.countFolder(of: supervisor.grant.spec?.task)
+        let since = view.store.level >= FeatureLevel.slowFaults ? occupied.tasks.last?.failureStart : nil
         createTask(supervisor.grant, &occupied, failures)
-        plan.editChange(created.removeLast().id) { $0.nodeID = node.id }
+        plan.editChange(created.removeLast().id) { change in
+            change.nodeID = node.id
+            change.create?.failingSince = since ?? .zero
+        }
     }
 }

@@ -15,7 +15,11 @@ extension Orchestrator {
         let needs = wanted.lazy.filter { positions[$0]?.isVacant != false }
             .map { (position: $0, next: supervisor.nextTask(at: positions[$0])) }.filter { $0.next != .never }
         if supervisor.job.isOneOff, busy.isEmpty, needs.isEmpty { removeWhenForgotten(service, positions) }
-        let decision = supervisor.decideSchedule(isBusy: !busy.isEmpty || !needs.isEmpty)
+        let decision = supervisor.decideSchedule(
+            isBusy: !busy.isEmpty || !needs.isEmpty,
+            hasSucceeded: wanted.allSatisfy {
+                positions[$0]?.tasks.last(where: service.isOfLatestRun)?.state == .complete
+            })
         if let wake = decision.wakeAt { plan.wake(at: wake) }
         if let run = decision.run { plan.runs.append(run) }
         // The tasks of a new run follow in the next plan, once the store has numbered it.

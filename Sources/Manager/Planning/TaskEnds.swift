@@ -69,6 +69,9 @@ struct TaskEnds {
                 if isReplaced(task) {
                     verdict = .open(task, timeoutMilliseconds: PlanLimits.maxRestartDelayMilliseconds)
                 }
+            } else if task.isStep, task.state != .complete {
+                // A migration fails for its own reasons, which hold its deploy back.
+                verdict = .passed(hasTried: false)
             } else if task.state != .complete {
                 guard isWatched || !wasFailing(task, among: tasks) else { continue }
                 // Without an exit code the task was lost, as in a reboot; with -1, it was killed together with its monitor.
