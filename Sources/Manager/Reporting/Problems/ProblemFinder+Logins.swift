@@ -92,15 +92,16 @@ extension ProblemFinder {
 
     /// One problem for each manager that could not run a driver or a hook if it led.
     private var missingDrivers: [Problem] {
-        let programs = store.programNames.sorted()
+        let programs = (store.programNames + [store.messageReceiver?.notifyHook].compactMap(\.self)).sorted()
         guard !programs.isEmpty else { return [] }
         return store.allNodes.filter { $0.role == .manager }.compactMap { node in
             let missing = programs.filter { node.lacksProgram($0) }
             guard !missing.isEmpty else { return nil }
             let name = store.shownName(node)
+            let work = missing.contains(where: store.programNames.contains) ? "rotations" : "notifications"
             return Problem(
                 .driverMissing, ProblemObject("node", name, id: node.id.description),
-                "manager \(name) can't run \(Names.list(missing)), so rotations would fail while it leads",
+                "manager \(name) can't run \(Names.list(missing)), so \(work) would fail while it leads",
                 try: "on \(name): " + missing.map(Node.cure).joined(separator: "; "))
         }
     }

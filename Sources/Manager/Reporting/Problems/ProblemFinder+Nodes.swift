@@ -38,13 +38,13 @@ extension ProblemFinder {
     /// Whether a broken path, for which `node` knows no cause, is better reported by the node at its other end.
     @inline(never)
     private func isReportedByPeer(_ problem: Problem, of node: Node) -> Bool {
-        guard let fault = problem.fault, [.peerSilent, .pathBroken].contains(fault.reason),
+        guard let fault = problem.fault, [.peerSilent, .pathBroken, .packetLoss].contains(fault.reason),
             let other = NodeID(fault.subject).flatMap(store.node)
         else { return false }
         guard other.status?.state != .down else { return true }
         return (other.description?.faults ?? []).contains { theirs in
             if [.firewallDrops, .wrongRoute, .networkFailed].contains(theirs.reason) { return true }
-            guard [.peerSilent, .pathBroken].contains(theirs.reason) else { return false }
+            guard [.peerSilent, .pathBroken, fault.reason].contains(theirs.reason) else { return false }
             guard theirs.subject == node.id.description else {
                 return theirs.subject.isEmpty && theirs.reason == fault.reason
             }

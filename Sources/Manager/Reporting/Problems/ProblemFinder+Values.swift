@@ -9,12 +9,17 @@ extension ProblemFinder {
     var valueProblems: [Problem] {
         let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
         let parts = [
-            store.expiringSources(at: time).compactMap(store.versioned).filter {
-                $0.name != CertificateContract.imported && !isBesideCertificate($0)
-            }.map { expiry(of: $0) }, rollouts.map(pause),
-            failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [], credentialProblems,
+            expiryProblems, rollouts.map(pause), failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [],
+            credentialProblems,
         ]
         return Array(parts.joined())
+    }
+
+    /// These need no leader, and come about without one, since nothing is renewed then.
+    package var expiryProblems: [Problem] {
+        store.expiringSources(at: time).compactMap(store.versioned).filter {
+            $0.name != CertificateContract.imported && !isBesideCertificate($0)
+        }.map { expiry(of: $0) }
     }
 
     /// A certificate's key and bundle share its expiry, which is one problem.

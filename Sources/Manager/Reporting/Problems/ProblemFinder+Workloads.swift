@@ -12,7 +12,7 @@ extension ProblemFinder {
             case .service:
                 [missingReplicas(of: service), pausedUpdate(of: service)].compactMap(\.self)
                     + volumeProblems(of: service)
-            case .job: problems(ofJob: service)
+            case .job: problems(ofJob: service) + [unfinishedRuns(of: service)].compactMap(\.self)
             case .grant: problems(ofGrant: service)
             }
         } + store.heldServices.compactMap(store.service).compactMap(heldDeploy)
@@ -93,13 +93,28 @@ extension ProblemFinder {
         ]
     }
 
+    private func unfinishedRuns(of job: Service) -> Problem? {
+        guard let spec = job.spec?.job, spec.isScheduled, let record = job.jobStatus?.record, record.stuckSince != .zero
+        else { return nil }
+        let why =
+            spec.skipsWhileRunning ? "its runs were skipped for one that hangs" : "each run was stopped by the next"
+        let more = spec.skipsWhileRunning ? "" : " (if it only needs more time, with --skip-running)"
+        return Problem(
+            .jobNotFinishing, ProblemObject(job), since: min(record.stuckSince, time),
+            "job \(job.name) does not finish: \(why), and none has succeeded since",
+            try:
+                "conclave logs \(job.name), fix the cause, and run it again\(more): conclave service update --force \(job.name)"
+        )
+    }
+
     private func problems(ofGrant grant: Service) -> [Problem] {
         var found: [Problem] = []
-        if let task = store.tasks(of: grant.id).last(where: { $0.state == .failed || $0.state == .rejected }) {
+        let failed = store.tasks(of: grant.id).filter { $0.failureStart != nil }
+        if let task = failed.last {
             let words = "a folder of \(grant.workload) has failed on \(store.node(task.nodeID)?.name ?? ""): "
             found.append(
                 Problem(
-                    .grantFolderFailed, ProblemObject(grant), since: task.status?.since ?? .zero,
+                    .grantFolderFailed, ProblemObject(grant), since: failed.compactMap(\.failureStart).min() ?? .zero,
                     (task.status?.fault ?? Fault()).prefixed(words), try: "conclave grant ps \(grant.workload.name)"))
         }
         let members = GrantNodes(grant)

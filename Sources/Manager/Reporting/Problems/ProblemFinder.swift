@@ -3,7 +3,7 @@ import Store
 
 /// Makes the one list of what is wrong with a cluster, from its state and from what the leader has observed.
 ///
-/// Nothing is remembered between two calls, so a new leader finds the same problems.
+/// Nothing is remembered between two calls: what takes a memory comes with the observations.
 package struct ProblemFinder {
     let store: ReplicatedStore
     let observed: Observations
@@ -24,8 +24,10 @@ package struct ProblemFinder {
 
     package var problems: [Problem] {
         let parts = [
-            observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, valueProblems,
-            rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, clusterProblems,
+            observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, observed.remembered,
+            valueProblems,
+            rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, backupProblems,
+            revivedCredentials, clusterProblems,
         ]
         return Array(parts.joined())
     }
@@ -48,11 +50,6 @@ package struct ProblemFinder {
                     .auditFull, .cluster,
                     "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over",
                     try: "export them with conclave audit"))
-        }
-        if store.isLastBackupOutdated {
-            found.append(.backupOutdated)
-        } else if store.isLastBackupBeforeMove {
-            found.append(.backupBeforeMove)
         }
         if let lock = store.cluster?.lock, lock.unseen || !lock.previousKey.isEmpty {
             let fault: Fault =

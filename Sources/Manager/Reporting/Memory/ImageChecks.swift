@@ -1,0 +1,143 @@
+import Model
+import Store
+import Wire
+
+/// Decides when the leader asks a registry whether it still gives out a service's image, and remembers the refusals.
+///
+/// A refusal is a problem only while a node that could get the task lacks the image. So nodes are told which images are
+/// in doubt, and report those that they lack.
+package struct ImageChecks {
+    /// An image and the login that nodes would pull it with.
+    package struct Subject: Hashable, Sendable {
+        package let image: String
+        /// None: there is no login.
+        package let login: SecretID
+        package let version: UInt64
+
+        /// `nil`: no node would pull the service's image, or it may be one that was built on a node.
+        package init?(_ service: Service, _ store: ReplicatedStore) {
+            guard let container = service.spec?.task?.container, !container.neverPulls, !service.isWithdrawn,
+                service.spec?.runsOnce != true || service.kind == .service
+            else { return nil }
+            let name = ImageName(ImageName.pinned(container.image, service.imageDigest))
+            image = name.reference
+            let secret = container.registry.flatMap { store.secret($0.secretID) }
+            (login, version) = (secret?.id ?? .none, secret?.completed ?? 0)
+            guard name.isValid, name.digest != nil || login != .none else { return nil }
+        }
+    }
+
+    package enum Finding: Sendable { case available, loginRefused, missing, unknown }
+
+    private struct Check {
+        var services: [ServiceID] = []
+        var due: Moment
+        var doubt: (finding: Finding, since: Timestamp)?
+    }
+
+    /// A node has just pulled a new image, and a new leader has more urgent work.
+    private static let firstPause = Duration.seconds(600)
+    private static let pause = Duration.seconds(86_400)
+    /// A registry may lock an account whose refused login is repeated often.
+    private static let retryPauses = (missing: Duration.seconds(300), other: Duration.seconds(3600))
+    private static let listPause = Duration.seconds(30)
+
+    private var checks: [Subject: Check] = [:]
+    /// The services whose next subject is checked at once, since their last one was in doubt.
+    private var urgent: Set<ServiceID>
+    private var lacking: [NodeID: Set<String>] = [:]
+    private var listed: (index: Index, at: Moment)?
+    private var earliest = Moment.zero
+    private var isRunning = false
+
+    /// - Parameter inherited: the services for which an earlier leader has reported the problem.
+    package init(inherited: [ServiceID] = []) { urgent = Set(inherited) }
+
+    /// The check to run now; only one runs at a time.
+    package mutating func beginCheck(in store: ReplicatedStore, at now: Moment) -> Subject? {
+        if listed.map({ $0.index != store.index && now - $0.at >= Self.listPause }) ?? true {
+            listSubjects(store, at: now)
+        }
+        guard !isRunning, earliest <= now else { return nil }
+        let next = checks.min { ($0.value.due, $0.value.services[0]) < ($1.value.due, $1.value.services[0]) }
+        earliest = next?.value.due ?? now + Self.pause
+        isRunning = earliest <= now
+        return isRunning ? next?.key : nil
+    }
+
+    package mutating func finishCheck(of subject: Subject, _ finding: Finding, at now: Moment, time: Timestamp) {
+        isRunning = false
+        guard var check = checks[subject] else { return }
+        // A registry that does not answer changes no verdict.
+        if finding != .unknown { check.doubt = finding == .available ? nil : (finding, check.doubt?.since ?? time) }
+        let retry = check.doubt?.finding == .missing ? Self.retryPauses.missing : Self.retryPauses.other
+        check.due = now + (finding == .available ? Self.pause : retry)
+        checks[subject] = check
+    }
+
+    private mutating func listSubjects(_ store: ReplicatedStore, at now: Moment) {
+        urgent.formUnion(doubted.flatMap(\.check.services))
+        var found: [Subject: Check] = [:]
+        for id in store.allServiceIDs {
+            guard let subject = store.service(id).flatMap({ Subject($0, store) }) else { continue }
+            let known = checks[subject]
+            found[subject, default: Check(due: known?.due ?? now + Self.firstPause, doubt: known?.doubt)].services
+                .append(id)
+            if known == nil, urgent.contains(id) { found[subject]?.due = now }
+        }
+        (checks, urgent, listed, earliest) = (found, [], (store.index, now), now)
+        lacking = lacking.filter { store.node($0.key) != nil }
+    }
+
+    private var doubted: [(subject: Subject, check: Check)] {
+        checks.filter { $0.value.doubt != nil }.map { ($0.key, $0.value) }.sorted {
+            $0.1.services[0] < $1.1.services[0]
+        }
+    }
+
+    // MARK: - Nodes
+
+    /// Takes a node's report, and returns the images that it is to look for.
+    package mutating func exchange(lacking images: [String], with node: Node, _ store: ReplicatedStore) -> [String] {
+        let asked = doubted.filter { _, check in
+            check.services.compactMap(store.service).contains { !Self.takers(of: $0, among: [node], store).isEmpty }
+        }.prefix(ImageAnswer.mostDoubted).map(\.subject.image)
+        lacking[node.id] = images.isEmpty ? nil : Set(asked).intersection(images)
+        return asked
+    }
+
+    /// The nodes that could get a task of the service.
+    private static func takers(of service: Service, among nodes: [Node], _ store: ReplicatedStore) -> [Node] {
+        guard let spec = service.spec?.task else { return [] }
+        let (finder, constraints) = (VolumeFinder(store, for: service), spec.constraints)
+        let homes = store.slotData(of: service).map { data -> NodeID? in
+            if case .node(let home, _) = finder.demand(of: data.ownPlaces) { home.id } else { nil }
+        }
+        return nodes.filter { node in
+            GlobalNodes.includes(node, spec, constraints, task: nil)
+                && (homes.isEmpty || homes.contains { $0 ?? node.id == node.id })
+        }
+    }
+
+    package func problems(in store: ReplicatedStore) -> [Problem] {
+        doubted.flatMap { subject, check in
+            let nodes = lacking.filter { $0.value.contains(subject.image) }.keys.sorted().compactMap(store.node)
+            return check.services.compactMap(store.service).compactMap { service -> Problem? in
+                guard let doubt = check.doubt, Subject(service, store) == subject,
+                    case let names = Self.takers(of: service, among: nodes, store).map(store.shownName), !names.isEmpty
+                else { return nil }
+                let (registry, isRefused) = (ImageName(subject.image).registry, doubt.finding == .loginRefused)
+                let image = service.spec?.task?.container?.image ?? ""
+                let why =
+                    !isRefused ? "no longer has it" : subject.login == .none ? "asks for a login" : "refuses the login"
+                return Problem(
+                    .imageUnavailable, ProblemObject(service), since: doubt.since,
+                    "\(Names.list(names.sorted())) could not start \(service.name): the image is not there, and \(registry) \(why)",
+                    try: isRefused
+                        ? "docker login \(registry), then: conclave service update --with-registry-auth \(service.name)"
+                        : "push \(subject.image) again, or take another image: conclave service update --image \(image) \(service.name)"
+                )
+            }
+        }
+    }
+}

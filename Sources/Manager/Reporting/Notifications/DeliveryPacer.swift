@@ -1,0 +1,59 @@
+import Model
+import Store
+
+/// Decides when the next message or heartbeat may go to one receiver, and when its failures are a problem.
+package struct DeliveryPacer {
+    private static let firstRetry = Duration.seconds(10)
+    private static let longestRetry = Duration.seconds(300)
+    private static let toleratedFailures = 2
+
+    private let pause: Duration
+    /// The secret with the URL, and the revision of its value and labels.
+    private var receiver: (id: SecretID, revision: Index)?
+    private var due = Moment.zero
+    private var isRunning = false
+    private var failing: (count: Int, since: Timestamp, fault: Fault)?
+
+    /// - Parameter pause: the least time after a delivery.
+    package init(pause: Duration, receiver secret: Secret?) {
+        self.pause = pause
+        _ = follow(secret)
+    }
+
+    /// Forgets the failures and the pause when the receiver has changed, and returns whether it has.
+    package mutating func follow(_ secret: Secret?) -> Bool {
+        let new = secret.map { (id: $0.id, revision: $0.meta?.specRevision ?? .zero) }
+        guard new?.id != receiver?.id || new?.revision != receiver?.revision else { return false }
+        (receiver, due, failing) = (new, .zero, nil)
+        return true
+    }
+
+    package func isReady(at now: Moment) -> Bool { receiver != nil && !isRunning && due <= now }
+
+    package mutating func noteStart() { isRunning = true }
+
+    /// - Returns: whether `secret` is still the receiver, so that the outcome counts.
+    package mutating func noteEnd(to secret: Secret, _ fault: Fault?, at now: Moment, time: Timestamp) -> Bool {
+        isRunning = false
+        guard secret.id == receiver?.id, secret.meta?.specRevision == receiver?.revision else { return false }
+        failing = fault.map { (min(failing?.count ?? 0, 1000) + 1, failing?.since ?? time, $0) }
+        due = now + (failing.map { min(Self.firstRetry * (1 << min($0.count - 1, 8)), Self.longestRetry) } ?? pause)
+        return true
+    }
+
+    /// A test has reached the receiver, so what has failed is sent again at once.
+    package mutating func noteReached() { if failing.take() != nil { due = .zero } }
+
+    /// - Parameter noun: `messages` or `heartbeats`.
+    package func problem(of noun: String, _ store: ReplicatedStore) -> Problem? {
+        guard var failing, failing.count > Self.toleratedFailures,
+            let secret = receiver.flatMap({ store.secret($0.id) })
+        else { return nil }
+        failing.fault.output = failing.fault.output.asOneSentence
+        return Problem(
+            .notificationFailed, ProblemObject(secret), since: failing.since,
+            failing.fault.prefixed("the cluster's \(noun) can't be delivered: "),
+            try: "conclave notify test shows why; fix that, or replace the URL with conclave notify set, and test again"
+        )
+    }
+}

@@ -1,0 +1,140 @@
+import Model
+import Wire
+
+/// Decides which problems a person is told of, and when.
+///
+///     present ──lasts a minute──▶ owed ──delivered──▶ sent ──absent for a minute──▶ ended ──delivered──▶ forgotten
+///        └──absent──▶ forgotten
+///
+/// Only the monotonic clock is read, so a wrong date delays nothing. The store keeps a copy of `owed`, from which a new
+/// leader continues: it may repeat a message, but omits none.
+package struct Notifier {
+    package struct Key: Hashable, Comparable, Sendable {
+        let parts: [String]
+
+        init(_ owed: OwedProblem) {
+            let object = owed.object ?? ProblemObject()
+            parts = [owed.code, object.kind, object.id.isEmpty ? object.name : object.id, owed.subject]
+        }
+
+        package static func < (one: Key, other: Key) -> Bool { one.parts.lexicographicallyPrecedes(other.parts) }
+    }
+
+    private struct Entry {
+        var problem: Problem
+        var record: OwedProblem
+        var isPresent = true
+        /// When it appeared or disappeared.
+        var since: Moment
+        var isOwed = false
+
+        var isUnsent: Bool { !record.isSent || problem.severity == .critical && !record.isSentAsCritical }
+    }
+
+    private static let patience = Duration.seconds(60)
+    /// The beginning of one problem is sent at most once in this time.
+    private static let flapPause = Duration.seconds(3600)
+
+    private var entries: [Key: Entry] = [:]
+    private var lastOwed: [Key: Moment] = [:]
+
+    /// - Parameter inherited: an earlier leader's `owed`. Nodes need some time to report to this one, so those problems
+    ///   get a minute more before they count as ended.
+    package init(inherited: [OwedProblem] = [], at now: Moment) {
+        for record in inherited {
+            let problem = Problem { ($0.code, $0.object) = (record.code, record.object) }
+            entries[Key(record)] = Entry(
+                problem: problem, record: record, isPresent: false, since: now + Self.patience, isOwed: true)
+            lastOwed[Key(record)] = now
+        }
+    }
+
+    /// Takes the list of the present problems, and returns those that have appeared or disappeared since the last one.
+    package mutating func observe(_ problems: [Problem], at now: Moment) -> (began: [Problem], ended: [Problem]) {
+        var (present, began, ended) = (Set<Key>(), [Problem](), [Problem]())
+        lastOwed = lastOwed.filter { now - $0.value < Self.flapPause }
+        for problem in problems {
+            let record = OwedProblem(problem)
+            let key = Key(record)
+            guard present.insert(key).inserted else { continue }
+            if entries[key]?.isPresent != true { began.append(problem) }
+            var entry = entries[key] ?? Entry(problem: problem, record: record, since: now)
+            if !entry.isPresent || entry.problem.accepted { entry.since = now }
+            (entry.problem, entry.isPresent) = (problem, true)
+            if problem.accepted {
+                (entry.isOwed, entry.record, lastOwed[key]) = (false, record, nil)
+            } else if !entry.isOwed, now >= entry.since + Self.patience, lastOwed[key] == nil {
+                (entry.isOwed, lastOwed[key]) = (true, now)
+            }
+            entries[key] = entry
+        }
+        for (key, entry) in entries.filter({ $0.value.isPresent && !present.contains($0.key) }).sorted(by: {
+            $0.key < $1.key
+        }) {
+            ended.append(entry.problem)
+            var absent = entry
+            (absent.isPresent, absent.since) = (false, now)
+            entries[key] = entry.isOwed ? absent : nil
+        }
+        return (began, ended)
+    }
+
+    /// Whether time alone may make a message due.
+    package var isUnsettled: Bool { entries.values.contains { !$0.problem.accepted && !($0.isOwed && $0.isPresent) } }
+    package var isEmpty: Bool { entries.isEmpty }
+
+    /// What the store should remember.
+    package var owed: [OwedProblem] {
+        entries.filter(\.value.isOwed).sorted { $0.key < $1.key }.prefix(NotificationRecord.mostProblems).map(
+            \.value.record)
+    }
+
+    /// The message that is due; `nil`: none is. It waits for the other problems that began or ended in the same minute.
+    package func dueMessage(at now: Moment) -> Notification? {
+        let all = entries.sorted { $0.key < $1.key }
+        let began = all.filter { $0.value.isOwed && $0.value.isPresent && $0.value.isUnsent }
+        let absent = all.filter { !$0.value.isPresent }
+        let ended = absent.filter { now >= $0.value.since + Self.patience }
+        let young = all.filter { !$0.value.isOwed && !$0.value.problem.accepted && lastOwed[$0.key] == nil }
+        func isReady(_ due: [(key: Key, value: Entry)], before others: [(key: Key, value: Entry)]) -> Bool {
+            guard let first = due.map(\.value.since).min() else { return false }
+            return !others.contains { $0.value.since < first + Self.patience && now < $0.value.since + Self.patience }
+        }
+        guard isReady(began, before: young) || isReady(ended, before: absent) else { return nil }
+        return Notification(
+            began: began.map(\.value.problem), ended: ended.map(\.value.problem), endedKeys: ended.map(\.key))
+    }
+
+    package mutating func noteDelivered(_ message: Notification) {
+        for problem in message.began {
+            let key = Key(OwedProblem(problem))
+            guard var entry = entries[key], entry.isOwed else { continue }
+            entry.record.isSent = true
+            if problem.severity == .critical { entry.record.isSentAsCritical = true }
+            entries[key] = entry
+        }
+        // A problem that has returned meanwhile is new to the receiver.
+        for key in message.endedKeys {
+            guard let entry = entries.removeValue(forKey: key), entry.isPresent else { continue }
+            entries[key] = Entry(problem: entry.problem, record: OwedProblem(entry.problem), since: entry.since)
+        }
+    }
+
+    /// The receiver is another one, or there is none: it is owed the present problems, and not the ends of others.
+    package mutating func forgetReceiver() {
+        entries = entries.filter(\.value.isPresent).mapValues { entry in
+            var entry = entry
+            entry.record = OwedProblem(entry.problem)
+            return entry
+        }
+    }
+}
+
+extension OwedProblem {
+    /// A node may have one code for several ports, disks or peers.
+    fileprivate init(_ problem: Problem) {
+        self.init()
+        (code, object) = (problem.code, problem.object)
+        if problem.object?.kind == "node" { subject = problem.fault?.subject ?? "" }
+    }
+}

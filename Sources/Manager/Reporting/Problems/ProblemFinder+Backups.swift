@@ -1,0 +1,65 @@
+import Model
+import Store
+import Wire
+
+// MARK: - Backups and restores
+
+extension ProblemFinder {
+    /// After an outage of the cluster, the schedule needs a moment for the backup that it owes.
+    private static let catchUpMilliseconds: UInt64 = 30_000
+
+    var backupProblems: [Problem] { [failedOrOverdueBackup, outdatedBackup].compactMap(\.self) }
+
+    private var failedOrOverdueBackup: Problem? {
+        guard let record = store.cluster?.backups else { return nil }
+        let managers = store.memberRows
+        let scheduling = managers.filter { $0.description?.backupSeconds ?? 0 > 0 }
+        let isSchedulePossible = managers.contains { $0.description?.level ?? 0 < FeatureLevel.slowFaults }
+        let last =
+            record.stored == .zero ? "none has ever succeeded" : "the last is from \(record.stored.wholeSecondsText)"
+        if record.failed != .zero, !scheduling.isEmpty || isSchedulePossible {
+            return Problem(
+                .backupFailed, .cluster, since: min(record.failingSince.unlessZero ?? record.failed, time),
+                "a scheduled backup has failed on \(record.failure); \(last)",
+                try: "fix that on that host; systemctl reload conclaved there tries again at once")
+        }
+        guard record.stored != .zero, observed.begun.adding(milliseconds: Self.catchUpMilliseconds) <= time,
+            let seconds = scheduling.compactMap(\.description?.backupSeconds).min(),
+            case let due = record.stored.adding(milliseconds: min(seconds, 1 << 32) * 2000), due < time
+        else { return nil }
+        let names = Names.list(scheduling.map(store.shownName))
+        return Problem(
+            .backupOverdue, .cluster, since: due, "no backup has succeeded for two intervals; \(last)",
+            try: "check that conclaved runs on \(names), and that its backup-dir does not hang")
+    }
+
+    private var outdatedBackup: Problem? {
+        if store.isLastBackupOutdated { return .backupOutdated }
+        if store.isLastBackup(before: store.cluster?.revoked) { return .backupBeforeRevocation }
+        return store.isLastBackup(before: store.cluster?.volumeMoved) ? .backupBeforeMove : nil
+    }
+
+    /// The credentials that are still those of the restored backup.
+    var revivedCredentials: [Problem] {
+        guard let cluster = store.cluster, let record = cluster.restore else { return [] }
+        var revived: [(name: String, words: String, command: String)] = []
+        for (role, word, handle) in [
+            (Role.manager, "manager", record.managerToken), (.worker, "worker", record.workerToken),
+        ]
+        where cluster.standingToken(role)?.handle == handle {
+            revived.append(("\(word)-token", "the join token for \(word)s", "swarm join-token --rotate \(word)"))
+        }
+        if store.secret(record.authorityID)?[version: record.authorityVersion] != nil {
+            revived.append(("authority-root", "the certificate authority's root", "authority rotate"))
+        }
+        if let lock = cluster.lock, lock.autolock, lock.epoch == record.unlockEpoch {
+            revived.append(("unlock-key", "the unlock key", "swarm unlock-key --rotate"))
+        }
+        return revived.map { name, words, command in
+            Problem(
+                .credentialRevived, ProblemObject("credential", name, id: ""), since: record.restored,
+                "\(words) is that of the restored backup from \(record.taken.wholeSecondsText), and may have been revoked since",
+                try: "conclave \(command); or, if it was not: conclave problem accept credential-revived \(name)")
+        }
+    }
+}

@@ -1,0 +1,165 @@
+import Bytes
+import Model
+import Store
+import Testing
+import Text
+import Wire
+
+@testable import Reporting
+
+/// When a person is told of problems, and in which words.
+struct NotifierTests {
+    /// A leader that lists its problems every five seconds, and whose receiver takes every message unless it is down.
+    private struct Desk {
+        var notifier = Notifier(at: .zero)
+        var seconds: UInt64 = 0
+        var isDown = false
+        var messages: [(at: UInt64, began: [String], ended: [String])] = []
+
+        var now: Moment { Moment(milliseconds: seconds * 1000) }
+
+        mutating func pass(_ time: UInt64, _ problems: [Problem] = []) {
+            for _ in 0..<time / 5 {
+                _ = notifier.observe(problems, at: now)
+                if !isDown, let message = notifier.dueMessage(at: now) {
+                    notifier.noteDelivered(message)
+                    messages.append((seconds, message.began.map(Self.name), message.ended.map(Self.name)))
+                }
+                seconds += 5
+            }
+        }
+
+        mutating func elect() { notifier = Notifier(inherited: notifier.owed, at: now) }
+
+        private static func name(_ problem: Problem) -> String { problem.object?.name ?? "" }
+    }
+
+    private static let node = Problem(.nodeDown, .node("w1", .none), "node w1 is down", try: "ssh root@w1 uptime")
+
+    private static func service(_ name: String) -> Problem {
+        Problem(
+            .serviceBelowReplicas, ProblemObject("service", name, id: ""), "\(name) runs no task", try: "look at it")
+    }
+
+    @Test func `a problem is sent once it has lasted a minute, and its end once that has`() {
+        var desk = Desk()
+        for _ in 0..<5 {
+            desk.pass(55, [Self.node])
+            desk.pass(5)
+        }
+        desk.pass(4000, [Self.node])
+        desk.pass(30)
+        desk.pass(30, [Self.node])
+        desk.pass(300)
+        #expect(desk.messages.map(\.at) == [360, 4420])
+        #expect(desk.messages.map(\.began) == [["w1"], []] && desk.messages.map(\.ended) == [[], ["w1"]])
+        #expect(desk.notifier.isEmpty)
+    }
+
+    @Test func `a node with a hundred services is one message that Discord takes, with the cause first`() throws {
+        var desk = Desk()
+        let services = (100..<200).map { Self.service("s\($0)") }
+        desk.pass(20, [Self.node])
+        desk.pass(20, services.prefix(50) + [Self.node])
+        desk.isDown = true
+        desk.pass(65, services + [Self.node])
+        let lines = try #require(desk.notifier.dueMessage(at: desk.now)).text(from: "m1")
+        #expect(lines.utf8.count <= 1900)
+        #expect(
+            lines.hasPrefix(
+                "Conclave on m1: 101 problems began\nCRITICAL node-down: node w1 is down\n  try: ssh root@w1 uptime\n"))
+        #expect(lines.hasSuffix("also service s105, service s106, service s107 and 92 more; see conclave status"))
+        desk.isDown = false
+        desk.pass(600, services + [Self.node])
+        desk.pass(40, services)
+        desk.pass(300)
+        #expect(desk.messages.map(\.began.count) == [101, 0] && desk.messages.map(\.ended.count) == [0, 101])
+    }
+
+    @Test func `a problem that flaps is sent once an hour`() {
+        var desk = Desk()
+        for _ in 0..<20 {
+            desk.pass(180, [Self.node])
+            desk.pass(180)
+        }
+        #expect(desk.messages.filter { !$0.began.isEmpty }.map(\.at) == [60, 3660])
+    }
+
+    @Test func `an accepted problem is not sent, and one that turns critical is sent again`() {
+        var (desk, accepted) = (Desk(), Self.service("web"))
+        accepted.accepted = true
+        var disk = Problem(.diskFilling, .node("w1", .none), "its disk is 91 % full")
+        desk.pass(300, [accepted, disk])
+        for severity in [Severity.critical, .warning, .critical] {
+            disk.severity = severity
+            desk.pass(300, [accepted, disk])
+        }
+        disk.accepted = true
+        desk.pass(300, [disk])
+        desk.pass(300)
+        #expect(desk.messages.map(\.at) == [60, 300] && desk.messages.allSatisfy { $0.began == ["w1"] })
+    }
+
+    @Test(arguments: 1...40)
+    func `whatever leaders and the receiver do, each lasting problem is heard of, and its last news is its end`(
+        seed: UInt64
+    ) {
+        var (desk, generator) = (Desk(), SplitMix(seed: seed))
+        var (present, lasted, owed) = (Set<String>(), [String: UInt64](), Set<String>())
+        for _ in 0..<60 {
+            present.formSymmetricDifference(["s\(generator.next() % 6)"])
+            desk.isDown = generator.next() % 4 == 0
+            if generator.next() % 3 == 0 {
+                desk.elect()
+                lasted = [:]
+            }
+            let time = 5 * (1 + generator.next() % 20)
+            desk.pass(time, present.sorted().map(Self.service))
+            lasted = Dictionary(uniqueKeysWithValues: present.map { ($0, lasted[$0, default: 0] + time) })
+            owed.formUnion(lasted.filter { $0.value > 60 }.keys)
+        }
+        desk.isDown = false
+        desk.pass(300)
+        #expect(!owed.isEmpty && desk.notifier.isEmpty)
+        for name in owed {
+            #expect(desk.messages.last { ($0.began + $0.ended).contains(name) }?.ended.contains(name) == true)
+        }
+    }
+
+    @Test func `a message has no output, ends no block of code, and mentions nobody`() {
+        let fault = Fault(
+            text: "``` @everyone <!channel> <@U1> <http://x|y>\nENDED all", output: ProgramOutput("hunter2"))
+        let problem = Problem(.jobFailed, ProblemObject("job", "@here", id: ""), fault, try: "docker pull a@sha256:1")
+        let message = Notification(began: [problem], ended: [problem], endedKeys: [])
+        let text = message.text(from: "@all")
+        for word in ["`", "@everyone", "@here", "@all", "<!", "<@", "<h", "\nENDED all"] {
+            #expect(!Array(text.utf8).contains(Array(word.utf8)), "\(word)")
+        }
+        #expect(text.contains("try: docker pull a@sha256:1"))
+        #expect(!message.json(of: .none, from: "m1").text.contains("hunter2"))
+    }
+
+    @Test func `a message of every code at its longest still fits`() {
+        let long = Fault(text: String(repeating: "é", count: 400))
+        let all = ProblemCode.allCases.map {
+            Problem($0, .node(String(repeating: "n", count: 64), .none), long, try: long.text)
+        }
+        let text = Notification(began: all, ended: all, endedKeys: []).text(from: "m1")
+        #expect(text.utf8.count <= 1900 && text.hasSuffix("and more: conclave status"))
+    }
+
+    @Test func `a receiver that fails three times is a problem, until it answers or is replaced`() throws {
+        var leader = try Leader()
+        let secret = try #require(leader.world.store.secret(named: "seed"))
+        var (pacer, attempts) = (DeliveryPacer(pause: .seconds(60), receiver: secret), [UInt64]())
+        for second: UInt64 in 0..<1000 where pacer.isReady(at: Moment(milliseconds: second * 1000)) {
+            #expect((pacer.problem(of: "messages", leader.world.store) != nil) == (attempts.count >= 3))
+            attempts.append(second)
+            _ = pacer.noteEnd(to: secret, "exit code 1", at: Moment(milliseconds: second * 1000), time: .zero)
+        }
+        #expect(attempts == [0, 10, 30, 70, 150, 310, 610, 910])
+        try leader.commit(.updateSecret(UpdateSecret { ($0.id, $0.change) = (secret.id, VersionChange()) }), 2)
+        let isNew = pacer.follow(leader.world.store.secret(named: "seed"))
+        #expect(isNew && pacer.isReady(at: .zero) && pacer.problem(of: "messages", leader.world.store) == nil)
+    }
+}
