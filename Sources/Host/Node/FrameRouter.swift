@@ -51,6 +51,9 @@ struct FrameRouter {
         case .assignmentApplied: manager?.receiveSession(frame, from: channelEnd, as: Dispatcher.Event.applied)
         case .reportTasks: manager?.receiveSession(frame, from: channelEnd, as: Dispatcher.Event.reported)
 
+        case .imageQuestion: manager?.receiveImageQuestion(frame, from: channelEnd)
+        case .imageAnswer: toAgent()?.receiveImageAnswer(frame)
+
         case .registered: toAgent()?.receiveSession(frame, as: Agent.Event.registered)
         case .redirect: toAgent()?.receiveSession(frame, as: Agent.Event.redirected)
         case .heartbeatAnswer: toAgent()?.receiveSession(frame, as: Agent.Event.heartbeatAnswered)

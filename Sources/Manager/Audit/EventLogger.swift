@@ -114,7 +114,10 @@ extension EventLogger {
                 leader = nil
                 ledAt = nil
             }
-            let fields = [("before", name(leader, view)), ("unreachable", view.missingManagers)]
+            let fields = [
+                ("before", name(leader, view)), ("unreachable", view.missingManagers),
+                ("code", ProblemCode.noLeader.rawValue),
+            ]
             return [Logger.Line(.error, "the cluster has no leader", fields)]
         }
         defer {

@@ -236,7 +236,7 @@ extension Renewals {
 
     /// Describes the skew if a majority of the voters agree on a time other than this leader's, whose certificates
     /// would then be useless.
-    private static func outvotedClock(_ view: some ManagerView) -> String? {
+    package static func outvotedClock(_ view: some ManagerView) -> String? {
         let voters = view.members.voters
         let skews = voters.compactMap(view.store.nodeID(of:)).filter(view.isReachable).compactMap(view.clockSkew)
         let agreed = skews.first { one in

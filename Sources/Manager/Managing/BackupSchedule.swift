@@ -27,7 +27,7 @@ package struct BackupPlan: Equatable, Sendable {
 /// outcome is recorded in the cluster, for `status` on every manager.
 final class BackupSchedule {
     private unowned let manager: Manager
-    private let plan: BackupPlan
+    let plan: BackupPlan
     private let worker: any SerialWorker
     private var timetable: BackupTimetable
     private var coverage = BackupCoverage()
@@ -44,6 +44,8 @@ final class BackupSchedule {
         worker = manager.environment.work.makeSerial("backups", bound: 4)
         timetable = BackupTimetable(every: plan.every, nodeName: manager.identity.name)
     }
+
+    var isRestingAfterFailure: Bool { timetable.isRestingAfterFailure }
 
     func startSchedule() {
         alarm = Alarm(manager.environment.time, wake: { [unowned self] in stepTimetable(.wake) })

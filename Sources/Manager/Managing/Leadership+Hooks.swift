@@ -28,11 +28,13 @@ extension Leadership {
     }
 
     /// A leader that was deposed without knowing it must not remove a credential that its successor has made again.
+    /// One with a wrong clock must not issue certificates, or compute when anything is due.
     private func confirmLeader(for run: HookRun, files: [HookRun.File]) {
         manager.member.readIndex { [weak self] result in
             guard let self, !isStopped else { return }
             let store = manager.store
-            guard result.failure == nil, run.isDue(in: store), let sealer = manager.keys.sealer(for: store.cluster)
+            guard result.failure == nil, run.isDue(in: store), !isClockInDoubt,
+                let sealer = manager.keys.sealer(for: store.cluster)
             else {
                 return stepHooks(.ended(run.call, .failed))
             }

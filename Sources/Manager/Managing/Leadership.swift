@@ -27,6 +27,8 @@ package final class Leadership {
     private var pacer = PlanPacer()
     var hookPacer = HookPacer()
     var discovery: DiscoveryServer
+    var clockWatch: ClockWatch
+    private(set) lazy var watch = ProblemWatch(manager, self)
     /// The functions that kill the running hooks.
     var runningHooks: [SecretID: () -> Void] = [:]
     /// The channels on which agents have sent messages in this term.
@@ -50,6 +52,7 @@ package final class Leadership {
             generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
         planner = Self.makePlanner(environment)
         discovery = DiscoveryServer(at: manager.now)
+        clockWatch = ClockWatch(at: manager.now)
         renewals = Renewals(generator: environment.makeGenerator())
         keyRotator = KeyRotator(generator: environment.makeGenerator())
     }
@@ -74,6 +77,8 @@ package final class Leadership {
         stepKeyRotator(.tick)
         stepRenewals(.tick)
         stepHooks(.tick)
+        correctTimesIfDue()
+        watch.tickWatch()
     }
 
     /// Notifies the dispatcher and the planner of one entry's changes.
@@ -88,7 +93,8 @@ package final class Leadership {
             case .rollout(let id):
                 sources += manager.store.rollouts[id]?.steps.map(\.source) ?? []
                 concernsPlanner = true
-            case .task:
+            case .task(let id):
+                if change.isNewState { watch.taskChanged(id) }
                 if change.node != .none { nodes.append(change.node) }
                 concernsPlanner = true
             case .node(let node):

@@ -18,11 +18,9 @@ import Transport
 import Wire
 
 extension Manager {
-    /// The cluster's status, as its leader sees it.
-    package var clusterStatus: ClusterStatus {
-        var status = ClusterStatus()
+    private var memberStatuses: [MemberStatus] {
         let consensus = member.consensus
-        for one in consensus.members {
+        return consensus.members.map { one in
             var shown = MemberStatus()
             let row = store.node(of: one.id)
             shown.member = one.id
@@ -42,8 +40,14 @@ extension Manager {
                 shown.purged = leadership.purged[shown.nodeID] ?? .zero
                 shown.hasKeys = leadership.hasKeys(shown.nodeID)
             }
-            status.members.append(shown)
+            return shown
         }
+    }
+
+    /// The cluster's status, as its leader sees it.
+    package var clusterStatus: ClusterStatus {
+        var status = ClusterStatus { $0.members = memberStatuses }
+        status.notificationTest = store.cluster?.notifications?.test
         status.nodes = UInt64(store.nodes.count)
         status.nodesReady = store.countNodes(where: \.isReady)
         status.services = UInt64(store.serviceCount)
@@ -61,10 +65,25 @@ extension Manager {
         return status
     }
 
+    /// All problems that the leader knows, without the limit of a status.
+    var leadersProblems: [Problem] {
+        let found = problemFinder(beside: ClusterStatus { $0.members = memberStatuses }).problems + ownProblems
+        return found.map { $0.marked(by: store.acceptances) }
+    }
+
+    private var ownProblems: [Problem] {
+        let node = ProblemObject.node(identity.name, identity.nodeID)
+        let delay = purge.delay(at: now).map {
+            Problem(.purgeDelayed, node, Fault(text: $0), try: "make room in its state directory")
+        }
+        return environment.quarantine.problems(of: node, store) + [delay].compactMap(\.self)
+    }
+
     private func problemFinder(beside status: ClusterStatus) -> ProblemFinder {
         var observed = Observations()
         observed.ofLinks = status.managerProblems
         if let leadership {
+            observed.remembered = leadership.watch.problems
             observed.suspects = leadership.suspectServices()
             observed.tasks = leadership.dispatcher.observed
             observed.ledger = leadership.dispatcher.held
@@ -138,12 +157,8 @@ extension Manager {
         status.audit = store.auditHead
         status.settings = store.cluster?.spec
         status.meta = store.cluster?.meta
-        let node = ProblemObject.node(identity.name, identity.nodeID)
-        var own = environment.quarantine.problems(of: node, store)
-        if let delay = purge.delay(at: now) {
-            own.append(Problem(.purgeDelayed, node, Fault(text: delay), try: "make room in its state directory"))
-        }
-        status.addProblems(own, acceptances: store.acceptances)
+        let expiring = consensus.leader == .none ? ProblemFinder(store, at: wallClock).expiryProblems : []
+        status.addProblems(ownProblems + expiring, acceptances: store.acceptances)
         return status
     }
 

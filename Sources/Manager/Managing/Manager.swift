@@ -65,6 +65,7 @@ package final class Manager {
     var recorder = AccessRecorder()
     private(set) lazy var tokens = TokenVerifier(environment.time)
     package private(set) lazy var visits = UserVisits(self)
+    private(set) lazy var leaderlessMessenger = Messenger(self)
     private(set) lazy var zoneFiles = ZoneFiles(environment, logger: logger)
 
     let requestEffects = EffectQueue<RequestTracker.Effect>()
@@ -150,9 +151,9 @@ package final class Manager {
         schedule?.startSchedule()
     }
 
-    /// Replaces the schedule of backups; `nil`: there is none from now on.
+    /// Replaces the schedule of backups; `nil`: there is none from now on. A failed backup is tried again at once.
     package func scheduleBackups(_ plan: BackupPlan?) {
-        guard !isStopped else { return }
+        guard !isStopped, plan != schedule?.plan || schedule?.isRestingAfterFailure == true else { return }
         schedule?.stopSchedule()
         schedule = plan.map { BackupSchedule(self, $0) }
         schedule?.startSchedule()
@@ -202,6 +203,7 @@ package final class Manager {
         if members.members.count > 1 { knownAlone = nil }
         leadIfReady()
         leadership?.tickDuties()
+        watchForLeader()
         visits.tickVisits()
         stepRequests(.tick)
         let consensus = member.consensus

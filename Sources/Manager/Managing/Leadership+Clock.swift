@@ -1,0 +1,30 @@
+import KeyManagement
+import Logging
+import Model
+import Planning
+import Store
+
+// MARK: - After a wrong clock
+
+extension Leadership {
+    /// Has due times computed again when this leader's clock was set back, or an earlier leader's was ahead.
+    func correctTimesIfDue() {
+        let (store, time) = (manager.store, manager.wallClock)
+        guard store.level >= FeatureLevel.slowFaults, clockWatch.isCorrectionDue(at: manager.now, time: time) else {
+            return
+        }
+        guard !isClockInDoubt else { return clockWatch.repeatSoon(at: manager.now) }
+        stepPacer(.changed)
+        let ahead = store.rotationRules.secretsAhead(of: time)
+        if !ahead.isEmpty { clockWatch.repeatSoon(at: manager.now) }
+        let admission = RotationAdmission(store, zones: manager.zones, at: time)
+        for secret in ahead.prefix(ClockWatch.mostAtOnce) {
+            manager.logger.warning(
+                "a secret's times are computed again, since a clock was ahead", ["secret": secret.name])
+            proposeCommand(.resetTimes(admission.timeReset(of: secret))) { _, _ in }
+        }
+    }
+
+    /// Whether most managers have another time, so that this one is about to hand over.
+    var isClockInDoubt: Bool { Renewals.outvotedClock(manager) != nil }
+}
