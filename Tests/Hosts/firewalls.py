@@ -64,6 +64,26 @@ def own_table():
         cluster.expect_sound("after the advice for forwarding")
 
 
+def local_only():
+    """a forward chain that lets the cluster's networks pass, and stops the engine's own"""
+    with booted(m1="docker", w1="podman") as cluster:
+        cluster.deploy()
+        cluster.must("m1", "conclave network create --driver bridge near")
+        rules = (
+            'policy drop; iifname { "cnb*", "conclave*" } accept; oifname "cnb*" accept; ct state established accept;'
+        )
+        for number, host in enumerate(cluster.hosts):
+            cluster.serve(f"near{number}", host, f"--network near -p 9{number}:80")
+            cluster.must(
+                host, f"nft 'table inet mine {{ chain pass {{ type filter hook forward priority 0; {rules} }}; }}'"
+            )
+        cluster.mend(BROKEN, "local networks can't reach the outside.*chain pass of table inet mine", cluster.hosts)
+        for number, host in enumerate(cluster.hosts):
+            line = f"{CURL} -m 3 '{cluster.address(host)}:9{number}/?via=203.0.113.7' | grep outside"
+            within(30, f"the local network of {host} works", lambda line=line: cluster.run("outside", line)[0])
+        within(45, "there is no problem after the advice", cluster.problems)
+
+
 def firewalld():
     """firewalld with the manual's ports, also after its reload and after leaving"""
     need("firewalld", "dbus-daemon", "busctl")

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import NameService
 import Testing
@@ -44,6 +45,58 @@ import Wire
         #expect(faults.map(\.reason) == [.peerSilent] && faults.first?.subject == "\(Scene.node(2))")
         #expect(faults.first?.text.contains("no answer from n2 (192.0.2.2:7377); UDP port 7377") == true)
         #expect(run(35...35) { _ in false } == [])
+    }
+
+    /// Takes a turn every ten seconds, in which probes to the peer are lost at first with this chance.
+    private mutating func lose(percent: UInt64, during times: Range<UInt64>, _ generator: inout SplitMix)
+        -> [FaultReason]
+    {
+        for now in stride(from: times.lowerBound, to: times.upperBound, by: 10) {
+            guard var survey = watch.beginTurn(scene.plan, host, at: now) else { continue }
+            let probes = survey.openProbes
+            survey.takeAnswers(probes, repeated: probes.filter { Self.isFar($0) && generator.next() % 100 < percent })
+            watch.finishTurn(survey, hasSearched: false, at: now)
+        }
+        return watch.faults(at: times.upperBound).map(\.reason)
+    }
+
+    @Test(arguments: 1...10)
+    mutating func `heavy loss is a problem after a minute, until five minutes have been clean`(seed: UInt64) {
+        var generator = SplitMix(seed: seed)
+        for start: UInt64 in stride(from: 0, to: 1800, by: 60) {
+            #expect(lose(percent: 2, during: start..<start + 60, &generator) == [])
+        }
+        #expect(
+            lose(percent: 0, during: 1800..<1900, &generator) + lose(percent: 100, during: 1900..<1920, &generator)
+                == [])
+        for start: UInt64 in stride(from: 1920, to: 2100, by: 10) {
+            #expect(lose(percent: 0, during: start..<start + 10, &generator) == [])
+        }
+        #expect(lose(percent: 40, during: 2100..<2150, &generator) == [])
+        #expect(lose(percent: 40, during: 2150..<2400, &generator) == [.packetLoss])
+        #expect(lose(percent: 0, during: 2400..<2640, &generator) == [.packetLoss])
+        #expect(lose(percent: 0, during: 2640..<2710, &generator) == [])
+    }
+
+    @Test(arguments: [
+        ("", true), ("ct state established,related accept", true),
+        ("meta mark & 0x00800000 != 0x00000000 accept", true),
+        (#"iifname { "wg0", "cnb*" } accept"#, true), (#"oifname "cn*" accept"#, true),
+        (#"iifname "br-*" accept"#, false),
+        ("ip saddr 172.16.0.0/12 accept", false), (#"iifname != "eth0" accept"#, false), ("jump containers", false),
+        ("ct state { established, new } accept", false), ("ct state vmap { invalid : drop, new : accept }", false),
+    ])
+    func `a forward chain stops local networks if none of its rules could accept their packets`(
+        rule: String, stops: Bool
+    ) throws {
+        let listing = """
+            table ip filter {\n\tchain FORWARD {\n\t\ttype filter hook forward priority filter; policy drop;\n\t}\n}
+            table inet mine {\n\tchain pass {\n\t\ttype filter hook forward priority filter; policy drop;\n\t\t\(rule)\n\t}\n}
+            """
+        let chains = EngineChains(listing: listing).closedChains
+        #expect(chains.map(\.name) == ["pass"])
+        let advice = chains.first?.fault(listing: listing, bridges: ["br-0123"])?.advice
+        #expect(advice?.contains(#"nft 'insert rule inet mine pass iifname "br-*" accept'"#) == (stops ? true : nil))
     }
 
     @Test mutating func `an earlier release is judged by its handshake alone`() throws {

@@ -44,9 +44,11 @@ package struct PathProbe: Hashable, Sendable {
 package struct ProbeList: Equatable, Sendable {
     package var serial: UInt64
     package var probes: [PathProbe]
+    /// In a status: those of `probes` that were answered only when they were sent again.
+    package var repeated: [PathProbe] = []
 
-    /// Four for each of 64 nodes, and room for the host's own.
-    package static let mostProbes = 300
+    /// Four for each of 64 nodes, and room for the host's own and for those that measure a loss.
+    package static let mostProbes = 450
     private static let heading = "conclave-probes"
 
     package init(serial: UInt64 = 0, probes: [PathProbe] = []) {
@@ -55,7 +57,9 @@ package struct ProbeList: Equatable, Sendable {
     }
 
     package var text: String {
-        let lines = probes.map { "probe \(DottedQuad.text(of: $0.address)) \($0.port) \($0.bytes)\n" }
+        let lines = [("probe", probes), ("repeated", repeated)].flatMap { keyword, list in
+            list.map { "\(keyword) \(DottedQuad.text(of: $0.address)) \($0.port) \($0.bytes)\n" }
+        }
         return "\(Self.heading)\nserial \(serial)\n" + lines.joined() + "end\n"
     }
 
@@ -63,8 +67,10 @@ package struct ProbeList: Equatable, Sendable {
         var list = ProbeList()
         try TableLine.read(bytes, heading: Self.heading) { (keyword, line) throws(TableError) in
             if keyword == "serial" { list.serial = try line.takeNumber() }
-            guard keyword == "probe", list.probes.count < Self.mostProbes else { return }
-            list.probes.append(
+            guard keyword == "probe" || keyword == "repeated" else { return }
+            let path: WritableKeyPath<ProbeList, [PathProbe]> = keyword == "probe" ? \.probes : \.repeated
+            guard list[keyPath: path].count < Self.mostProbes else { return }
+            list[keyPath: path].append(
                 PathProbe(address: try line.takeAddress(), port: try line.takeNumber(), bytes: try line.takeNumber()))
         }
         self = list

@@ -7,20 +7,27 @@ package struct EngineChains: Sendable {
     package private(set) var hasDockerTable = false
     package private(set) var hasPodmanRules = false
     package private(set) var hasFence = false
+    /// The host's own chains that drop forwarded packets unless a rule accepts them.
+    package private(set) var closedChains: [ForwardChain] = []
 
     package static let query = HostCommand(["nft", "list", "chains"])
 
     /// Reads the output of `query`.
     package init(listing: String) {
+        var place = ForwardChain()
         for words in listing.split(separator: "\n").map({ $0.split(whereSeparator: \.isWhitespace) })
         where words.count > 2 {
             if words[0] == "table" {
                 if words[2] == "docker-bridges" { (hasDockerRules, hasDockerTable) = (true, true) }
                 if words[2] == "netavark" { hasPodmanRules = true }
                 if words[2] == Self.fenceName { hasFence = true }
+                (place.family, place.table) = (String(words[1]), String(words[2]))
             } else if words[0] == "chain" {
                 if words[1] == "DOCKER" { hasDockerRules = true }
                 if words[1].hasPrefix("NETAVARK") || words[1].hasPrefix("CNI-") { hasPodmanRules = true }
+                place.name = String(words[1])
+            } else if words.starts(with: ["type", "filter", "hook", "forward"]), words.last == "drop;", place.isHosts {
+                closedChains.append(place)
             }
         }
     }

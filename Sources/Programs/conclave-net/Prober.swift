@@ -9,9 +9,10 @@ final class Prober {
         let request: ProbeList
         /// New in each round, so that the hosts take its packets for new connections.
         let socket: Socket?
-        /// The number of the first probe.
+        /// The number of the first probe. Each try continues the numbers, so that a late answer is not taken for a loss.
         let firstNumber = UInt16.random(in: 0 ... .max)
         var answered: Set<Int> = []
+        var answeredAtOnce: Set<Int> = []
     }
 
     /// The first full-size packet may only teach the kernel the path's MTU, in each direction.
@@ -64,7 +65,8 @@ final class Prober {
         for (place, probe) in round.request.probes.enumerated() where !round.answered.contains(place) {
             var peer = Endpoint(anyIPv6: false, port: probe.port)
             peer.raw.low = UInt64(probe.address)
-            let message = probe.message(numbered: round.firstNumber &+ UInt16(place))
+            let message = probe.message(
+                numbered: round.firstNumber &+ UInt16(place + (Self.tries - tries) * ProbeList.mostProbes))
             round.socket?.sendDatagram(message[...], along: ReturnPath(peer: peer))
             // The answers of many nodes would overflow the socket.
             takeAnswer()
@@ -76,8 +78,10 @@ final class Prober {
         guard let round, let (count, path) = round.socket?.receiveDatagram(),
             let number = PathProbe.number(answeredBy: Array(loop.scratch[..<count]))
         else { return }
-        let (place, probes) = (Int(number &- round.firstNumber), round.request.probes)
-        guard place < probes.count, probes[place].address == path.peer.ipv4Address else { return }
+        let (attempt, place) = Int(number &- round.firstNumber).quotientAndRemainder(dividingBy: ProbeList.mostProbes)
+        let probes = round.request.probes
+        guard attempt < Self.tries, place < probes.count, probes[place].address == path.peer.ipv4Address else { return }
+        if attempt == 0 { self.round?.answeredAtOnce.insert(place) }
         self.round?.answered.insert(place)
         if self.round?.answered.count == probes.count { finishRound() }
     }
@@ -85,8 +89,9 @@ final class Prober {
     private func finishRound() {
         guard let round = round.take() else { return }
         round.socket?.close()
-        let status = ProbeList(
+        var status = ProbeList(
             serial: round.request.serial, probes: round.answered.sorted().map { round.request.probes[$0] })
+        status.repeated = round.answered.subtracting(round.answeredAtOnce).sorted().map { round.request.probes[$0] }
         do { try statusFolder.replaceFile("probed", with: status.text) } catch { logProblem("\(error)") }
     }
 }

@@ -53,10 +53,31 @@ final class EngineRulesWatch {
                 guard outcome.failure == nil else { return }
                 if let docker { self.owners = Set(docker) }
                 let isAlive = isAlive || docker?.isEmpty == false
-                faults = isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks)
-                faults += judgeForwarding(chains, networks) + fence.keep(chains, links, networks)
-                changed()
+                let found =
+                    (isPodman ? judgePodman(chains, links, networks) : judgeDocker(chains, isAlive, networks))
+                    + judgeForwarding(chains, networks) + fence.keep(chains, links, networks)
+                judgeChains(chains.closedChains[...], localBridges(of: networks, among: links)) { [self] in
+                    faults = found + $0
+                    changed()
+                }
             }
+        }
+    }
+
+    /// The bridges of the local networks from which tasks may reach the outside.
+    private func localBridges(of networks: [EngineNetwork], among links: [String]) -> [String] {
+        let own = networks.filter { $0.isOurs && $0.clusterID.isEmpty && !$0.isInternal }
+        return (own.map { $0.bridge ?? "br-\($0.id.prefix(12))" } + (hasBridgedTask ? ["docker0", "podman0"] : []))
+            .filter(links.contains)
+    }
+
+    /// Finds the first chain that stops one of the bridges.
+    private func judgeChains(_ chains: ArraySlice<ForwardChain>, _ bridges: [String], done: @escaping ([Fault]) -> Void)
+    {
+        guard let chain = chains.first, !bridges.isEmpty else { return done([]) }
+        HostPrograms(host: host).run(chain.query) { [self] outcome in
+            if let fault = chain.fault(listing: outcome.output, bridges: bridges) { return done([fault]) }
+            judgeChains(chains.dropFirst(), bridges, done: done)
         }
     }
 

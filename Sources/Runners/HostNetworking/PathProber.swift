@@ -188,7 +188,11 @@ private final class SurveyRun {
             let status = SmallFile.bytes("\(folder)/status/probed").flatMap { try? ProbeList(parsing: $0) }
             return status?.serial == request.serial ? status : nil
         } done: { [self] status in
-            if let status { survey.takeAnswers(status.probes) } else { isHelperSilent = true }
+            if let status {
+                survey.takeAnswers(status.probes, repeated: status.repeated)
+            } else {
+                isHelperSilent = true
+            }
             next()
         }
     }

@@ -1,5 +1,7 @@
 import Bytes
+import Model
 import NameService
+import Networking
 
 extension FuzzTarget {
     /// A task's DNS query and, after the bytes FF FE FD, what a server replies if the query is forwarded.
@@ -74,7 +76,7 @@ extension FuzzTarget {
         return replies[0]
     }
 
-    /// The files that `conclave-net` reads and writes.
+    /// The files that `conclave-net` reads and writes, and the listings of nft.
     static let networkFiles = FuzzTarget(
         name: "network-files", variants: 7,
         seeds: {
@@ -83,6 +85,7 @@ extension FuzzTarget {
                 nameTable.text, PortRequest(serial: 1, ports: [port, HeldPort(port: 80)]).text,
                 PortStatus(serial: 1, refused: [port: 98]).text, "search a\nnameserver 10.0.0.1 # b\n",
                 ProbeList(serial: 1, probes: [PathProbe(address: 1, port: 53)]).text,
+                "table inet t {\nchain c {\ntype filter hook forward priority 0; policy drop;\niifname { \"a\", \"b*\" } accept\n}\n}",
             ].map { Bytes(utf8: $0) }
         },
         run: { (input) throws(Broken) in
@@ -100,6 +103,11 @@ extension FuzzTarget {
             if let list = try? ProbeList(parsing: bytes) {
                 try Broken.unless(
                     (try? ProbeList(parsing: Array(list.text.utf8))) == list, "the probes come back changed")
+            }
+            let listing = String(decoding: bytes, as: UTF8.self)
+            for chain in EngineChains(listing: listing).closedChains {
+                let advice = chain.fault(listing: listing, bridges: ["docker0"])?.advice ?? ""
+                try Broken.unless([0, 4].contains(advice.count { $0 == "'" }), "a chain's name ends a quotation")
             }
             try Broken.unless(PathProbe.answer(to: bytes).flatMap(PathProbe.answer) == nil, "an answer is answered")
             try Broken.unless(!HostResolvers.servers(in: bytes).contains(""), "a server has no address")

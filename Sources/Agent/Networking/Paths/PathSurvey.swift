@@ -26,6 +26,10 @@ package struct PathSurvey: Sendable {
     private var received: [String: UInt64] = [:]
     /// The probes that look for the largest packet that gets through, each with the MTU that it stands for.
     private var smaller: [(peer: UInt32, mtu: Int64, probe: PathProbe)] = []
+    /// The further probes that measure how many packets a peer's path loses.
+    private var samples: [(peer: UInt32, probe: PathProbe)] = []
+    /// The probes that were answered the first time that they were sent; `nil`: none has been sent.
+    private var answeredAtOnce: Set<PathProbe>?
     package var drops: [FirewallDrop] = []
 
     /// The MTUs of PPPoE, tunnels, cloud networks and IPv6, and some lower ones.
@@ -76,10 +80,33 @@ package struct PathSurvey: Sendable {
     package mutating func readRoutes(_ output: String) { routes.readRoutes(output) }
 
     package var openProbes: [PathProbe] {
-        (items.map(\.probe) + smaller.map(\.probe)).filter { !answered.contains($0) }
+        (items.map(\.probe) + smaller.map(\.probe) + (answeredAtOnce == nil ? samples.map(\.probe) : []))
+            .filter { !answered.contains($0) }
     }
     package var isAnswered: Bool { items.allSatisfy { answered.contains($0.probe) } }
-    package mutating func takeAnswers(_ probes: [PathProbe]) { answered.formUnion(probes) }
+
+    /// - Parameter repeated: those of `probes` that had to be sent again.
+    package mutating func takeAnswers(_ probes: [PathProbe], repeated: [PathProbe] = []) {
+        answered.formUnion(probes)
+        answeredAtOnce = answeredAtOnce ?? Set(probes).subtracting(repeated)
+    }
+
+    /// Adds small probes for one peer; each has another size, since equal ones would count as one.
+    mutating func addSamples(_ count: UInt16, to peer: UInt32) {
+        guard let first = items.first(where: { $0.peer == peer })?.probe else { return }
+        samples += (1...count).map {
+            (peer, PathProbe(address: first.address, port: first.port, bytes: first.bytes + $0))
+        }
+    }
+
+    /// How many small probes a peer was sent, and how many of them were lost; `nil`: it has answered none.
+    func loss(to peer: UInt32) -> (sent: Int, lost: Int)? {
+        let probes =
+            items.filter { $0.peer == peer && $0.step != .size }.map(\.probe)
+            + samples.filter { $0.peer == peer }.map(\.probe)
+        guard let answeredAtOnce, probes.contains(where: answered.contains) else { return nil }
+        return (probes.count, probes.count { !answeredAtOnce.contains($0) })
+    }
 
     package var transferQuery: HostCommand { HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "transfer"]) }
 

@@ -16,6 +16,7 @@ package struct PathWatch: Sendable {
 
     /// By the peer's number; 0: the host's own steps.
     private var failing: [UInt32: Failing] = [:]
+    private var losses = LossWatch()
     /// The number of the last peer that had its turn.
     private var cursor: UInt32 = 0
     private var lastTurn: UInt64?
@@ -34,11 +35,14 @@ package struct PathWatch: Sendable {
         let needed = plan.peers.filter(\.isNeeded)
         let numbers = Set(needed.map(\.number) + (plan.isNeeded ? [0] : []))
         failing = failing.filter { numbers.contains($0.key) }
+        losses.keepOnly(numbers, at: now)
         guard plan.isNeeded, lastTurn.map({ now >= $0 + (failing.isEmpty ? Self.pauseSeconds : 4) }) ?? true else {
             return nil
         }
         lastTurn = now
-        let failed = needed.filter { failing[$0.number] != nil }.prefix(CheckPaths.mostPeers * 7 / 8)
+        let measured = losses.suspects
+        let failed = needed.filter { failing[$0.number] != nil || measured.contains($0.number) }.prefix(
+            CheckPaths.mostPeers * 7 / 8)
         let others = needed.filter { peer in !failed.contains { $0.number == peer.number } }
         let next = (others.filter { $0.number > cursor } + others.filter { $0.number <= cursor })
             .prefix(CheckPaths.mostPeers - failed.count)
@@ -46,6 +50,7 @@ package struct PathWatch: Sendable {
         var survey = PathSurvey(
             plan, host, peers: (failed + next).sorted { $0.number < $1.number }, triesPorts: plan.sharesPorts)
         for peer in survey.peers { survey.receivedBefore[Base64.text(peer.publicKey)] = failing[peer.number]?.received }
+        for peer in measured { survey.addSamples(LossWatch.sampleSize, to: peer) }
         return survey
     }
 
@@ -60,6 +65,11 @@ package struct PathWatch: Sendable {
         let breaks = Dictionary(grouping: survey.breaks, by: \.number)
         let keys = Dictionary(survey.peers.map { ($0.number, Base64.text($0.publicKey)) }) { first, _ in first }
         if hasSearched { lastSearch = now }
+        for peer in survey.peers {
+            if let (sent, lost) = survey.loss(to: peer.number) {
+                losses.noteTurn(to: peer, sent: sent, lost: lost, at: now)
+            }
+        }
         for number in [0] + survey.peers.map(\.number) {
             guard let found = breaks[number] else {
                 failing[number] = nil
@@ -76,6 +86,6 @@ package struct PathWatch: Sendable {
 
     package func faults(at now: UInt64) -> [Fault] {
         let broken = failing.sorted { $0.key < $1.key }.map(\.value).filter { now >= $0.since + Self.patienceSeconds }
-        return PathBreak.faults(of: broken.flatMap(\.breaks))
+        return PathBreak.faults(of: broken.flatMap(\.breaks)) + losses.faults
     }
 }
