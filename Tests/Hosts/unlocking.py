@@ -68,9 +68,12 @@ def tang():
         for host in cluster.hosts:
             managers.set_up(host, shlex.join(["tang", json.dumps({"url": "http://10.0.0.1:7500"}), "-y"]))
         jwe = managers.home("m2") / "unlock.jwe"
-        cluster.must("m2", f"mv {jwe} {jwe}.away; ! conclave swarm unlock-command")
+        cluster.must(
+            "m2", f"mv {jwe} {jwe}.away; conclave swarm unlock-command 2>&1 | grep 'only if unlock-command prints'"
+        )
         cluster.await_problem("unlock-command-failed", "m2")
-        expect("a command that now fails" in cluster.must("m1", "conclave status"), "status does not count on it")
+        openers = cluster.must("m1", "conclave status | grep -o 'm2 is opened by [^;]*'")
+        expect("command" not in openers, "status does not count on it", openers)
         cluster.must("m2", f"mv {jwe}.away {jwe}")
         within(30, "the problem goes with its cause", cluster.problems)
         cluster.must("m1", "conclave node demote m2")

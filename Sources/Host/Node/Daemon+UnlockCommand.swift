@@ -51,8 +51,20 @@ extension Daemon {
     func addUnlockCommand(_ done: @escaping (Result<Reply, Failure>) -> Void) {
         let command = unlockCommand
         if let obstacle = commandObstacle { return done(.failure(obstacle)) }
+        let hasEarlier = node?.holder.keyring.commandKey.isEmpty == false
+        func fail(_ failure: Failure) {
+            // The regular check finds out whether the present command opens the slot that stays.
+            command.checkSoon()
+            var failure = failure
+            failure.message +=
+                hasEarlier
+                ? ": this manager still opens with the earlier command's output, but only if unlock-command prints it"
+                : ": no command opens this manager"
+            done(.failure(failure))
+        }
         command.findSteadyKey { [self] found in
-            guard let key = try? found.get(), let node else { return done(found.flatMap { _ in .failure(.locked) }) }
+            if case .failure(let failure) = found { return fail(failure) }
+            guard let key = try? found.get(), let node else { return done(.failure(.locked)) }
             let earlier = node.holder.keyring.commandKey
             node.writer.changeKeyring {
                 $0.commandKey = key.bytes
@@ -68,7 +80,7 @@ extension Daemon {
                             .failure(command.fault ?? "its output does not open the keyring"))
                         // The command that was set up before must still open this manager.
                         return node.writer.changeKeyring(
-                            { $0.commandKey = earlier }, done: { _ in done(.failure(failure)) })
+                            { $0.commandKey = earlier }, done: { _ in fail(failure) })
                     }
                     logger.info("the unlock command opens this manager")
                     done(.success(Reply()))

@@ -54,11 +54,7 @@ final class UnlockCommand {
     /// Runs the command twice, and returns the public key that its output stands for.
     func findSteadyKey(done: @escaping (Result<PublicKey, Failure>) -> Void) {
         readOutput { [self] first in
-            if case .failure(let why) = first {
-                fault = why
-                // The regular check clears the problem once the command works again.
-                checkSoon()
-            }
+            if case .failure(let why) = first { fault = why }
             guard case .text(let text) = first else { return done(.failure(Self.failure(first))) }
             guard let key = KeySlot.fileKey(of: text)?.publicKey else {
                 let fault: Fault = "it prints less than \(KeySlot.leastFileBytes) bytes, which could be guessed"
@@ -80,7 +76,7 @@ final class UnlockCommand {
     static func failure(_ output: UnlockOutput) -> Failure {
         let why = if case .failure(let fault) = output { fault.revealed } else { "" }
         return Failure(
-            .invalid, "the unlock command failed its test, and any earlier setup stays in force", why: why,
+            .invalid, "the unlock command failed its test, and nothing was changed", why: why,
             try: "a command that prints the same 32 random bytes each time, such as clevis decrypt <FILE")
     }
 }
