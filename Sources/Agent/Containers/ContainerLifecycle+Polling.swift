@@ -15,7 +15,6 @@ extension ContainerLifecycle {
     private static let pollTimeout = Duration.seconds(20)
     /// The exit code after SIGKILL.
     private static let killCode: Int32 = 137
-    private static let memoryKill: Fault = "killed: out of memory"
 
     mutating func awaitExitStatus(at now: Moment) -> [Effect] {
         isInGracePeriod = false
@@ -48,7 +47,7 @@ extension ContainerLifecycle {
             return enter(.explainingKill, awaiting: .findMemoryKill(container: found.id))
         case .found(let found):
             return reportEnd(
-                found.exitCode, found.ranOutOfMemory ? Self.memoryKill : Fault(engineSays: found.error, as: ""))
+                found.exitCode, found.ranOutOfMemory ? .outOfMemory : Fault(engineSays: found.error, as: ""))
         case .gone:
             return hasProgram ? reportEnd(-1, "the container was removed") : reportFailure("the container is gone")
         case .failed(let error):
@@ -66,7 +65,7 @@ extension ContainerLifecycle {
     }
 
     mutating func reportKill(_ isForMemory: EngineAnswer) -> [Effect] {
-        reportEnd(Self.killCode, (try? isForMemory.get())?.bool == true ? Self.memoryKill : "")
+        reportEnd(Self.killCode, (try? isForMemory.get())?.bool == true ? .outOfMemory : "")
     }
 
     /// A program that ended before it was found is still reported as started first (E2).

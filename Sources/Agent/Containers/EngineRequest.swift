@@ -8,6 +8,9 @@ package enum EngineRequest: Equatable, Sendable {
     case inspectPodmanImage(ImageName)
     /// The only request that carries the registry's credentials. Answered with the tag's digest, or `null`.
     case pullImage(ImageName)
+    case listImages
+    /// By its ID, which is refused while a container has the image; or one of its several names.
+    case removeImage(String)
 
     /// An existing volume of that name is left unchanged.
     case createVolume(Mount)
@@ -16,6 +19,7 @@ package enum EngineRequest: Equatable, Sendable {
     /// Refused while a container has the volume.
     case removeVolume(String)
     case listRunning
+    case listAllContainers
     /// The containers that have `label`, given as `name=value`, in any state.
     case listContainers(label: String)
     /// The containers in a network, started or not.

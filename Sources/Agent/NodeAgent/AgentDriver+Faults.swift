@@ -15,7 +15,8 @@ extension AgentDriver {
     /// Sends the leader the node's description, with its current faults.
     func describeNode() {
         let (known, now) = (description.recordedFaults, environment.time.wallClock)
-        let faults = runners.compactMap(\.fault) + [diskFault].compactMap(\.self) + (networks?.faults ?? [])
+        let hindrances = runners.compactMap(\.fault) + [diskFault].compactMap(\.self) + (networks?.faults ?? [])
+        let faults = hindrances + runners.compactMap(\.volumesFault) + fillingDisks
         description.recordedFaults = faults.map { fault in
             var fault = fault.bounded
             fault.since = known.first { $0.reason == fault.reason && $0.subject == fault.subject }?.since ?? now
@@ -54,6 +55,13 @@ extension AgentDriver {
     package func describeHooks(_ support: HookSupport) {
         guard hasBegun, support != description.hooks else { return }
         description.hooks = support
+        describeNode()
+    }
+
+    /// - Parameter interval: of this manager's scheduled backups; `nil`: there are none.
+    package func describeBackups(every interval: Duration?) {
+        let seconds = (interval?.milliseconds ?? 0) / 1000
+        guard hasBegun, exchange(&description.backupSeconds, with: seconds) != seconds else { return }
         describeNode()
     }
 

@@ -8,6 +8,8 @@ struct PlaceSurvey {
     /// `nil`: no leader has asked.
     var watched: WatchedPlaces?
     var found: [String: PlaceFacts] = [:]
+    /// The folder of each volume, as the engine last listed them.
+    var folders: [String: String] = [:]
     var isRunning = false
     /// Whether the list has changed during the survey.
     var isDue = false
@@ -78,7 +80,8 @@ extension AgentDriver {
     private func examinePlaces(_ names: [String], done: @escaping ([PlaceFacts]) -> Void) {
         guard !names.isEmpty else { return done([]) }
         let (files, work) = (environment.files, environment.work)
-        (runners.first { $0.name == "container" } ?? runners[0]).listPlaces { engine in
+        (runners.first { $0.name == "container" } ?? runners[0]).listPlaces { [weak self] engine in
+            if let engine { self?.survey.folders = engine.folders }
             work.diskJob({ names.map { Self.examine($0, engine, files) } }, done: done)
         }
     }

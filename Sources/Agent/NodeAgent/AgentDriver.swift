@@ -111,6 +111,8 @@ package final class AgentDriver {
     var retries: [TaskID: Int] = [:]
     var diskFault: Fault?
     var isProbingDisk = false
+    var diskWatch = DiskWatch()
+    var fillingDisks: [Fault] = []
 
     // Networks.
     /// `nil`: the node has none.
@@ -173,6 +175,8 @@ package final class AgentDriver {
             waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
             drainEvents()
             beginNetworks()
+            watchDisks()
+            images?.startKeeping { [weak self] in self?.askAboutImages($0) }
             if !isShut { grants?.startHolding() }
             if !adopted.isEmpty { reviewUsers() }
         }

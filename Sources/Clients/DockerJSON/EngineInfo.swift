@@ -8,6 +8,8 @@ package struct EngineInfo: Sendable {
     /// The folder in which Podman keeps the manifests of its images.
     package var imagesFolder: String
     package var logDriver: String
+    /// Where images, containers and volumes are kept; any of them may be a disk of its own.
+    package var folders: [String]
 
     package init(dockerJSON answer: JSON) {
         let options = (answer["SecurityOptions"]?.array ?? []).compactMap { $0.string }
@@ -15,6 +17,13 @@ package struct EngineInfo: Sendable {
         isRootless = options.contains("name=rootless") || answer["Rootless"]?.bool == true
         logDriver = answer["LoggingDriver"]?.string ?? ""
         imagesFolder = "\(root)/\(answer["Driver"]?.string ?? "")-images"
+        let usesContainerd = (answer["DriverStatus"]?.array ?? []).contains {
+            $0.array?.last?.string?.hasPrefix("io.containerd.snapshotter") == true
+        }
+        // The host's own containerd has a folder apart from Docker's.
+        let isHosts =
+            usesContainerd && answer["Containerd"]?["Address"]?.string.map { $0.hasPrefix("/run/containerd/") } != false
+        folders = root.hasPrefix("/") ? [root, "\(root)/volumes"] + (isHosts ? ["/var/lib/containerd"] : []) : []
         // Docker reveals its ID mapping only in the name of its folder: /var/lib/docker/165536.165536.
         let numbers = (root.split(separator: "/").last ?? "").split(separator: ".").compactMap { UInt32($0) }
         if options.contains("name=userns"), numbers.count == 2 { rootOwner = (numbers[0], numbers[1]) }

@@ -24,7 +24,7 @@ package struct TagLookup {
     ]
     package static let timeLimit = Duration.seconds(20)
 
-    static let missingTag = "the registry has no such tag, so only a node that has it can run it"
+    package static let missingTag = "the registry has no such tag, so only a node that has it can run it"
 
     private static let accepted = [
         "oci.image.index.v1", "docker.distribution.manifest.list.v2", "oci.image.manifest.v1",

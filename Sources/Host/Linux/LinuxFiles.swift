@@ -77,6 +77,21 @@ package final class LinuxFiles: Files {
         return (UInt64(file.st_blocks) * 512, disk.f_blocks == 0 || free.overflow ? .max : free.partialValue)
     }
 
+    package func diskUsage(at path: String) -> DiskUsage? {
+        var (file, disk) = (stat(), statvfs())
+        guard unsafe stat(path, &file) == 0, unsafe statvfs(path, &disk) == 0, disk.f_blocks > 0,
+            disk.f_flag & UInt(ST_RDONLY) == 0
+        else { return nil }
+        func bytes(_ blocks: UInt) -> UInt64 {
+            let product = UInt64(blocks).multipliedReportingOverflow(by: UInt64(disk.f_frsize))
+            return product.overflow ? .max : product.partialValue
+        }
+        return DiskUsage(
+            device: UInt64(file.st_dev),
+            bytes: (bytes(disk.f_blocks - min(disk.f_bfree, disk.f_blocks)), bytes(disk.f_bavail)),
+            inodes: (UInt64(disk.f_files - min(disk.f_ffree, disk.f_files)), UInt64(disk.f_favail)))
+    }
+
     package func status(_ path: String) throws(SystemError) -> FileStatus? {
         var status = stat()
         guard unsafe lstat(path, &status) == 0 else {

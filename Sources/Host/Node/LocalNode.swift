@@ -182,6 +182,7 @@ final class LocalNode {
         discovery.checkDeadlines()
         describeHooks()
         agent?.describeLock(manager == nil ? nil : describeLock?(holder.keyring))
+        agent?.describeBackups(every: manager == nil ? nil : parts.backups?.every)
         logOverdueCertificate()
         followRole()
         parts.environment.time.after(.seconds(1)) { [weak self] in self?.tickNode() }

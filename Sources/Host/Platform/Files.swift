@@ -40,6 +40,10 @@ package protocol Files: AnyObject, Sendable {
     /// The bytes that `path` occupies on its disk, without holes, and the bytes that are free there for any user.
     /// `nil`: the path does not exist, or the file system does not report them.
     func space(of path: String) -> (taken: UInt64, free: UInt64)?
+    /// How full the file system of `path` is; `nil`: it has no limit, is read-only, or the path does not exist. May block
+    /// for long on a network file system.
+    func diskUsage(at path: String) -> DiskUsage?
+
     /// Removes a file, link, socket or empty directory; `false`: nothing was there.
     @discardableResult func remove(_ path: String) throws(SystemError) -> Bool
     /// Removes a directory and all below it, without crossing into another file system.

@@ -149,6 +149,10 @@ package protocol Runner: AnyObject {
     var attributes: [(name: String, value: String)] { get }
     /// The named volumes of the runner's engine; `nil`: it has none, or has not listed them yet.
     var volumes: NodeVolumes? { get }
+    /// Why `volumes` is out of date although the engine answers; `nil`: it is not.
+    var volumesFault: Fault? { get }
+    /// `nil`: the runner has no images.
+    var images: (any ImageKeeper)? { get }
     /// The unnamed volumes that outlive their containers.
     var keptVolumes: [KeptVolume] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
@@ -213,6 +217,8 @@ extension Runner {
     package var fault: Fault? { nil }
     package var volumes: NodeVolumes? { nil }
 
+    package var volumesFault: Fault? { nil }
+    package var images: (any ImageKeeper)? { nil }
     package var showsStaged: Bool { false }
 
     package var showsOpeners: Bool { true }

@@ -19,6 +19,7 @@ extension DaemonOptions {
     var containerOptions: ContainerRunner.Options {
         var options = ContainerRunner.Options(stateDirectory: stateDirectory)
         options.selfTestFolder = "\(runDirectory)/engine-trial"
+        options.removesImages = removesImages
         if engine == "none" { options.sockets = [] }
         if let socket = SocketAddress(engine) { options.sockets = [socket] }
         return options

@@ -34,6 +34,7 @@ struct DaemonOptions: Equatable, Sendable {
     var engine = ""
     /// Whether the node takes part in networks between hosts and publishes ports.
     var hasNetworking = true
+    var removesImages = true
     var hasPlugin = false
     /// Group that may use the volume plugin's socket; empty: the package's, if the host has it.
     var pluginGroup = ""
@@ -161,6 +162,12 @@ extension DaemonOptions {
                 socket)
                 """),
             .choice(
+                "remove-images", nil, ["on", "off"],
+                """
+                Remove the images that this node has pulled, once no service or rollback needs them: after seven days, \
+                or earlier when the disk is over 80 % full
+                """, defaultValue: "on"),
+            .choice(
                 "networking", nil, ["on", "off"],
                 "Provide networks between hosts and published ports; with off, the daemon does not touch the firewall",
                 defaultValue: "on"),
@@ -245,6 +252,7 @@ extension DaemonOptions {
         taskUsers.allowsRoot = parsed.has("allow-root-tasks")
         engine = try Self.engine(parsed)
         hasNetworking = parsed.text("networking") != "off"
+        removesImages = parsed.text("remove-images") != "off"
         hasPlugin = parsed.text("volume-plugin") == "on"
         pluginGroup = parsed.text("plugin-group") ?? ""
         grantGrace = try Self.grace(parsed)

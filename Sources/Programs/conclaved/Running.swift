@@ -128,10 +128,8 @@ final class Running {
             options.logFormat = new.logFormat
             logger.follow(options)
             daemon?.useUnlockCommand(new.unlockCommand, by: unlockRunner)
-            if new.backups != options.backups {
-                options.backups = new.backups
-                daemon?.scheduleBackups(new.backups)
-            }
+            options.backups = new.backups
+            daemon?.scheduleBackups(new.backups)
             let changed = DaemonOptions.settings.flags.map(\.name).filter { read.list($0) != parsed.list($0) }
             let pending = changed.filter { !DaemonOptions.isReloadable($0) }.joined(separator: ", ")
             let notice = pending.isEmpty ? "" : "these settings need a restart: \(pending)"

@@ -25,6 +25,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
         package var stateDirectory: String
         /// The folder for the self-test that runs when the engine refuses to start tasks; `nil`: no self-test runs.
         package var selfTestFolder: String?
+        /// Whether the images that the node has pulled are removed once nothing needs them.
+        package var removesImages = true
         /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true
         /// `false`: as on a kernel before 5.12.
@@ -51,6 +53,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
     let unnamed: UnnamedVolumes
+    let pulled: PulledImages
     package var tasks: [TaskID: ContainerTask] = [:]
     private var proofs: [SharedProof] = []
     /// The tasks inherited from an earlier agent.
@@ -67,6 +70,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         self.finder = finder
         volumeWatch = VolumeWatch(finder: finder, time: host.time)
         unnamed = UnnamedVolumes(host: host, stateDirectory: options.stateDirectory)
+        pulled = PulledImages(host: host, finder: finder, options: options)
         doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
     }
@@ -79,6 +83,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     package var volumes: NodeVolumes? { volumeWatch.volumes }
+    package var volumesFault: Fault? { unavailable == nil ? volumeWatch.fault : nil }
+    package var images: (any ImageKeeper)? { pulled }
     package var keptVolumes: [KeptVolume] { unnamed.ledger.rows }
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []

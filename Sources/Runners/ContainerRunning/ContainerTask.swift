@@ -182,9 +182,11 @@ package final class ContainerTask: KeptTask {
                 if case .success(let container) = answer { self?.noteVolumes(of: container) }
                 done(answer)
             }
+        case (.engine(.pullImage(let name)), let engine?):
+            runner.pulled.pull(name, credentials: credentials, engine, done: done)
         case (.findVolumes(let targets, let image), let engine?):
             findVolumes(at: targets, image: image, engine, done: done)
-        case (.engine(let request), let engine?): engine.send(request, credentials: credentials, done: done)
+        case (.engine(let request), let engine?): engine.send(request, done: done)
         case (.ensureNetworks(let names), let engine?):
             runner.networks.submitJob(.ensure(names, launch.task), engine, done: done)
         case (.leaveNetworks, let engine?): runner.networks.submitJob(.leave(launch.task), engine, done: done)

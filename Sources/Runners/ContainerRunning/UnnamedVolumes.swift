@@ -8,52 +8,30 @@ import Wire
 /// Keeps the node's `VolumeLedger` in the state directory, and removes the volumes that it no longer keeps.
 final class UnnamedVolumes {
     private(set) var ledger: VolumeLedger
-    private var saved: VolumeLedger
-    private var isSaving = false
-    private var awaitingSave: [() -> Void] = []
     private var isSweeping = false
     private let host: any Host
-    private let path: String
+    private let file: StateFile
 
     /// A volume with more folders than this is not searched for a file, and counts as having one.
     private static let maxFolders = 256
 
     init(host: any Host, stateDirectory: String) {
         self.host = host
-        path = "\(stateDirectory)/unnamed-volumes"
-        let stored = (try? host.files.read(path, limit: Limits.messageBytes)).flatMap { try? NodePlaces.decode($0) }
-        ledger = VolumeLedger(stored?.kept ?? [])
-        saved = ledger
+        file = StateFile("\(stateDirectory)/unnamed-volumes", on: host)
+        ledger = VolumeLedger(file.read(NodePlaces.self)?.kept ?? [])
     }
 
     /// - Parameter done: called when the change is on disk, or the disk has refused it. Each sweep tries again.
     func update(_ change: (inout VolumeLedger) -> Void, done: @escaping () -> Void = {}) {
         change(&ledger)
-        awaitingSave.append(done)
-        save()
-    }
-
-    private func save() {
-        guard !isSaving else { return }
-        let (waiting, state, files, path) = (exchange(&awaitingSave, with: []), ledger, host.files, path)
-        guard state != saved else { return waiting.forEach { $0() } }
-        isSaving = true
-        let bytes = NodePlaces { $0.kept = state.rows }.encoded()
-        host.work.diskJob {
-            (try? files.replace(path, with: bytes, mode: 0o600)) != nil
-        } done: { [self] isWritten in
-            isSaving = false
-            if isWritten { saved = state }
-            for done in waiting { done() }
-            if !awaitingSave.isEmpty { save() }
-        }
+        file.save(NodePlaces { $0.kept = ledger.rows }, done: done)
     }
 
     /// Forgets the volumes that somebody has removed, and removes those whose time is over.
     ///
     /// - Parameter inUse: the volumes of the containers that exist; `nil`: they are not all known.
     func sweep(_ engine: Engine, inUse: @escaping () -> Set<String>?) {
-        guard !isSweeping, !ledger.rows.isEmpty || ledger != saved else { return }
+        guard !isSweeping, !ledger.rows.isEmpty || file.isBehind else { return }
         isSweeping = true
         let (known, files) = (ledger.rows, host.files)
         engine.send(.listVolumes) { [self] answer in

@@ -99,6 +99,8 @@ extension GatewayRunner {
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
     package var keptVolumes: [KeptVolume] { base.keptVolumes }
+    package var volumesFault: Fault? { base.volumesFault }
+    package var images: (any ImageKeeper)? { base.images }
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { base.listPlaces(done: done) }
     package func notePeers(of task: TaskID, _ hasPeers: Bool) { base.notePeers(of: task, hasPeers) }
 

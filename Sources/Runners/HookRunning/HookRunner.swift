@@ -105,7 +105,7 @@ package final class HookRunner: Hooks {
         guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
         var arguments = ["conclave-hook", "hook", "directory=/"]
         // A check leaves the processor to the daemon.
-        if launch.program == "check" { arguments.append("background") }
+        if ["check", ImageContract.program].contains(launch.program) { arguments.append("background") }
         var environment = launch.environment + ["PATH=\(Self.searchPath)"]
         if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             let folder = Self.runFolder
@@ -140,7 +140,7 @@ package final class HookRunner: Hooks {
     /// The helper's last arguments.
     private func command(of name: String, _ program: String, isOfDriver: Bool) throws(RunnerError) -> [String] {
         let folder = "\(options.folder)/\(name)"
-        guard isOfDriver, isShipped(name) || name == TokenContract.name && program == "verify" else {
+        guard isOfDriver, isShipped(name) || DriverTraits.isBuiltIn(name, program: program) else {
             // A user who can change a hook learns every value that it is given.
             try HostPath.checkProgram("\(folder)/\(program)")
             return ["--", "\(folder)/\(program)"]

@@ -367,7 +367,7 @@ package final class SandboxedTask: KeptTask {
         enterOver()
         let code = status.exitCode ?? -1
         let isMemory = code == 137 && (group?.memoryKills() ?? 0) > 0
-        let reason: Fault = isMemory ? "killed: out of memory" : code == -1 ? "the task's monitor was lost" : ""
+        let reason: Fault = isMemory ? .outOfMemory : code == -1 ? "the task's monitor was lost" : ""
         events(.ended(code: code, reason: reason))
     }
 

@@ -177,10 +177,11 @@ extension Engine {
             creations.append((request.http, done))
             if creations.count == 1 { sendNextCreation() }
         case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
-            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes, .listRunning:
+            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes, .listRunning, .listImages,
+            .listAllContainers:
             requestJSON(request.http, done: done)
         case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork,
-            .removeVolume:
+            .removeVolume, .removeImage:
             requestAction(request.http, done: done)
         }
     }

@@ -15,10 +15,13 @@ extension EngineRequest {
             HTTPRequest(
                 .post, "images", "create",
                 query: [("fromImage", name.repository), ("tag", name.digest ?? name.tag ?? "latest")])
+        case .listImages: HTTPRequest(.get, "images", "json")
+        case .removeImage(let name): HTTPRequest(.delete, "images", name, query: [("noprune", "1")])
         case .createVolume(let mount): HTTPRequest(.post, "volumes", "create", body: encode(mount.engineVolumeJSON))
         case .listVolumes: HTTPRequest(.get, "volumes")
         case .removeVolume(let name): HTTPRequest(.delete, "volumes", name)
         case .listRunning: HTTPRequest(.get, "containers", "json")
+        case .listAllContainers: HTTPRequest(.get, "containers", "json", query: [("all", "1")])
         case .listContainers(let label):
             HTTPRequest(.get, "containers", "json", query: [("all", "1"), filter("label", label)])
         case .listAttached(let network):

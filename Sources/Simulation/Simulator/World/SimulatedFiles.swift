@@ -90,6 +90,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     }
 
     package func space(of path: String) -> (taken: UInt64, free: UInt64)? { nil }
+    package func diskUsage(at path: String) -> DiskUsage? { nil }
 
     package func examinePlace(_ path: String) -> PlaceFacts {
         places[path] ?? PlaceFacts { $0.name = path }
