@@ -177,7 +177,8 @@ let targets: [Target] = [
         "Model", "Node", "NodeAgent", "Platform", "ProcessRunning", "RaftLog", "SecretFiles", "Storage",
         "Supervision", "Text"),
     program(
-        "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DriverContract",
+        "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DockerJSON",
+        "DriverContract", "Model", "Registries",
         "Text",
         "WebTokens"),
     program(
@@ -250,7 +251,8 @@ let targets: [Target] = [
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
         "Conformance", "Consumers", "ContainerRunning", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON",
-        "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Noise", "Planning",
+        "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Networking", "Noise",
+        "Planning",
         "Provisioning", "Raft", "RaftLog", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "Supervision", "TestSupport", "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
@@ -294,7 +296,7 @@ let targets: [Target] = [
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
     tests(
         "Planning", "Bytes", "Dispatching", "DriverContract", "Model", "Planning", "Reporting", "Store",
-        "TestSupport", "Wire"),
+        "TestSupport", "Text", "Wire"),
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),

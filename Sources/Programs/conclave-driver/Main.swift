@@ -6,7 +6,7 @@ import Text
 @main
 struct Main {
     enum Work {
-        case showVersion, showSupportFile, verifyToken
+        case showVersion, showSupportFile, verifyToken, sendNotification, checkImage
         case drive(any Driver.Type)
     }
 
@@ -22,7 +22,15 @@ struct Main {
         commands: [.completion(.showSupportFile)] + ShippedDriver.all.map(command) + [
             Command(
                 TokenContract.name, "Verify the OIDC token of a CI job that logs in", arguments: [Argument("verify")],
-                action: .verifyToken)
+                action: .verifyToken),
+            Command(
+                NotifyContract.name, "Send a notification or a heartbeat",
+                arguments: [Argument("\(NotifyContract.message)|\(NotifyContract.heartbeat)")],
+                action: .sendNotification),
+            Command(
+                ImageContract.name, "Check that a registry still gives out an image",
+                arguments: [Argument(ImageContract.program)],
+                action: .checkImage),
         ])
 
     private static func command(for driver: ShippedDriver) -> Command<Work> {
@@ -65,6 +73,16 @@ struct Main {
         case .verifyToken:
             restrictProcess()
             return try TokenVerification().verifyInput()
+        case .sendNotification:
+            restrictProcess()
+            let sender = try NotificationSender()
+            guard parsed.arguments[0] == NotifyContract.heartbeat else { return try sender.sendMessage() }
+            try sender.sendHeartbeat()
+            return ""
+        case .checkImage:
+            restrictProcess()
+            try ImageLookup.checkImage()
+            return ""
         case .drive(let kind):
             restrictProcess()
             let run = try DriverRun(driver: parsed.command.name, kind)

@@ -45,6 +45,13 @@ struct ClientProgram {
             errors: String(decoding: try Files.readBytes(at: streams[2]), as: UTF8.self))
     }
 
+    /// Runs curl with its options on standard input, where no other process sees them.
+    func runCurl(_ options: [(name: String, value: String)]) throws(Failure) -> Result {
+        try runClient(
+            ["--disable", "--silent", "--show-error", "--globoff", "--config", "-"],
+            input: options.map { "\($0.name) = \($0.value.doubleQuoted)\n" }.joined())
+    }
+
     private func spawnClient(_ words: [String], environment: [String], streams: [String]) throws(Failure) -> pid_t {
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)

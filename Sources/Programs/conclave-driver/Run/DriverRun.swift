@@ -117,7 +117,7 @@ extension DriverRun {
     }
 
     /// Drops the byte order mark and the line ends that editors add.
-    private static func readSeed(_ name: String, at path: String) throws(Failure) -> String {
+    static func readSeed(_ name: String, at path: String) throws(Failure) -> String {
         var bytes = try Files.readBytes(at: path).trimmingPrefix([0xef, 0xbb, 0xbf])
         while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
         guard let text = String(validating: bytes, as: UTF8.self) else {

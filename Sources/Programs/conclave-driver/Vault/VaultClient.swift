@@ -42,9 +42,7 @@ struct VaultClient {
         var options = options + [("url", "\(address)/v1/\(encoded)\(query)")]
         if !token.isEmpty { options.append(("header", "X-Vault-Token: \(token)")) }
         if let body { options += [("header", "Content-Type: application/json"), ("data-raw", body.text)] }
-        let result = try program.runClient(
-            ["--disable", "--silent", "--show-error", "--globoff", "--config", "-"],
-            input: options.map { "\($0.name) = \($0.value.doubleQuoted)\n" }.joined())
+        let result = try program.runCurl(options)
         guard result.exitCode == 0, let status = Int(result.output.suffix(3)) else {
             let why = result.errors.lines.first ?? ""
             // curl's codes for a certificate that fails, and for an unreadable authority.
