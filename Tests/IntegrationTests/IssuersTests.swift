@@ -65,6 +65,12 @@ struct IssuersTests {
         try rig.waitFor(1, "! conclave secret rotate --force www_site.key && \(failure)")
         #expect(
             try rig.run(on: "m1", "conclave secret rotate www_site.key").output.contains("is not rotated again before"))
+        // A first order that the authority has counted keeps its pause too.
+        let provider = "--driver-opt provider=httpreq --driver-opt HTTPREQ_ENDPOINT=http://127.0.0.1:1"
+        let refused = try rig.run(on: "m1", "\(order) \(provider) --driver-opt names=a.example.com other.key").output
+        #expect(refused.contains("secret other.key has no value yet") && refused.contains("The leader tries again on"))
+        #expect(
+            try rig.run(on: "m1", "conclave secret rotate other.key").output.contains("is not rotated again before"))
     }
 
     @Test func `the page on the unlock command works, with Tang and a software TPM`() throws {

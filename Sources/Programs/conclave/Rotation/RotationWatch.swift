@@ -1,6 +1,7 @@
 import CommandLine
 import DriverContract
 import Model
+import Store
 import Wire
 
 /// Waits for the driver runs that a command has triggered, and reverts a setup that does not work.
@@ -44,13 +45,27 @@ struct RotationWatch {
         do throws(Failure) {
             return try awaitRun(of: name, failed: "secret \(name) was not \(old == nil ? "created" : "changed")")
         } catch {
-            if error.code != .timedOut { takeBack(name, to: old) }
-            throw error
+            guard error.code != .timedOut else { throw error }
+            var failure = error
+            if isRestingWithoutValue(name) { failure.message = "secret \(name) has no value yet" }
+            takeBack(name, to: old)
+            throw failure
         }
     }
 
-    /// Removes a new secret, or restores the settings of an existing one.
+    /// Whether a secret's first order has failed, and its source has asked for a pause.
+    private func isRestingWithoutValue(_ name: String) -> Bool {
+        (try? SecretCommands.findSecret(name, session).secret)?.isRestingWithoutValue == true
+    }
+
+    /// Removes a new secret, or restores the settings of an existing one. A secret that holds its source's pause stays.
     func takeBack(_ name: String, to old: Secret?) {
+        if let secret = try? SecretCommands.findSecret(name, session).secret, secret.isRestingWithoutValue {
+            return session.printNote(
+                "secret \(name) stays, since its source limits failed orders. The leader tries again on "
+                    + "\(secret.rotation?.restsUntil.wholeSecondsText ?? ""), or as soon as you change its settings. "
+                    + "Once you have fixed another cause: conclave secret rotate --force \(name)")
+        }
         do throws(Failure) {
             guard let old else { return try SecretRemoval.discardSecret(name, session) }
             try clearFailedRun(since: old)
@@ -98,4 +113,8 @@ struct RotationWatch {
         cause.output = cause.output.causeAndAdvice.cause
         return Failure(.unspecified, message, why: cause.revealed, try: advice.revealed)
     }
+}
+
+extension Secret {
+    var isRestingWithoutValue: Bool { versions.isEmpty && rotation?.restsUntil ?? .zero != .zero }
 }

@@ -113,13 +113,13 @@ struct StackDrivers {
         }
     }
 
-    /// The new secrets that have got a public certificate, with their sets and seeds. An authority limits its orders.
+    /// The new secrets that have ordered a public certificate, with their sets and seeds. An authority limits its orders.
     private var orderedSecrets: Set<String> {
         let new = items.filter { DriverTraits.of($0.driver?.name).placesOrders && held[$0.name.lowercased()] == nil }
         let secrets = new.compactMap { try? SecretCommands.findSecret($0.name, session).secret }
         return Set(
-            secrets.filter { !$0.versions.isEmpty }.flatMap {
-                [$0.name] + $0.rotationSpec.memberNames + $0.rotationSpec.seedNames
+            secrets.filter { !$0.versions.isEmpty || $0.isRestingWithoutValue }.flatMap {
+                ($0.versions.isEmpty ? [] : [$0.name]) + $0.rotationSpec.memberNames + $0.rotationSpec.seedNames
             })
     }
 
