@@ -197,6 +197,9 @@ enum BackupCommands {
             """
             The cluster is restored: current node (\(joined.nodeID)) is its only manager.
 
+            Whatever was revoked after the backup is back: join tokens, the authority's root, and removed
+            secrets, users and nodes. "conclave status" lists the credentials to replace or accept.
+
             Workers reconnect by themselves if this node has the address of one of the old managers,
             or once they are restarted with: conclaved --peer OLD-MANAGER=\(joined.workerToken?.address ?? "")
             "conclave node ls" shows a worker as Unknown until it is back, and as Down after a minute.

@@ -116,7 +116,8 @@ extension ProblemCommands {
     /// Two lines for each problem: its warning, and then its code, severity and age.
     static func lines(of status: ClusterStatus, _ session: Session) -> [(String, String)] {
         let lines = status.problems.flatMap { problem -> [(String, String)] in
-            let label = problem.accepted ? "Accepted" : problem.knownCode == .safeMode ? "Safe mode" : "Warning"
+            let urgency = problem.severity == .critical ? "Critical" : "Warning"
+            let label = problem.accepted ? "Accepted" : problem.knownCode == .safeMode ? "Safe mode" : urgency
             let age = problem.since == .zero ? "" : ", began \(session.ago(problem.since).lowercased())"
             return [(label, problem.warning), ("", "\(problem.code), \(problem.severity.word)\(age)")]
         }

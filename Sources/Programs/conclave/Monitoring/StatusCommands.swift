@@ -15,25 +15,30 @@ enum StatusCommands {
             command shows where each manager was last seen and what it needs.
 
             The exit code is 6 if this manager has no leader (except with --local), and 7 if it is locked. Otherwise, \
-            with --check, it is 12 if there is a problem that has not been accepted.
+            with --check, it is 12 if there is a problem that has not been accepted. What --production finds is advice, \
+            and does not change the exit code.
             """,
         examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Show whether keys are being rotated")],
         flags: [
             Flags.inspectFormat, .boolean("local", nil, "Show what this daemon knows, without asking the leader"),
             .boolean("check", nil, "Exit with code 12 if there is a problem that has not been accepted"),
+            .boolean("production", nil, "Also show which items of the checklist for production the cluster lacks"),
         ]
     ) { session throws(Failure) in
         session.awaitsRestart = false
         let (answer, note) = try fetchStatus(session)
+        let checklist = session.parsed.has("production") && note == nil ? try ProductionChecklist(answer, session) : nil
         if let format = session.parsed.text("format") {
-            let object = answer.dockerJSON
+            var fields = answer.dockerJSON.object ?? JSONObject()
+            fields["Production"] = checklist?.json
+            let object = JSON.object(fields)
             if format == "json" {
                 session.print(object.indentedText)
             } else {
                 try session.showObjects([object], format)
             }
         } else {
-            session.printText(text(answer, session))
+            session.printText(text(answer, session) + (checklist.map { "\n" + $0.text } ?? ""))
         }
         if let note { session.reportFailure(note) }
         if session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
@@ -140,7 +145,7 @@ enum StatusCommands {
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
-        let isOutdated = status.has(.backupOutdated)
+        let isOutdated = status.problems.contains { $0.fault == Problem.backupOutdated.fault }
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
             ("Services", "\(status.services), \(status.tasksRunning) tasks running"),

@@ -1,0 +1,103 @@
+import DriverContract
+import Model
+import Store
+import Text
+import Wire
+
+/// The items of the manual's checklist for production that a cluster can check itself. They are advice, not problems.
+struct ProductionChecklist {
+    struct Item {
+        let name: String
+        /// What the cluster lacks; `nil`: nothing.
+        let lack: String?
+        let advice: String
+    }
+
+    let items: [Item]
+
+    init(_ status: ClusterStatus, _ session: Session) throws(Failure) {
+        guard let keys = status.keys else {
+            throw Failure(
+                .denied, "only an administrator can check the list, on a manager that has a leader",
+                try: "conclave status")
+        }
+        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
+            throw .unexpected
+        }
+        let nodes = list.nodes.compactMap(\.node)
+        let voters = status.members.count(where: \.voter)
+        let workers = nodes.filter { $0.role == .worker && $0.status?.state == .ready }.map(\.name).sorted()
+        let unchecked = try Self.servicesWithoutCheck(session)
+        func lack(_ words: String, unless isMet: Bool) -> String? { isMet ? nil : words }
+        items = [
+            Item(
+                name: "managers",
+                lack: lack("with \(voters) of 3, losing one stops all changes and rotations", unless: voters >= 3),
+                advice: workers.count + voters >= 3
+                    ? "conclave node promote \(workers.prefix(max(0, 3 - voters)).joined(separator: " "))"
+                    : "conclave swarm join-token manager shows how to add one"),
+            Item(
+                name: "locking", lack: lack("a manager's stolen disk reveals every secret", unless: keys.autolock),
+                advice: "conclave swarm update --autolock=true"),
+            Item(
+                name: "backups",
+                lack: lack(
+                    "no manager has a schedule", unless: nodes.contains { $0.description?.backupSeconds ?? 0 > 0 }),
+                advice:
+                    "conclave backup keygen backup.key; set backup-dir and backup-key in /etc/conclave/conclaved.conf; "
+                    + "systemctl reload conclaved"),
+            Item(
+                name: "rehearsal",
+                lack: lack("no backup has been tested", unless: status.backups?.restorable ?? .zero != .zero),
+                advice: "conclave backup rehearse --key backup.key FILE"),
+            Item(
+                name: "notification",
+                lack: lack(
+                    "nobody is told of problems",
+                    unless: try NotifyCommands.receiver(named: NotifyContract.messageSecret, session) != nil),
+                advice: "conclave notify set -"),
+            Item(
+                name: "heartbeat",
+                lack: lack(
+                    "nobody is told if the whole cluster is down",
+                    unless: try NotifyCommands.receiver(named: NotifyContract.heartbeatSecret, session) != nil),
+                advice: "conclave notify set --heartbeat -"),
+            Item(
+                name: "health checks",
+                lack: lack("a broken task looks healthy in \(Names.list(unchecked))", unless: unchecked.isEmpty),
+                advice:
+                    "conclave service update --health-cmd COMMAND \(unchecked.first ?? ""), or healthcheck in its stack file"
+            ),
+        ]
+    }
+
+    /// An image may bring its own check, which only the service's tasks show.
+    private static func servicesWithoutCheck(_ session: Session) throws(Failure) -> [String] {
+        let services = try ServiceCommands.listServices(ListObjects(), session).filter { $0.desired > $0.completed }
+            .compactMap(\.service)
+            .filter { $0.kind == .service && $0.spec?.task?.program?.health?.isOn != true }
+        guard !services.isEmpty else { return [] }
+        let tasks = try TaskCommands.listTasks(ListTasks(), session).compactMap(\.task)
+        let exempt = tasks.filter { $0.isStep || $0.desired <= .running && $0.status?.health?.isOn == true }
+        let ids = Set(exempt.map(\.serviceID))
+        return services.filter { !ids.contains($0.id) }.map(\.name).sorted()
+    }
+
+    var text: String {
+        let lines = items.flatMap { item -> [(String, String)] in
+            let label = item.name.prefix(1).uppercased() + item.name.dropFirst()
+            return item.lack.map { [(label, "MISSING: \($0)"), ("", "try: \(item.advice)")] } ?? [(label, "ok")]
+        }
+        return Showing.block(lines)
+    }
+
+    var json: JSON {
+        .array(
+            items.map {
+                [
+                    "Item": JSON($0.name), "Met": .bool($0.lack == nil), "Message": JSON($0.lack ?? ""),
+                    "Advice": JSON($0.lack == nil ? "" : $0.advice),
+                ]
+            })
+    }
+}

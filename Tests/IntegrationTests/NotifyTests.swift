@@ -1,0 +1,106 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Notifications and restores on a real daemon. `Tests/Hosts/slow.py` has the cases that take minutes.
+@Suite(.enabled(if: isRoot, "drivers need root")) struct NotifyTests {
+    @Test func `each receiver gets its own format, and its URL goes nowhere else`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        let receiver = "python3 -B \(Repository.root.path)/Tests/Hosts/receiver.py 8065 received"
+        try hosts.must(1, "\(receiver) >/dev/null 2>&1 </dev/null &")
+        try hosts.startDaemon(1)
+        try hosts.waitFor(1, "curl -fs 127.0.0.1:8065 && conclave swarm init")
+        let block = #"```\nConclave on host1: this is a test, and problems will be reported here\n```"#
+        let bodies = [
+            "services/T1/B1/s3cret": #"{"text":"\#(block)","parse":"none","unfurl_links":false}"#,
+            "chat/hooks/s3cret": #"{"text":"\#(block)"}"#,
+            "api/webhooks/1/s3cret": #"{"content":"\#(block)","allowed_mentions":{"parse":[]}}"#,
+            "s3cret?auth=a/hooks/b": "Conclave on host1: this is a test, and problems will be reported here",
+        ]
+        for (path, body) in bodies {
+            // As Windows saves it.
+            try hosts.must(
+                1, "conclave notify set - && conclave notify test", input: "\u{feff}http://127.0.0.1:8065/\(path) \r\n")
+            let last = try hosts.must(1, "tail -n 1 received")
+            let note = try #require(try JSONSerialization.jsonObject(with: Data(last.utf8)) as? [String: Any])
+            #expect(note["path"] as? String == "/\(path)" && note["body"] as? String == body)
+        }
+        let secret = "conclave-notify-url"
+        for (line, reason) in [
+            ("conclave notify set http://127.0.0.1/s3cret", "can't be an argument"),
+            ("echo '\"http://127.0.0.1/s3cret\"' | conclave notify set -", "is not one URL"),
+            ("conclave notify set --hook ../s", "../s"),
+            ("conclave service create --secret \(secret) --process true", "can't be given"),
+            ("conclave grant create --secret \(secret) g", "can't be given"),
+            ("conclave secret create --driver vault --seed token=\(secret) v", "can't be given"),
+            ("conclave secret update --driver vault \(secret)", "is reserved"),
+            (
+                "echo http://127.0.0.1:1/s3cret | conclave notify set --heartbeat - && conclave notify test",
+                "refuses the connection"
+            ),
+        ] {
+            let end = try hosts.run(1, line)
+            #expect(end.code != 0 && end.all.contains(reason) && !end.all.contains("s3cret"), "\(line): \(end.all)")
+        }
+        try hosts.must(
+            1,
+            "conclave status --production | grep 'Notification: *ok' && ! grep -r s3cret conclaved.log /var/lib/conclave"
+        )
+    }
+
+    @Test func `a revocation outdates the backup, and each restore asks about what it brings back`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try hosts.startDaemon(1)
+        try hosts.must(1, "conclave swarm init")
+        func problems(after line: String) throws -> [String] {
+            try hosts.must(1, "(\(line)) >/dev/null && conclave problem ls --format '{{.State}} {{.Code}} {{.Object}}'")
+                .split(separator: "\n").filter { $0.hasPrefix("open") }.map { String($0.dropFirst(5)) }
+        }
+        let backUp = "rm -f backup; conclave backup create --to $(cat public) backup 2>&1"
+        let restore = "conclave swarm leave --force && conclave backup restore --key key backup"
+        try hosts.must(
+            1,
+            "conclave backup keygen key >public && conclave authority create && conclave secret create --generate password p"
+        )
+        #expect(
+            try problems(after: "\(backUp) && conclave secret rotate p && conclave swarm join-token --uses 1 worker")
+                == [])
+        #expect(try problems(after: "conclave swarm join-token --rotate manager") == ["backup-outdated cluster"])
+        #expect(try problems(after: "\(backUp) && conclave authority rotate") == ["backup-outdated cluster"])
+        let revived = ["manager-token", "worker-token", "authority-root"].map { "credential-revived credential \($0)" }
+        #expect(try problems(after: restore) == revived)
+        let review =
+            "conclave swarm join-token --rotate manager && conclave problem accept credential-revived worker-token"
+        #expect(try problems(after: "\(review) && conclave authority rotate && \(backUp)") == [])
+        #expect(try problems(after: restore) == revived)
+    }
+
+    @Test func `a certificate from a clock that was ahead is issued anew, and its expiry shows without a quorum`()
+        throws
+    {
+        let cluster = try TestCluster("future")
+        defer { cluster.tearDown() }
+        let clocks = try ShiftedClocks(cluster)
+        try cluster.form(managers: ["m1"])
+        try cluster.must("m1", "authority", "create")
+        try cluster.must(
+            "m1", "secret", "create", "--driver", "conclave-certificate", "--driver-opt", "service=api", "--driver-opt",
+            "lifetime=96h", "--with", "certificate=api.crt", "api.key")
+        try cluster.must(
+            "m1", "service", "create", "--name", "api", "--replicas", "0", "--secret", "api.crt", "--process", "true")
+        for (days, version) in [(3, "2"), (-3, "3")] as [(Int64, String)] {
+            try clocks.advance(days: days)
+            try cluster.waitUntil("version \(version) is issued") {
+                try cluster.must("m1", "secret", "inspect", "-f", "{{.CurrentVersion}}", "api.crt") == version
+            }
+        }
+        try cluster.join("m2", as: "manager", through: "m1")
+        try cluster.waitVoters(["m1", "m2"])
+        cluster.kill("m2")
+        try cluster.waitUntil("there is no leader") { try cluster.conclave("m1", "status").code == 6 }
+        try clocks.advance(days: 5)
+        #expect(try cluster.conclave("m1", "status").output.contains("secret api.crt expired on"))
+    }
+}
