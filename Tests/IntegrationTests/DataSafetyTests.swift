@@ -1,3 +1,4 @@
+import Foundation
 import TestSupport
 import Testing
 
@@ -110,5 +111,13 @@ struct DataSafetyTests {
             1, "sed -i /extra:/d stack.yml; RELEASE=3 \(Self.deploy) --prune shop && conclave stack rollback -q shop")
         try rig.waitFor(1, "conclave exec shop_extra.1 true")
         #expect(try rig.must(1, "xargs <db/log") == log)
+    }
+
+    /// `Tools/soak hosts:old-images` takes a year's deploys.
+    @Test func `nodes remove old images from a short disk, but none that a rollback or their owner needs`() throws {
+        let finished = try run(
+            Repository.root.appending(path: "Tests/Hosts/run").path, ["few-images"],
+            environment: ["CONCLAVE_BIN": productsFolder.path])
+        #expect(finished.code == 0, "\(finished.all)")
     }
 }
