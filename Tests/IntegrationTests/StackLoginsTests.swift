@@ -20,7 +20,10 @@ struct StackLoginsTests {
         try Tour.certificates.followPages(on: rig)
     }
 
-    @Test func `MariaDB goes from a Compose file to a rotating login in three commands`() throws {
+    @Test
+    func `MariaDB goes from a Compose file to a rotating login in three commands, and both databases are backed up`()
+        throws
+    {
         let rig = try Rig("maria", ["m1": "docker"])
         defer { rig.tearDown() }
         let image = rig.cluster.base.appending(path: "image").path
@@ -29,7 +32,7 @@ struct StackLoginsTests {
             cp -R \(Repository.root.path)/Tests/IntegrationTests/Stacks/mariadb \(image) && mariadb-install-db --no-defaults \
                 --datadir=\(image)/seed --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
             """)
-        try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb"])
+        try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb", "/usr/bin/mariadb-dump"])
         let file = """
             services:
               app: {image: mariadb, command: sleep 1d, init: true, environment: {DB_USER: ann, DB_PASSWORD: $PW, OTHER_PASS: $PW}}
@@ -58,16 +61,62 @@ struct StackLoginsTests {
             "conclave exec board_db.1 sh -c '! grep -qF -e $MYSQL_PASSWORD -e $MYSQL_ROOT_PASSWORD /var/lib/mysql/general.log'"
         )
         #expect(try rig.must(1, "conclave stack retire-passwords board").contains("has no password that"))
+        try expectDumpsAreRestored(rig)
+    }
+
+    /// Follows the page on backups, with the machine outside as the place of the copies.
+    private func expectDumpsAreRestored(_ rig: Rig) throws {
+        try makePostgres(rig)
+        let shop = """
+            services:
+              app: {image: postgres:17, command: sleep 1d, init: true, environment: {PGHOST: db, PGUSER: shop, PGPASSWORD: $PW}}
+              db: {image: postgres:17, environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: $PW}}
+            """
+        try rig.must(
+            1,
+            """
+            set -e; \(rig.docker("m1")) tag postgres postgres:17; mkdir board shop; cp docker-compose.secure.yml board
+            sed -i 's|\\./db:|/srv/db:|' board/*; cd shop; cat >compose.yml; echo PW=Tr0ub4dor >.env
+            conclave stack secure --yes --rotate 30d shop; conclave stack deploy -q --wait -c compose.secure.yml shop; cd ..
+            ssh-keygen -q -t ed25519 -N '' -f id_dumps; cp id_dumps.pub \(rig.cluster.base.path)
+            mount -t tmpfs home /root; mkdir /root/.ssh; cp id_dumps /root/.ssh/id_ed25519
+            """, input: shop)
+        try rig.must(
+            on: "outside",
+            """
+            set -e; install -d -o 4242 /srv/dumps /srv/dumps/.ssh; cp \(rig.cluster.base.path)/id_dumps.pub dumps/.ssh/authorized_keys
+            echo dumps:x:4242:4242::/srv/dumps:/bin/sh | cat /etc/passwd - >passwd; mount --bind passwd /etc/passwd
+            dropbearkey -t ed25519 -f host-key; dropbear -s -r host-key -p 10.0.0.1:22 -P /srv/pid >/dev/null 2>&1 </dev/null
+            """)
+        let psql = "conclave exec shop_app.1 psql -At shop -c"
+        let mariadb =
+            #"conclave exec board_app.1 sh -c 'MYSQL_PWD=$DB_PASSWORD mariadb -h db -u $DB_USER -Ne "$0" board'"#
+        try rig.must(
+            1,
+            """
+            ssh-keyscan 10.0.0.1 >/root/.ssh/known_hosts && \(psql) 'CREATE TABLE orders AS SELECT 41 AS n' &&
+            \(mariadb) 'CREATE TABLE posts AS SELECT 42 AS n; CREATE VIEW recent AS SELECT n FROM posts'
+            """)
+        try Tour.dumps.followPages(on: rig)
+        #expect(try rig.must(1, "\(psql) 'SELECT n FROM orders' && \(mariadb) 'SELECT n FROM recent'") == "41\n42")
+    }
+
+    private func makePostgres(_ rig: Rig) throws {
+        let programs = try #require(DatabaseHosts.programs)
+        let parts =
+            ["postgres", "initdb", "psql", "pg_isready", "pg_dump", "pg_restore"].map { "bin/\($0)" }
+            + ["lib/plpgsql.so", "lib/dict_snowball.so"]
+        let shared = [programs.replacing("/lib/", with: "/share/"), "/usr/share/zoneinfo/UTC"]
+        try rig.control(
+            "image",
+            ["postgres", Repository.root.path + "/Tools/Demos/Web/postgres"] + parts.map { "\(programs)/\($0)" }
+                + shared)
     }
 
     /// The images of `Tools/quickstart web`; the migration of `shop:2` fails.
     private func makeImages(_ rig: Rig) throws {
         let (programs, web) = (try #require(DatabaseHosts.programs), Repository.root.path + "/Tools/Demos/Web")
-        let server = [
-            "bin/postgres", "bin/initdb", "bin/psql", "bin/pg_isready", "lib/plpgsql.so", "lib/dict_snowball.so",
-        ]
-        let shared = [programs.replacing("/lib/", with: "/share/"), "/usr/share/zoneinfo/UTC"]
-        try rig.control("image", ["postgres", "\(web)/postgres"] + server.map { "\(programs)/\($0)" } + shared)
+        try makePostgres(rig)
         try rig.control("image", ["shop", "\(web)/app", "\(programs)/bin/psql"])
         try rig.control("image", ["redis", "\(web)/app", "/usr/bin/redis-server", "/usr/bin/redis-cli"])
         try rig.must(

@@ -83,6 +83,8 @@ HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-se
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES pgbouncer lintian debootstrap prometheus chromium $SITE_PACKAGES"
 # Public certificates, and managers that unlock without a person.
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lego swtpm clevis clevis-tpm2 libtss2-tcti-swtpm0 tang"
+# Dumps, and their copy to another machine. Dropbear's programs come without a service that would listen on this one.
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES mariadb-client restic dropbear-bin openssh-sftp-server"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.

@@ -6,7 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
-    case volumes, networks, gateway, data, logins, team, certificates, acme, unlocking
+    case volumes, networks, gateway, data, logins, team, certificates, acme, unlocking, dumps
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -14,7 +14,7 @@ enum Tour: CaseIterable {
         case .mainJob: ["README.md"]
         case .importing: Self.users("Start/ImportSwarm")
         case .scripts: Self.users("Scripts")
-        case .problems: Self.users("Monitoring/Problems")
+        case .problems: Self.users("Monitoring/Problems", "Monitoring/Notifications")
         case .databases: Self.users("Secrets/PostgreSQL", "Secrets/Lockouts", "Secrets/MariaDB", "Secrets/Redis")
         case .vault: Self.users("Secrets/Vault")
         case .applications: Self.users("Secrets/Applications")
@@ -33,6 +33,7 @@ enum Tour: CaseIterable {
         case .certificates: Self.users("Secrets/ServiceCertificates")
         case .acme: Self.users("Secrets/PublicCertificates")
         case .unlocking: Self.users("Cluster/UnlockCommand")
+        case .dumps: Self.users("Services/DatabaseBackups")
         case .data: Self.users("Services/Volumes")
         case .volumes: Self.users("Secrets/DockerVolumes")
         case .containers:
