@@ -22,8 +22,8 @@ import Text
     func `a kill that nobody asked for is looked up in the kernel's log`(isLogged: Bool) {
         container.step(.programExited)
         #expect(container.answer(.state("exited", code: 137)) == [.begin(.findMemoryKill(container: "c1"))])
-        let reason = isLogged ? "killed: out of memory" : ""
-        #expect(container.answer(.success(JSON(isLogged))) == [.report(.ended(code: 137, reason: Fault(text: reason)))])
+        let reason = isLogged ? Fault(.outOfMemory, text: "killed: out of memory") : ""
+        #expect(container.answer(.success(JSON(isLogged))) == [.report(.ended(code: 137, reason: reason))])
     }
 
     @Test func `an exit status is awaited for twenty seconds`() {

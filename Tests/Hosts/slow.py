@@ -110,7 +110,7 @@ def slow_faults():
         cures = {
             "tasks-keep-failing: the tasks of hungry .* lack of memory": run,
             "tasks-keep-failing: the tasks of crash .* exit code 3": lambda _: run(
-                "conclave service update -d --args 'sleep 1d' crash"
+                "conclave service update -d crash -- sleep 1d"
             ),
             "tasks-keep-failing: the tasks of ill .* health check": lambda _: run(
                 "conclave service update -d --health-cmd true ill"

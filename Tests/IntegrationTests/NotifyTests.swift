@@ -31,8 +31,8 @@ import Testing
             ("conclave notify set http://127.0.0.1/s3cret", "can't be an argument"),
             ("echo '\"http://127.0.0.1/s3cret\"' | conclave notify set -", "is not one URL"),
             ("conclave notify set --hook ../s", "../s"),
-            ("conclave service create --secret \(secret) --process true", "can't be given"),
-            ("conclave grant create --secret \(secret) g", "can't be given"),
+            ("conclave service create --name s --secret \(secret) --process true", "can't be given"),
+            ("conclave grant create --all-nodes --secret \(secret) g", "can't be given"),
             ("conclave secret create --driver vault --seed token=\(secret) v", "can't be given"),
             ("conclave secret update --driver vault \(secret)", "is reserved"),
             (
@@ -47,6 +47,18 @@ import Testing
             1,
             "conclave status --production | grep 'Notification: *ok' && ! grep -r s3cret conclaved.log /var/lib/conclave"
         )
+    }
+
+    @Test(.enabled(if: FetchedProgram.ntfy != nil, "ntfy comes by micromamba"))
+    func `a real ntfy server takes the message as it is`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try hosts.must(1, "\(try #require(FetchedProgram.ntfy)) serve -l 127.0.0.1:8065 >/dev/null 2>&1 </dev/null &")
+        try hosts.startDaemon(1)
+        try hosts.waitFor(1, "curl -fs 127.0.0.1:8065/v1/health && conclave swarm init")
+        try hosts.must(1, "conclave notify set - && conclave notify test", input: "http://127.0.0.1:8065/alerts")
+        let topic = try hosts.must(1, "curl -fs '127.0.0.1:8065/alerts/json?poll=1'")
+        #expect(topic.contains(#""message":"Conclave on host1: this is a test, and problems will be reported here""#))
     }
 
     @Test func `a revocation outdates the backup, and each restore asks about what it brings back`() throws {

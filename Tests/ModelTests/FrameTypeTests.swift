@@ -22,7 +22,7 @@ struct FrameTypeTests {
     func `snapshots and streams take the bulk lane, and a connection's own frames take both`(type: FrameType) {
         let expected: FrameType.Lane? =
             switch type.rawValue {
-            case 1, 7...9, 11...12, 16, 32...44, 64...65: .control
+            case 1, 7...9, 11...12, 16, 32...46, 64...65: .control
             case 17...19, 48...62: .bulk
             default: nil
             }
@@ -48,7 +48,7 @@ struct FrameTypeTests {
     @Test func `only managers may send consensus, snapshots and keys`() {
         let expected: Set<FrameType> = [
             .enrolAnswer, .clusterKeys, .clusterKeysStored, .raft, .snapshotOffer, .snapshotChunk, .snapshotAnswer,
-            .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed,
+            .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed, .imageAnswer,
         ]
         #expect(types(where: { $0.senders == .managers }) == expected)
     }

@@ -131,7 +131,7 @@ private final class ObligingHost: ManagerHost {
     ]
     private static let ofManagers: Set<FrameType> = [
         .raft, .snapshotOffer, .snapshotChunk, .snapshotAnswer, .clusterKeys, .clusterKeysStored, .enrolAnswer,
-        .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed,
+        .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed, .imageAnswer,
     ]
 
     /// Routes an empty frame from a new client, and returns that client.

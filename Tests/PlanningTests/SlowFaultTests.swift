@@ -26,10 +26,13 @@ struct SlowFaultTests {
 
         mutating func fail(_ fault: Fault = "the program said hunter2", thenWait minutes: UInt64 = 2) throws {
             let task = try #require(world.running.first)
-            world.finish(task) {
-                ($0.state, $0.fault, $0.exitCode, $0.started) = (.failed, fault, 3, Timestamp(seconds: 1))
-            }
+            var status = TaskStatus { ($0.state, $0.fault, $0.exitCode) = (.failed, fault, 3) }
+            (status.since, status.started) = (world.now, Timestamp(seconds: 1))
+            world.run(
+                .changeTasks(ChangeTasks { $0.changes = [TaskChange { ($0.id, $0.status) = (task.id, status) }] }))
+            // The leader counts a failure before it plans.
             history.noteEnd(of: try #require(world.store.task(task.id)), world.store, at: now, time: world.now)
+            world.plan()
             wait(minutes: minutes)
         }
     }

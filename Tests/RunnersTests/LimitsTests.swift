@@ -68,7 +68,7 @@ struct LimitsTests {
         var task = try node.launch("x=x; while :; do x=$x$x; done")
         task.limits.memoryBytes = 16 << 20
         try node.start(task)
-        #expect(node.end(task) == .ended(code: 137, reason: "killed: out of memory"))
+        #expect(node.end(task) == .ended(code: 137, reason: .outOfMemory))
         #expect(node.finish(task) == [])
         #expect(node.host.cgroups.findCgroup(ProcessRunner.groupName(task.task)) == nil)
     }

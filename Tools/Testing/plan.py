@@ -26,7 +26,7 @@ HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
 HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
 HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation", "Team", "Issuers", "ManualSite"]
-HEAVY += ["Lifetime", "KeyRotation", "Sizes"]
+HEAVY += ["Lifetime", "KeyRotation", "Sizes", "Notify"]
 # Single tests that need --all, in suites that otherwise do not.
 HEAVY_TESTS = [
     "a stack of containers and processes is deployed, updated and removed",

@@ -106,8 +106,8 @@ extension FuzzTarget {
             }
             let listing = String(decoding: bytes, as: UTF8.self)
             for chain in EngineChains(listing: listing).closedChains {
-                let advice = chain.fault(listing: listing, bridges: ["docker0"])?.advice ?? ""
-                try Broken.unless([0, 4].contains(advice.count { $0 == "'" }), "a chain's name ends a quotation")
+                let commands = (chain.fault(listing: listing, bridges: ["docker0"])?.advice ?? "").drop { $0 != ":" }
+                try Broken.unless([0, 4].contains(commands.count { $0 == "'" }), "a chain's name ends a quotation")
             }
             try Broken.unless(PathProbe.answer(to: bytes).flatMap(PathProbe.answer) == nil, "an answer is answered")
             try Broken.unless(!HostResolvers.servers(in: bytes).contains(""), "a server has no address")

@@ -4,6 +4,7 @@ import TestSupport
 /// The paths of programs that Debian lacks; `nil`: the program can't be fetched.
 enum FetchedProgram {
     static let compose = fetchProgram("docker-compose", package: "docker-compose")
+    static let ntfy = fetchProgram("ntfy", package: "ntfy")
     static let sops = fetchProgram("sops", package: "go-sops")
     static let traefik = fetchProgram("traefik", package: "traefik")
     static let vault = fetchProgram("vault", package: "vault")

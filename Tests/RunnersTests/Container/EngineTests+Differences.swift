@@ -25,7 +25,7 @@ extension EngineTests {
         ]
         task.limits = TaskLimits(memoryBytes: 32 << 20)
         try node.start(task)
-        #expect(node.end(task) == .ended(code: 137, reason: "killed: out of memory"))
+        #expect(node.end(task) == .ended(code: 137, reason: .outOfMemory))
         #expect(node.logs(task).lines == ["max"])
         let engine = try #require(node.runner.engine)
         if !engine.isPodman, engine.version >= APIVersion(1, 44) { #expect(!exists("\(source)/sub/a")) }
