@@ -98,7 +98,7 @@ struct StackLoginsTests {
             \(mariadb) 'CREATE TABLE posts AS SELECT 42 AS n; CREATE VIEW recent AS SELECT n FROM posts'
             """)
         try Tour.dumps.followPages(on: rig)
-        #expect(try rig.must(1, "\(psql) 'SELECT n FROM orders' && \(mariadb) 'SELECT n FROM recent'") == "41\n42")
+        #expect(try rig.must(1, "\(psql) 'SELECT n FROM orders' && \(mariadb) 'SELECT n FROM recent'") == "41\n42\n")
     }
 
     private func makePostgres(_ rig: Rig) throws {

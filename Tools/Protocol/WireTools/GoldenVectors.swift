@@ -166,7 +166,8 @@ extension GoldenVectors {
         program.devices = [Device { $0.source = "/dev/fuse" }]
         program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
         let options = ProgramSpec { ($0.forbidsNewPrivileges, $0.cpuShares, $0.cpuSet) = (true, 512, "0-1") }
-        return [append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }]
+        let tested = ClusterStatus { $0.notificationTest = NotificationTest { $0.sender = "m1" } }
+        return [append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }, tested]
     }
 
     private func write(_ name: String, _ vectors: [Vector]) throws(Failure) {
