@@ -123,6 +123,23 @@ struct SlowFaultTests {
         #expect(world.problems.isEmpty)
     }
 
+    @Test func `a scheduled job's failure stays a problem while the next run is under way`() throws {
+        var world = World.withJobs()
+        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        var spec = World.job(.runs) { $0.schedule = "@hourly" }
+        spec.task?.restart = RestartPolicy { $0.condition = .none }
+        world.create(spec)
+        pass(&world, to: 3600)
+        world.finish(world.running, as: .failed)
+        pass(&world, to: 3700)
+        pass(&world, to: 7200)
+        #expect(world.running.count == 1 && world.problemCodes == [.jobFailed])
+        #expect(try #require(world.problems.first).since < Timestamp(seconds: 3700))
+        world.finish(world.running)
+        world.settle(5)
+        #expect(world.problems.isEmpty)
+    }
+
     @Test(arguments: [(10, 3600), (1500, 4800)] as [(UInt64, UInt64)])
     func `skipped runs are a problem once the running one has lasted an hour and three times its last success`(
         success: UInt64, stuck: UInt64
@@ -273,7 +290,7 @@ struct SlowFaultTests {
         _ = try report([image], from: 2)
         #expect(
             checks.problems(in: world.store).map(\.sentence)
-                == ["n2 could not start web: the image is not there, and r.test no longer has it"])
+                == ["n2 would be unable to start web: the image is not there, and r.test no longer has it"])
         world.update(app("r.test/app@\(Self.digest("2"))"))
         #expect(checks.problems(in: world.store).isEmpty && check(at: 87_330, .available))
     }

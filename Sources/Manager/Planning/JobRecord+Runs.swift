@@ -6,8 +6,9 @@ extension JobRecord {
     private static let stuckMilliseconds: UInt64 = 3_600_000
 
     /// - Parameter milliseconds: how long the run took; `nil`: it has failed.
-    mutating func noteEnd(succeededAfter milliseconds: UInt64?) {
+    mutating func noteEnd(succeededAfter milliseconds: UInt64?, at time: Timestamp) {
         (cutOff, skipped) = (0, 0)
+        failedSince = milliseconds == nil ? failedSince.unlessZero ?? time : .zero
         if let milliseconds { (successMilliseconds, stuckSince) = (milliseconds, .zero) }
     }
 

@@ -79,7 +79,7 @@ struct JobSupervisor {
         let lasted = (view.time.rawValue - min(status.started, view.time).rawValue) / 1_000_000
         if !isGoing, let open = service.openRun {
             run.endedIteration = open
-            record.noteEnd(succeededAfter: hasSucceeded() ? lasted : nil)
+            record.noteEnd(succeededAfter: hasSucceeded() ? lasted : nil, at: view.time)
         }
         let timetable = try? Timetable(job, zones: view.zones)
         if isScheduleAhead(record) {

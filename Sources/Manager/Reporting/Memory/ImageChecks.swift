@@ -127,15 +127,14 @@ package struct ImageChecks {
                     case let names = Self.takers(of: service, among: nodes, store).map(store.shownName), !names.isEmpty
                 else { return nil }
                 let (registry, isRefused) = (ImageName(subject.image).registry, doubt.finding == .loginRefused)
-                let image = service.spec?.task?.container?.image ?? ""
                 let why =
                     !isRefused ? "no longer has it" : subject.login == .none ? "asks for a login" : "refuses the login"
                 return Problem(
                     .imageUnavailable, ProblemObject(service), since: doubt.since,
-                    "\(Names.list(names.sorted())) could not start \(service.name): the image is not there, and \(registry) \(why)",
+                    "\(Names.list(names.sorted())) would be unable to start \(service.name): the image is not there, and \(registry) \(why)",
                     try: isRefused
                         ? "docker login \(registry), then: conclave service update --with-registry-auth \(service.name)"
-                        : "push \(subject.image) again, or take another image: conclave service update --image \(image) \(service.name)"
+                        : "push \(subject.image) again, or take another image: conclave service update --image IMAGE \(service.name)"
                 )
             }
         }

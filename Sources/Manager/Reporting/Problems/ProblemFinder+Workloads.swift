@@ -80,14 +80,19 @@ extension ProblemFinder {
         let positions = histories(of: store.tasks(of: job.id).filter { job.isOfLatestRun($0) && $0.slot <= replicas })
         let open = positions.filter { $0.last.state != .complete }
         let failed = open.filter { $0.hasFailedTask && ($0.lacksTask || job.openRun == nil) }
-        guard let since = failed.map(\.vacantSince).min() else {
+        // A scheduled job's next run does not end the problem before it has succeeded.
+        let earlier = job.spec?.job?.isScheduled == true ? job.jobStatus?.record?.failedSince.unlessZero : nil
+        guard let since = (failed.map(\.vacantSince) + [earlier].compactMap(\.self)).min() else {
             let waiting = open.filter { $0.active != nil && $0.lacksTask }
             return problem(of: job, lacking: waiting, among: open).map { [$0] } ?? []
         }
-        let text = "job \(job.name) has failed in \(failed.count) of \(positions.count) tasks"
+        let text =
+            failed.isEmpty
+            ? "job \(job.name) has failed, and no run has succeeded since"
+            : "job \(job.name) has failed in \(failed.count) of \(positions.count) tasks"
         return [
             Problem(
-                .jobFailed, ProblemObject(job), since: since,
+                .jobFailed, ProblemObject(job), since: min(since, time),
                 failed.lazy.compactMap(\.fault).first?.prefixed("\(text): ") ?? Fault(text: text),
                 try: "conclave logs \(job.name); to run it again: conclave service update --force \(job.name)")
         ]

@@ -74,6 +74,8 @@ public struct JobRecord: Message {
     public var lastDue = Timestamp.zero
     /// The last time that stood for several times of the schedule.
     public var leaptTo = Timestamp.zero
+    /// When the first run since the last success has failed; 0: none has.
+    public var failedSince = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -86,6 +88,7 @@ public struct JobRecord: Message {
         try coder.uint64(4, "stuck_since", &stuckSince)
         try coder.uint64(5, "last_due", &lastDue)
         try coder.uint64(6, "leapt_to", &leaptTo)
+        try coder.uint64(7, "failed_since", &failedSince)
         try coder.unknown(&unknown)
     }
 }

@@ -108,7 +108,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// An update or its rollback has stopped after a failure.
     /// - Remedy: [Correct the service, or roll it back](../Users/Services/UpdateService.md).
     case updatePaused = "update-paused"
-    /// A task of the job's latest run has failed, and no replacement has succeeded.
+    /// A task of the job's latest run has failed, and no replacement has succeeded. For a scheduled job, the problem
+    /// lasts until a run succeeds.
     /// - Remedy: Read the job's logs, and [run it again](../Users/Services/Jobs.md).
     case jobFailed = "job-failed"
     /// Two runs of a scheduled job in a row were stopped by the next, or were skipped for a run that has lasted an hour
