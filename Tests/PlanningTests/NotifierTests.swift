@@ -85,6 +85,21 @@ struct NotifierTests {
         #expect(desk.messages.filter { !$0.began.isEmpty }.map(\.at) == [60, 3660])
     }
 
+    @Test func `a problem that returns within the hour is sent after a failed repair, and to a new receiver`() {
+        func failing(spec: String) -> [Problem] {
+            let fault = Fault(.unspecified, text: "web keeps failing", subject: spec, advice: "")
+            return [Problem(.tasksKeepFailing, ProblemObject("service", "web", id: ""), fault)]
+        }
+        var desk = Desk()
+        for spec in ["1", "2", "2"] {
+            desk.pass(180)
+            desk.pass(180, failing(spec: spec))
+        }
+        desk.notifier.forgetReceiver()
+        desk.pass(60, failing(spec: "2"))
+        #expect(desk.messages.filter { !$0.began.isEmpty }.map(\.at) == [240, 600, 1080])
+    }
+
     @Test func `an accepted problem is not sent, and one that turns critical is sent again`() {
         var (desk, accepted) = (Desk(), Self.service("web"))
         accepted.accepted = true

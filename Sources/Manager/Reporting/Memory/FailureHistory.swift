@@ -89,9 +89,11 @@ package struct FailureHistory {
             let isForMemory = record.latest.reason == .outOfMemory
             let times = count == 1 ? "once" : "\(count == Self.mostFailures ? "at least " : "")\(count) times"
             let last = isForMemory ? "it was killed for lack of memory" : record.latest.text
+            var fault: Fault =
+                "the tasks of \(service.name) keep failing, \(times) in the last hour; the last time, \(last)"
+            fault.subject = "\(record.revision)"
             return Problem(
-                .tasksKeepFailing, ProblemObject(service), since: record.open?.since ?? .zero,
-                "the tasks of \(service.name) keep failing, \(times) in the last hour; the last time, \(last)",
+                .tasksKeepFailing, ProblemObject(service), since: record.open?.since ?? .zero, fault,
                 try: Self.advice(for: service, after: record.latest.reason))
         }
     }

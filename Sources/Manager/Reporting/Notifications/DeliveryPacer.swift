@@ -50,10 +50,12 @@ package struct DeliveryPacer {
             let secret = receiver.flatMap({ store.secret($0.id) })
         else { return nil }
         failing.fault.output = failing.fault.output.asOneSentence
+        let option = secret.id == store.heartbeatReceiver?.id ? " --heartbeat" : ""
         return Problem(
             .notificationFailed, ProblemObject(secret), since: failing.since,
             failing.fault.prefixed("the cluster's \(noun) can't be delivered: "),
-            try: "conclave notify test shows why; fix that, or replace the URL with conclave notify set, and test again"
+            try:
+                "conclave notify test shows why; fix that, or replace the URL with conclave notify set\(option), and test again"
         )
     }
 }

@@ -36,7 +36,8 @@ package struct Notifier {
     private static let flapPause = Duration.seconds(3600)
 
     private var entries: [Key: Entry] = [:]
-    private var lastOwed: [Key: Moment] = [:]
+    /// The subject is a failing service's spec. If the next spec fails too, that is no flap, but a repair that has failed.
+    private var lastOwed: [Key: (at: Moment, subject: String)] = [:]
 
     /// - Parameter inherited: an earlier leader's `owed`. Nodes need some time to report to this one, so those problems
     ///   get a minute more before they count as ended.
@@ -45,14 +46,14 @@ package struct Notifier {
             let problem = Problem { ($0.code, $0.object) = (record.code, record.object) }
             entries[Key(record)] = Entry(
                 problem: problem, record: record, isPresent: false, since: now + Self.patience, isOwed: true)
-            lastOwed[Key(record)] = now
+            lastOwed[Key(record)] = (now, "")
         }
     }
 
     /// Takes the list of the present problems, and returns those that have appeared or disappeared since the last one.
     package mutating func observe(_ problems: [Problem], at now: Moment) -> (began: [Problem], ended: [Problem]) {
         var (present, began, ended) = (Set<Key>(), [Problem](), [Problem]())
-        lastOwed = lastOwed.filter { now - $0.value < Self.flapPause }
+        lastOwed = lastOwed.filter { now - $0.value.at < Self.flapPause }
         for problem in problems {
             let record = OwedProblem(problem)
             let key = Key(record)
@@ -61,10 +62,13 @@ package struct Notifier {
             var entry = entries[key] ?? Entry(problem: problem, record: record, since: now)
             if !entry.isPresent || entry.problem.accepted { entry.since = now }
             (entry.problem, entry.isPresent) = (problem, true)
+            let subject = problem.knownCode == .tasksKeepFailing ? problem.fault?.subject ?? "" : ""
+            if entry.isOwed { lastOwed[key]?.subject = subject }
+            if lastOwed[key]?.subject != subject { lastOwed[key] = nil }
             if problem.accepted {
                 (entry.isOwed, entry.record, lastOwed[key]) = (false, record, nil)
             } else if !entry.isOwed, now >= entry.since + Self.patience, lastOwed[key] == nil {
-                (entry.isOwed, lastOwed[key]) = (true, now)
+                (entry.isOwed, lastOwed[key]) = (true, (now, subject))
             }
             entries[key] = entry
         }
@@ -122,6 +126,7 @@ package struct Notifier {
 
     /// The receiver is another one, or there is none: it is owed the present problems, and not the ends of others.
     package mutating func forgetReceiver() {
+        lastOwed = lastOwed.filter { entries[$0.key]?.isOwed == true && entries[$0.key]?.isPresent == true }
         entries = entries.filter(\.value.isPresent).mapValues { entry in
             var entry = entry
             entry.record = OwedProblem(entry.problem)
