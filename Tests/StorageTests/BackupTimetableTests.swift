@@ -39,11 +39,11 @@ import Testing
     @Test func `rotated keys have the folder checked at once, or right after the backup that they overtook`() {
         var timetable = BackupTimetable(every: .seconds(86400), nodeName: "m1")
         beginBackup(&timetable, at: second(0))
-        #expect(timetable.step(.keysRotated, at: second(1)) == [])
+        #expect(timetable.step(.outdated, at: second(1)) == [])
         #expect(timetable.step(.stored(index: Index(7)), at: second(2)).last == .wakeAt(second(2)))
         beginBackup(&timetable, at: second(2))
         #expect(timetable.step(.stored(index: Index(9)), at: second(3)).last == .wakeAt(second(603)))
-        #expect(timetable.step(.keysRotated, at: second(4)) == [.checkFolder])
+        #expect(timetable.step(.outdated, at: second(4)) == [.checkFolder])
     }
 
     @Test func `a missing leader counts as a failure only after a minute`() {

@@ -36,6 +36,8 @@ final class BackupSchedule {
     private let effects = EffectQueue<BackupTimetable.Effect>()
     /// `nil` before the start and after the stop.
     private var alarm: Alarm?
+    /// The date's lead over the monotonic clock, in milliseconds, as of the last tick.
+    private var clockLead: Int64?
 
     init(_ manager: Manager, _ plan: BackupPlan) {
         self.manager = manager
@@ -57,10 +59,19 @@ final class BackupSchedule {
         worker.finishThread {}
     }
 
+    /// A date that was set, or a host that was suspended, changes when the next backup is due.
+    func noticeClockStep() {
+        let lead = Int64(manager.wallClock.rawValue / 1_000_000) - Int64(clamping: manager.now.rawValue)
+        defer { clockLead = lead }
+        if let clockLead, (lead - clockLead).magnitude > RotationRules.clockSlackMilliseconds {
+            stepTimetable(.outdated)
+        }
+    }
+
     func storeChanged() {
         guard keys.areOutdated(in: manager.store) else { return }
         keys = BackupCoverage.Keys(manager.store)
-        stepTimetable(.keysRotated)
+        stepTimetable(.outdated)
     }
 
     private func stepTimetable(_ event: BackupTimetable.Event) {

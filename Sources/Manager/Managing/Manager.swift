@@ -204,6 +204,7 @@ package final class Manager {
         leadIfReady()
         leadership?.tickDuties()
         watchForLeader()
+        schedule?.noticeClockStep()
         visits.tickVisits()
         stepRequests(.tick)
         let consensus = member.consensus

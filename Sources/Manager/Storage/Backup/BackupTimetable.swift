@@ -11,8 +11,8 @@ package struct BackupTimetable {
     package enum Event {
         /// The first event, and the answer to `wakeAt`.
         case wake
-        /// The cluster has a new link key or root, so the folder is checked again at once.
-        case keysRotated
+        /// The cluster has new keys, or the date was set, so the folder is checked again at once.
+        case outdated
         /// The answer to `checkFolder`: the time until the folder needs a new backup.
         case dueIn(Duration)
         /// The answers to `readState`. The driver stores a state that it has read, and then reports the outcome.
@@ -88,10 +88,10 @@ package struct BackupTimetable {
             state = .checking
             return resendOutcome(at: now) + [.checkFolder]
         case (_, .wake): return resendOutcome(at: now)
-        case (.resting, .keysRotated):
+        case (.resting, .outdated):
             state = .checking
             return [.checkFolder]
-        case (_, .keysRotated):
+        case (_, .outdated):
             isOvertaken = true
             return []
         case (.checking, .dueIn(let left)):
