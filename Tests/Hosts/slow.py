@@ -136,7 +136,7 @@ def slow_faults():
         advices |= {pattern: receiver.await_line(360, f"WARNING {pattern}") for pattern in list(cures)[4:]}
         for pattern, cure in cures.items():
             cure(advices[pattern])
-        receiver.await_line(900, "WARNING image-unavailable: .. could not start shop: .* no longer has it")
+        receiver.await_line(900, "WARNING image-unavailable: .. would be unable to start shop: .* no longer has it")
         run("echo many 1 >>orders; sleep 2")
         run(
             f"{login} conclave service update -d --image 127.0.0.1:5000/busybox:e1 --constraint-add node.hostname==m1 shop"
@@ -295,6 +295,7 @@ def few_images():
                 f"{host} keeps {count} images",
                 lambda count=count, listing=listing: "" if len(listing()) == count else listing(),
             )
+        expect("busybox@sha256:" in (cluster.folder / "w1/log").read_text(), "the log names the removed images")
         disks.roll_back_and_forth(5)
         disks.expect_own_images()
 

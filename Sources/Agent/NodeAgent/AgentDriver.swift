@@ -176,7 +176,8 @@ package final class AgentDriver {
             drainEvents()
             beginNetworks()
             watchDisks()
-            images?.startKeeping { [weak self] in self?.askAboutImages($0) }
+            images?.startKeeping(
+                ask: { [weak self] in self?.askAboutImages($0) }, inform: { [weak self] in self?.inform($0) })
             if !isShut { grants?.startHolding() }
             if !adopted.isEmpty { reviewUsers() }
         }

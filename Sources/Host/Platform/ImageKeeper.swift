@@ -5,7 +5,9 @@ package protocol ImageKeeper: AnyObject {
     /// The folders in which the engine keeps images and containers, as far as they are known.
     var folders: [String] { get }
 
-    /// - Parameter ask: sends a question to the leader, which may give no answer.
-    func startKeeping(ask: @escaping (ImageQuestion) -> Void)
+    /// - Parameters:
+    ///   - ask: sends a question to the leader, which may give no answer.
+    ///   - inform: writes a line to the daemon's log.
+    func startKeeping(ask: @escaping (ImageQuestion) -> Void, inform: @escaping (String) -> Void)
     func takeAnswer(_ answer: ImageAnswer)
 }

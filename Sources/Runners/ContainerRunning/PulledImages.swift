@@ -19,6 +19,7 @@ final class PulledImages: ImageKeeper {
     private let finder: EngineFinder
     private let removesImages: Bool
     private var ask: (ImageQuestion) -> Void = { _ in }
+    private var inform: (String) -> Void = { _ in }
     private var timer: (any Platform.Timer)?
     private var isBusy = false
     /// Whether a pull has ended during the present round.
@@ -71,8 +72,8 @@ final class PulledImages: ImageKeeper {
 
     // MARK: - Asking
 
-    func startKeeping(ask: @escaping (ImageQuestion) -> Void) {
-        self.ask = ask
+    func startKeeping(ask: @escaping (ImageQuestion) -> Void, inform: @escaping (String) -> Void) {
+        (self.ask, self.inform) = (ask, inform)
         rest(for: Self.pauses.first)
     }
 
@@ -169,7 +170,15 @@ final class PulledImages: ImageKeeper {
                 ledger.rows.contains(where: { $0.id == next.image.id && $0.used == next.image.used })
             else { return remove(candidates.dropFirst(), until: end, engine) }
             send(next.removals[...], engine) { [self] isGone in
-                if isGone { update { $0.forget(next.image.id) } } else { stuck.insert(next.image.id) }
+                if isGone {
+                    update { $0.forget(next.image.id) }
+                    let why = next.isExpired ? "no container has used it for seven days" : "the disk is short"
+                    inform(
+                        "an image that no service needs was removed, since \(why): \(next.image.names.joined(separator: " "))"
+                    )
+                } else {
+                    stuck.insert(next.image.id)
+                }
                 remove(candidates.dropFirst(), until: end, engine)
             }
         }
