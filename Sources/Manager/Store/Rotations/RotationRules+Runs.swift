@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 
 // A rotation:
@@ -91,7 +92,8 @@ extension RotationRules {
     /// No rotation is begun: after a test restore, it would retire what the real cluster uses.
     mutating func warnOfRestoredCredentials() {
         for var secret in secrets.map(\.value)
-        where secret.rotation != nil && secret.hasCredential(secret.completed) {
+        where secret.rotation != nil && secret.hasCredential(secret.completed) && !secret.driverTraits.givesCertificate
+        {
             let advice = "conclave secret rotate \(secret.name)"
             secret.rotation?.storeRemark(
                 "\(Self.restoredRemark); run: \(advice)", level: level)
