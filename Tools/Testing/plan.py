@@ -53,6 +53,8 @@ WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transpor
 OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*(?:Memory|Exit)Tests)/")
 # The simulations take minutes of CPU, and are dealt out to so many processes.
 SIMULATION_SHARES = 8
+# Gives a command of root a whole core. Most kernels share the processor among sessions first, and then by niceness.
+URGENT = ["setsid", "--wait", "sh", "-c", 'echo -15 2>/dev/null >/proc/self/autogroup; exec nice -n -15 "$@"', "sh"]
 ANY_SUITE = re.compile(r"(\w+\.\w+)/")
 
 
@@ -202,7 +204,8 @@ class Plan:
     def steps_after_build(self) -> list[Step]:
         steps = self.test_steps() if self.patterns else []
         if self.prepares_hosts:
-            pack = Step("the hosts' packages", ["Tools/Testing/pack"], Lane.WAITING)
+            # The longest suites wait for this one process, which would get a tenth of a core beside the others' daemons.
+            pack = Step("the hosts' packages", [*URGENT, "Tools/Testing/pack"], Lane.WAITING)
             for step in steps:
                 if rank(step.name, BOOTED) is not None:
                     step.after += [self.system, pack]
