@@ -36,8 +36,8 @@ import Testing
             ("conclave secret create --driver vault --seed token=\(secret) v", "can't be given"),
             ("conclave secret update --driver vault \(secret)", "is reserved"),
             (
-                "echo http://127.0.0.1:1/s3cret | conclave notify set --heartbeat - && conclave notify test",
-                "refuses the connection"
+                "echo http://127.0.0.1:1/s3cret/manager | conclave notify set --heartbeat - && conclave notify test",
+                "check the URL, and that every manager can reach it"
             ),
         ] {
             let end = try hosts.run(1, line)
@@ -47,6 +47,17 @@ import Testing
             1,
             "conclave status --production | grep 'Notification: *ok' && ! grep -r s3cret conclaved.log /var/lib/conclave"
         )
+    }
+
+    @Test func `a message goes through the daemon's proxy`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try hosts.must(
+            1, "python3 -B \(Repository.root.path)/Tests/Hosts/receiver.py 3128 received >/dev/null 2>&1 </dev/null &")
+        try hosts.must(1, "http_proxy=http://127.0.0.1:3128 conclaved >conclaved.log 2>&1 </dev/null &")
+        try hosts.waitFor(1, "curl -fs 127.0.0.1:3128 && conclave swarm init")
+        try hosts.must(1, "conclave notify set - && conclave notify test", input: "http://chat.invalid/hooks/1")
+        #expect(try hosts.must(1, "tail -n 1 received").contains(#""path": "http://chat.invalid/hooks/1""#))
     }
 
     @Test(.enabled(if: FetchedProgram.ntfy != nil, "ntfy comes by micromamba"))
@@ -87,6 +98,24 @@ import Testing
             "conclave swarm join-token --rotate manager && conclave problem accept credential-revived worker-token"
         #expect(try problems(after: "\(review) && conclave authority rotate && \(backUp)") == [])
         #expect(try problems(after: restore) == revived)
+    }
+
+    @Test func `a backup is due at once when the clock is set forward`() throws {
+        let cluster = try TestCluster("forward")
+        defer { cluster.tearDown() }
+        let (clocks, folder) = (try ShiftedClocks(cluster), cluster.base.appending(path: "stored").path)
+        try cluster.start("m1")
+        let key = try cluster.must("m1", "backup", "keygen", cluster.base.appending(path: "key").path)
+        cluster.stop("m1")
+        try cluster.start("m1", ["--backup-dir", folder, "--backup-key", key])
+        try cluster.form(managers: ["m1"])
+        for count in [1, 2] {
+            try cluster.waitUntil("there are \(count) backups") {
+                (try? FileManager.default.contentsOfDirectory(atPath: folder))?.count { $0.hasSuffix(".backup") }
+                    == count
+            }
+            try clocks.advance(days: 2)
+        }
     }
 
     @Test func `a certificate from a clock that was ahead is issued anew, and its expiry shows without a quorum`()

@@ -20,6 +20,10 @@ package struct HookLaunch: Sendable {
     package var hosts: [(name: String, addresses: [String])] = []
     /// The subset of the addresses that are in networks of the cluster.
     package var reached: [String] = []
+    /// The inputs whose pieces are not hidden in the program's error: they are no secret, or it never quotes them.
+    package var unmasked: [SecretBox] = []
+    /// Whether the program gets the daemon's variables for an HTTP proxy.
+    package var usesProxy = false
 
     package init(hook: String, program: String, environment: [String], value: SecretBox?) {
         self.hook = hook

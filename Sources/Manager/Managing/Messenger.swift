@@ -57,10 +57,12 @@ extension Manager {
         if hook == nil { launch.collected = [Self.formatFile] }
         let url = receiver[version: receiver.completed].flatMap { openValue($0.sealed, of: receiver.id) }
         launch.files = url.map { [("secrets/\(NotifyContract.urlFile)", $0)] } ?? []
+        launch.unmasked = [launch.value, hook == nil ? url : nil].compactMap(\.self)
         runOwnProgram(url == nil ? nil : launch) { [unowned self] end in
             if let failure = end.failure {
                 logger.warning(
-                    "a \(message == nil ? "heartbeat" : "notification") was not delivered", ["why": failure.text])
+                    "a \(message == nil ? "heartbeat" : "notification") was not delivered",
+                    ["why": hook == nil ? failure.revealed : failure.text])
             }
             done(end)
         }
@@ -74,10 +76,11 @@ extension Manager {
     /// - Parameter launch: `nil`: a value that it needs could not be opened.
     func runOwnProgram(_ launch: HookLaunch?, done: @escaping (HookEnd) -> Void) {
         let finish = { [weak self] (end: HookEnd) in if self?.isStopped == false { done(end) } }
-        guard let hooks, let launch else {
+        guard let hooks, var launch else {
             let fault: Fault = launch == nil ? "its secret could not be opened" : "this manager runs no programs"
             return environment.time.atEndOfTurn { finish(HookEnd(failure: fault)) }
         }
+        launch.usesProxy = true
         _ = hooks.runHook(launch, done: finish)
     }
 

@@ -75,8 +75,9 @@ struct Main {
             return try TokenVerification().verifyInput()
         case .sendNotification:
             restrictProcess()
-            let sender = try NotificationSender()
-            guard parsed.arguments[0] == NotifyContract.heartbeat else { return try sender.sendMessage() }
+            let isHeartbeat = parsed.arguments[0] == NotifyContract.heartbeat
+            let sender = try NotificationSender(isForHeartbeat: isHeartbeat)
+            guard isHeartbeat else { return try sender.sendMessage() }
             try sender.sendHeartbeat()
             return ""
         case .checkImage:

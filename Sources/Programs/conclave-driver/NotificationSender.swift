@@ -6,13 +6,17 @@ import Text
 struct NotificationSender {
     private let url: String
 
-    init() throws(Failure) {
+    /// The command that replaces the URL.
+    private let setter: String
+
+    init(isForHeartbeat: Bool) throws(Failure) {
+        setter = "conclave notify set \(isForHeartbeat ? "--heartbeat " : "")-"
         let folder = DriverRun.variable("CONCLAVE_SECRETS")
         guard !folder.isEmpty else { throw Failure("only a manager sends notifications", try: "conclave notify test") }
         let words = try DriverRun.readSeed("with the URL", at: "\(folder)/\(NotifyContract.urlFile)").split(
             whereSeparator: \.isWhitespace)
         guard words.count == 1, ["https://", "http://"].contains(where: words[0].lowercased().hasPrefix) else {
-            throw Failure("the secret does not hold one URL with http or https", try: "conclave notify set -")
+            throw Failure("the secret does not hold one URL with http or https", try: setter)
         }
         url = String(words[0])
     }
@@ -27,13 +31,10 @@ struct NotificationSender {
         }
         let format =
             NotifyContract.Format(rawValue: DriverRun.variable(NotifyContract.formatVariable)) ?? Self.format(of: url)
-        let headers =
-            format == .ntfy
-            ? [
-                "Content-Type: text/plain; charset=utf-8",
-                "Priority: \(message["Critical"]?.bool == true ? "high" : "default")",
-            ]
-            : ["Content-Type: application/json"]
+        var headers = ["Content-Type: \(format == .ntfy ? "text/plain; charset=utf-8" : "application/json")"]
+        if format == .ntfy, message["Critical"]?.bool == true, !url.contains("priority=") {
+            headers.append("Priority: high")
+        }
         let path = DriverRun.temporaryPath("body")
         try Files.writeText(Self.body(text, as: format), at: path)
         try send(headers.map { ("header", $0) } + [("data-binary", "@\(path)")])
@@ -71,22 +72,25 @@ struct NotificationSender {
                 ("max-time", "\(2 * ClientProgram.connectSeconds)"),
             ]
         let result = try ClientProgram(.curl).runCurl(options)
-        guard result.exitCode == 0, let status = Int(result.output) else { throw Self.failure(ofCurl: result.exitCode) }
+        guard result.exitCode == 0, let status = Int(result.output) else { throw failure(ofCurl: result.exitCode) }
         guard status / 100 != 2 else { return }
         let advice =
             switch status {
             case 300..<400: "set the URL that it redirects to"
-            case 400, 415, 422: "name the receiver's format with conclave notify set --format, or use a hook"
-            case 401, 403, 404, 410: "check that the URL is complete and has not been revoked"
+            case 400 where !request.isEmpty, 415, 422:
+                "name the receiver's format with conclave notify set --format, or use a hook"
+            case 400, 401, 403, 404, 410:
+                "check that the URL is complete, with any login that it needs, and has not been revoked"
             default: "again later"
             }
         throw Failure("the receiver answers with HTTP status \(status)", try: advice)
     }
 
-    private static func failure(ofCurl code: Int32) -> Failure {
+    private func failure(ofCurl code: Int32) -> Failure {
         let reach = "check the URL, and that every manager can reach it"
         return switch code {
-        case 3: Failure("the URL is malformed", try: "conclave notify set -")
+        case 3: Failure("the URL is malformed", try: setter)
+        case 5: Failure("the proxy's host name can't be resolved", try: "check conclaved's variable https_proxy")
         case 6: Failure("the receiver's host name can't be resolved", try: reach)
         case 7: Failure("the receiver refuses the connection, or no route leads to it", try: reach)
         case 28: Failure("the receiver does not answer in time", try: reach)

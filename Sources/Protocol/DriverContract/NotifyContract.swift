@@ -20,4 +20,7 @@ package enum NotifyContract {
     /// The labels of `messageSecret` that choose a format or a hook.
     package static let formatLabel = "conclave.notify.format"
     package static let hookLabel = "conclave.notify.hook"
+
+    /// The daemon's variables that lead notifications, and questions to registries, through an HTTP proxy.
+    package static let proxyVariables = ["https_proxy", "HTTPS_PROXY", "http_proxy", "no_proxy", "NO_PROXY"]
 }

@@ -88,7 +88,9 @@ final class HookProcess: ConnectionEvents {
         end.files = collector.takeFiles(launch.collected)
         let values = end.files.filter { $0.key == launch.collected.first || $0.key.hasPrefix("values/") }
         let given = launch.files.filter { !$0.path.hasPrefix(HookNames.folder) }.map(\.content)
-        var words = tail.takeText(hiding: given + [launch.value].compactMap(\.self) + Array(values.values))
+        var words = tail.takeText(
+            hiding: (given + [launch.value].compactMap(\.self)).filter { !launch.unmasked.contains($0) }
+                + Array(values.values))
         guard status != .exited(0) else { return done(end) }
         // The values of a killed program are not known, and so can't be hidden.
         if overrun != nil, !launch.collected.isEmpty { words = "" }

@@ -107,6 +107,11 @@ package final class HookRunner: Hooks {
         // A check leaves the processor to the daemon.
         if ["check", ImageContract.program].contains(launch.program) { arguments.append("background") }
         var environment = launch.environment + ["PATH=\(Self.searchPath)"]
+        if launch.usesProxy {
+            environment += NotifyContract.proxyVariables.compactMap { name in
+                unsafe getenv(name).map { "\(name)=" + (unsafe String(cString: $0)) }
+            }
+        }
         if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             let folder = Self.runFolder
             arguments += ["folder=\(folder)"] + launch.files.map { "file=\($0.content.count):\($0.path)" }

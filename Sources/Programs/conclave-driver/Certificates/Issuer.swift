@@ -29,7 +29,9 @@ struct Issuer {
                 "verify", "-purpose", purpose, "-trusted", try openssl.file("root", root), "-untrusted",
                 try openssl.file("chain", chain.joined()), input: certificate,
                 else: "the authority's chain does not allow a certificate for \(name)",
-                try: "an intermediate for servers and clients, whose constraints allow the services' names")
+                try:
+                    "check the leader's clock; or import an intermediate for servers and clients, whose constraints allow the services' names"
+            )
         }
         return (certificate + chain.dropLast().joined(), serial)
     }

@@ -34,7 +34,10 @@ struct ClientProgram {
         let streams = ["input", "output", "errors"].map(DriverRun.temporaryPath)
         for (path, text) in zip(streams, [input, "", ""]) { try Files.writeText(text, at: path) }
         let common = ["PATH=\(DriverRun.variable("PATH"))", "HOME=\(DriverRun.temporaryPath(""))", "LC_ALL=C"]
-        let child = try spawnClient([path] + arguments, environment: common + variables, streams: streams)
+        let proxy = NotifyContract.proxyVariables.filter { !DriverRun.variable($0).isEmpty }.map {
+            "\($0)=\(DriverRun.variable($0))"
+        }
+        let child = try spawnClient([path] + arguments, environment: common + proxy + variables, streams: streams)
         var status: Int32 = 0
         guard unsafe waitpid(child, &status, 0) == child else { throw Files.failure("\(path) was lost") }
         let output = try Files.readBytes(at: streams[1])

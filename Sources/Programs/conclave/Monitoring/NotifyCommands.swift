@@ -40,7 +40,9 @@ enum NotifyCommands {
         guard ["heartbeat", "format", "hook"].count(where: parsed.isGiven) < 2 else {
             throw Failure(.invalid, "--heartbeat, --format and --hook exclude each other")
         }
-        try checkLevel(session)
+        // A lower level would store an ordinary secret, and send nothing.
+        let level = try administratorsStatus(session).level
+        try Operation.changeCluster(ChangeCluster { $0.testsNotifications = true }).checkLevel(level)
         var labels = StringMap()
         labels[NotifyContract.formatLabel] = parsed.text("format")
         labels[NotifyContract.hookLabel] = parsed.text("hook")
@@ -99,7 +101,7 @@ enum NotifyCommands {
         var listing = Listing([
             .init("Kind", "KIND"), .init("Via", "VIA"), .init("Updated", "UPDATED"), .init("State", "STATE"),
         ])
-        let failing = try session.leaderStatus().problems.filter { $0.knownCode == .notificationFailed }
+        let status = try administratorsStatus(session)
         for (kind, name) in zip(["messages", "heartbeats"], NotifyContract.secrets) {
             guard let secret = try receiver(named: name, session) else { continue }
             let labels = secret.spec?.labels
@@ -111,7 +113,7 @@ enum NotifyCommands {
                 [
                     "Kind": JSON(kind), "Via": JSON((via ?? "URL").printable),
                     "Updated": JSON(session.ago(secret.meta?.updated ?? .zero)),
-                    "State": failing.contains { $0.object?.name == name } ? "failing" : "set",
+                    "State": problem(of: name, in: status) == nil ? "set" : "failing",
                 ])
         }
         try listing.showListing(session)
@@ -123,6 +125,7 @@ enum NotifyCommands {
         flags: [.boolean("heartbeat", nil, "Remove the URL for heartbeats")]
     ) { session throws(Failure) in
         let (name, noun) = (secretName(session), session.parsed.has("heartbeat") ? "Heartbeats" : "Problems")
+        _ = try administratorsStatus(session)
         guard try receiver(named: name, session) != nil else {
             throw Failure(.notFound, "no URL for \(noun.lowercased()) is set", try: "conclave notify ls")
         }
@@ -144,13 +147,18 @@ enum NotifyCommands {
         }
     }
 
-    /// A lower level would store an ordinary secret, and send nothing.
-    private static func checkLevel(_ session: Session) throws(Failure) {
+    /// The problem of the URL in that secret.
+    static func problem(of name: String, in status: ClusterStatus) -> Problem? {
+        status.problems.first { $0.knownCode == .notificationFailed && $0.object?.name == name }
+    }
+
+    /// Others don't see the URLs' secrets, and would be told that none is set.
+    private static func administratorsStatus(_ session: Session) throws(Failure) -> ClusterStatus {
         let status = try session.leaderStatus()
         guard status.limitingPermits == nil else {
-            throw Failure(.denied, "only an administrator sets up notifications")
+            throw Failure(.denied, "only an administrator manages notifications")
         }
-        try Operation.changeCluster(ChangeCluster { $0.testsNotifications = true }).checkLevel(status.level)
+        return status
     }
 
     private static func readURL(_ path: String?, isForHook: Bool) throws(Failure) -> SecretBox {

@@ -18,7 +18,7 @@ struct ProductionChecklist {
     init(_ status: ClusterStatus, _ session: Session) throws(Failure) {
         guard let keys = status.keys else {
             throw Failure(
-                .denied, "only an administrator can check the list, on a manager that has a leader",
+                .denied, "the list can be checked only on a manager that has a leader, and by an administrator",
                 try: "conclave status")
         }
         guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
@@ -29,7 +29,12 @@ struct ProductionChecklist {
         let workers = nodes.filter { $0.role == .worker && $0.status?.state == .ready }.map(\.name).sorted()
         let unchecked = try Self.servicesWithoutCheck(session)
         func lack(_ words: String, unless isMet: Bool) -> String? { isMet ? nil : words }
-        items = [
+        let failing = [
+            "backups": status.problems.first { [.backupFailed, .backupOverdue].contains($0.knownCode) },
+            "notification": NotifyCommands.problem(of: NotifyContract.messageSecret, in: status),
+            "heartbeat": NotifyCommands.problem(of: NotifyContract.heartbeatSecret, in: status),
+        ]
+        let settings = [
             Item(
                 name: "managers",
                 lack: lack("with \(voters) of 3, losing one stops all changes and rotations", unless: voters >= 3),
@@ -44,8 +49,8 @@ struct ProductionChecklist {
                 lack: lack(
                     "no manager has a schedule", unless: nodes.contains { $0.description?.backupSeconds ?? 0 > 0 }),
                 advice:
-                    "conclave backup keygen backup.key; set backup-dir and backup-key in /etc/conclave/conclaved.conf; "
-                    + "systemctl reload conclaved"),
+                    "conclave backup keygen backup.key prints a public key; set backup-key to that, and backup-dir, in "
+                    + "/etc/conclave/conclaved.conf; then: systemctl reload conclaved"),
             Item(
                 name: "rehearsal",
                 lack: lack("no backup has been tested", unless: status.backups?.restorable ?? .zero != .zero),
@@ -69,6 +74,11 @@ struct ProductionChecklist {
                     "conclave service update --health-cmd COMMAND \(unchecked.first ?? ""), or healthcheck in its stack file"
             ),
         ]
+        // What is set up, but does not work, is lacking too.
+        items = settings.map { item in
+            guard item.lack == nil, let problem = failing[item.name] ?? nil else { return item }
+            return Item(name: item.name, lack: problem.sentence.printable, advice: problem.advice)
+        }
     }
 
     /// An image may bring its own check, which only the service's tasks show.
