@@ -122,7 +122,11 @@ def authority():
             refused(f"conclave authority rotate --cert {files}", reason)
         expect(ann.must("conclave authority bundle") == before, "the root stays")
         refused("conclave service create --name thief --secret conclave-authority-import --process true", "authority")
-        refused("conclave authority rotate --cert good.pem --key good.key --timeout 8s", "shop_old: task shop_old.1")
+        refused("conclave authority rotate --cert good.pem --key good.key --timeout 3s", "the cluster keeps waiting")
+        # Before its task is the reason, the service waits for a new RSA key, which takes any time.
+        held = "conclave authority status | grep -E 'shop_old: task shop_old.1 (is not notified|has not read)'"
+        within(90, "the root waits for the task that is not notified", lambda: cluster.run("m1", held)[0])
+        refused("conclave authority continue --timeout 3s", "shop_old: task shop_old.1")
         shown = cluster.must("m1", "conclave exec shop_web.1 cat /run/secrets/tls.crt | openssl x509 -noout -issuer")
         expect("Conclave root" in shown, "nothing is issued anew while a task trusts only the old root", shown)
         cluster.control("daemon", "m1")
