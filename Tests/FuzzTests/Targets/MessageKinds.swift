@@ -22,6 +22,7 @@ extension MessageKind {
         .of(VolumePlace.self), .of(NodeVolumes.self), .of(Fault.self), .of(Problem.self), .of(ProblemObject.self),
         .of(Acceptance.self), .of(Permit.self), .of(UserKey.self), .of(OpenInvitation.self), .of(TokenTrust.self),
         .of(SpentToken.self), .of(User.self), .of(Allowance.self), .of(StackAllowances.self), .of(ChangeUser.self),
+        .of(PastUse.self), .of(Leftover.self), .of(DriverAuthor.self), .of(BindGuard.self), .of(KeptLink.self),
         .of(ChangeAllowances.self), .of(LogIn.self), .of(AdmitKey.self), .of(RecordAccess.self), .of(ShownUser.self),
         .of(UserList.self), .of(ShownStack.self), .of(StackList.self), .of(ListReaders.self), .of(ValueReader.self),
         .of(ReaderList.self), .of(UserContext.self), .of(AuthorityState.self), .of(AuthorityStep.self),

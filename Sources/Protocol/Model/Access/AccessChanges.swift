@@ -23,6 +23,9 @@ public struct ChangeUser: Message {
     public var keyRemoved = ""
     public var removes = false
     public var resumes = false
+    /// Accepts the specs, configs and drivers that the user could have changed by removed permits. The user may have
+    /// been removed. Level 12.
+    public var settles = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -41,6 +44,7 @@ public struct ChangeUser: Message {
         try coder.string(10, "key_removed", &keyRemoved)
         try coder.bool(11, "removes", &removes)
         try coder.bool(12, "resumes", &resumes)
+        try coder.bool(13, "settles", &settles)
         try coder.unknown(&unknown)
     }
 }

@@ -75,6 +75,8 @@ public struct StackList: Message {
 public struct ListReaders: Message {
     public var secret = ""
     public var user = ""
+    /// Asks for `ReaderList.leftovers` of a user that was removed, or has lost a permit. Level 12.
+    public var leaver = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -83,6 +85,7 @@ public struct ListReaders: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "secret", &secret)
         try coder.string(2, "user", &user)
+        try coder.string(3, "leaver", &leaver)
         try coder.unknown(&unknown)
     }
 }
@@ -126,6 +129,8 @@ public struct ReaderList: Message {
     public var readers: [ValueReader] = []
     /// How many more there are.
     public var omitted: UInt64 = 0
+    /// At most 8,192, in the order in which they must be dealt with.
+    public var leftovers: [Leftover] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -134,6 +139,7 @@ public struct ReaderList: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "readers", &readers)
         try coder.uint64(2, "omitted", &omitted)
+        try coder.messages(3, "leftovers", &leftovers)
         try coder.unknown(&unknown)
     }
 }
@@ -142,4 +148,34 @@ extension ValueReader {
     /// The suffixes of a `path` that gives no access yet, but will without a new permit.
     package static let onceConfined = ", once the stack is confined"
     package static let onceResumed = ", once the user is resumed"
+}
+
+/// Something that a user could know or change by a removed permit, and that is neither replaced nor accepted.
+/// `Leftover` in `proto/access.proto`.
+@frozen
+public struct Leftover: Message {
+    /// `service`, `config`, `driver`, `task` or `secret`.
+    public var kind = ""
+    public var name = ""
+    /// In words, such as the address of a driver.
+    public var detail = ""
+    /// For a task: its service. Empty: that is a job, which a restart would run again.
+    public var service = ""
+    /// For a driver: the user has set it, so it does not run.
+    public var isHeld = false
+    /// For a secret: it has a newer version that the user can't know.
+    public var isStaged = false
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "kind", &kind)
+        try coder.string(2, "name", &name)
+        try coder.string(3, "detail", &detail)
+        try coder.string(4, "service", &service)
+        try coder.bool(5, "is_held", &isHeld)
+        try coder.bool(6, "is_staged", &isStaged)
+        coder.dropUnknown()
+    }
 }

@@ -20,6 +20,7 @@ public struct AllowanceKind: WireEnum {
     public static let root = AllowanceKind(rawValue: 11)
     public static let certificates = AllowanceKind(rawValue: 12)
     public static let certificateName = AllowanceKind(rawValue: 13)
+    public static let alias = AllowanceKind(rawValue: 14)
     public static let names: [(Int32, String)] = [
         (0, "ALLOWANCE_KIND_UNSPECIFIED"),
         (1, "ALLOWANCE_KIND_SECRET"),
@@ -35,6 +36,7 @@ public struct AllowanceKind: WireEnum {
         (11, "ALLOWANCE_KIND_ROOT"),
         (12, "ALLOWANCE_KIND_CERTIFICATES"),
         (13, "ALLOWANCE_KIND_CERTIFICATE_NAME"),
+        (14, "ALLOWANCE_KIND_ALIAS"),
     ]
 }
 

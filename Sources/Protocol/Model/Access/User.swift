@@ -36,6 +36,13 @@ public struct Permit: Message {
     public var since = Timestamp.zero
     /// When the permit expires, or was withdrawn; 0: never.
     public var expires = Timestamp.zero
+    /// The entry that took the permit away, or removed its user; 0: none has. Level 12.
+    public var removal = Index.zero
+    /// After a removal: when the last spec, config or driver that the user could have changed was replaced or accepted;
+    /// 0: not yet. Level 12.
+    public var settled = Timestamp.zero
+    /// After that: when the last task from before `settled` was stopped; 0: not yet. Level 12.
+    public var closed = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -47,6 +54,9 @@ public struct Permit: Message {
         try coder.bool(3, "logs", &logs)
         try coder.uint64(4, "since", &since)
         try coder.uint64(5, "expires", &expires)
+        try coder.uint64(6, "removal", &removal)
+        try coder.uint64(7, "settled", &settled)
+        try coder.uint64(8, "closed", &closed)
         try coder.unknown(&unknown)
     }
 }

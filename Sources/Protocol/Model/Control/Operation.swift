@@ -282,6 +282,12 @@ extension Operation {
         case .changeVolume: Row(.leader, .changes, .update, .volume, level: FeatureLevel.volumes)
 
         case .listUsers(let list): Row(.leader, .lists(list), .read, .user, level: FeatureLevel.users)
+        case .listReaders(let list) where !list.leaver.isEmpty:
+            Row(.leader, .reads, .read, .user, level: FeatureLevel.leavers)
+        case .changeUser(let change) where change.settles:
+            Row(.leader, .changes, .update, .user, level: FeatureLevel.leavers)
+        case .changeAllowances(let change) where change.added.contains(where: { $0.kind == .alias }):
+            Row(.leader, .changes, .update, .user, level: FeatureLevel.leavers)
         case .listReaders: Row(.leader, .reads, .read, .user, level: FeatureLevel.users)
         case .changeUser, .changeAllowances: Row(.leader, .changes, .update, .user, level: FeatureLevel.users)
         case .listStacks(let list): Row(.leader, .lists(list), .view, .stack, level: FeatureLevel.users)

@@ -4,9 +4,15 @@ extension StringMap {
     /// The options of a driver or a hook that name servers.
     private static let hostKeys = ["host", "address", "try-hosts", "try_hosts"]
 
+    /// The options that say which server is meant.
+    package var hostText: [String?] { ["host", "port", "address"].map { self[$0] } }
+
+    /// The servers that the options name, as they were written.
+    package var hostValues: [String] { Self.hostKeys.compactMap { self[$0] } }
+
     /// The host names in a driver's options, in small letters; those with a dot or a colon can't be services.
     package var hostNames: [String] {
-        let items = Self.hostKeys.compactMap { self[$0] }.flatMap { $0.split(separator: ",") }
+        let items = hostValues.flatMap { $0.split(separator: ",") }
         let names = items.map { item -> String in
             let rest = item.drop { $0 == " " }.split(separator: "://", maxSplits: 1).last ?? ""
             return rest.prefix { !"/: ".contains($0) }.lowercased()

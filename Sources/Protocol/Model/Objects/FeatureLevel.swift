@@ -55,4 +55,6 @@ package enum FeatureLevel {
     package static let composeKeys: UInt32 = 12
     /// Notifications, a record of scheduled runs and of revocations, and times that are corrected after a wrong clock.
     package static let slowFaults: UInt32 = 12
+    /// Allowances are checked against where a thing leads, and the cluster remembers what a removed user has left.
+    package static let leavers: UInt32 = 12
 }

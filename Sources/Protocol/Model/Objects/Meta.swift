@@ -11,6 +11,9 @@ public struct Meta: Message {
     public var updated = Timestamp.zero
     /// The stack that the object belongs to; no label changes it. Level 7.
     public var stack = ""
+    /// When a deploy last gave the whole spec, or an administrator accepted it. Recorded only while a removed permit is
+    /// not settled. Level 12.
+    public var reviewed = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -23,6 +26,7 @@ public struct Meta: Message {
         try coder.uint64(3, "created", &created)
         try coder.uint64(4, "updated", &updated)
         try coder.string(5, "stack", &stack)
+        try coder.uint64(6, "reviewed", &reviewed)
         try coder.unknown(&unknown)
     }
 }

@@ -77,6 +77,7 @@ public struct NodePlaces: Message {
     /// Rows are missing, and will not come soon.
     public var isCut = false
     public var kept: [KeptVolume] = []
+    public var links: [KeptLink] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -86,6 +87,50 @@ public struct NodePlaces: Message {
         try coder.messages(1, "rows", &rows)
         try coder.bool(2, "is_cut", &isCut)
         try coder.messages(3, "kept", &kept)
+        try coder.messages(4, "links", &links)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The bind mounts of a task whose stack has deployers, and in whose sources the node follows only root's links.
+/// `BindGuard` in `proto/model.proto`.
+@frozen
+public struct BindGuard: Message {
+    public var sources: [String] = []
+    /// The folders that tasks may write, and in which no link is followed.
+    public var writable: [String] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.strings(1, "sources", &sources)
+        try coder.strings(2, "writable", &writable)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Where the source of a running task's bind mount led through a link, before that mount was guarded. `KeptLink` in
+/// `proto/model.proto`.
+@frozen
+public struct KeptLink: Message {
+    public var serviceID = ServiceID.none
+    public var source = ""
+    /// Without links.
+    public var target = ""
+    /// A guarded mount would not follow the link.
+    public var isRefused = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "service_id", &serviceID)
+        try coder.string(2, "source", &source)
+        try coder.string(3, "target", &target)
+        try coder.bool(4, "is_refused", &isRefused)
         try coder.unknown(&unknown)
     }
 }

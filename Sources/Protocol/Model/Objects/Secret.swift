@@ -136,6 +136,8 @@ public struct Secret: Message {
     @Boxed public var authority: AuthorityState?
     /// It holds a URL for notifications, and is given to nothing else. Level 12.
     public var isOfNotifications = false
+    /// The users who have chosen its driver's or hook's settings since an administrator last accepted them. Level 12.
+    public var authors: [DriverAuthor] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -155,6 +157,25 @@ public struct Secret: Message {
         try coder.message(10, "last_check", &_lastCheck)
         try coder.message(11, "authority", &_authority)
         try coder.bool(12, "is_of_notifications", &isOfNotifications)
+        try coder.messages(13, "authors", &authors)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A user who has chosen a secret's driver or hook, its options or its seeds. `DriverAuthor` in `proto/model.proto`.
+@frozen
+public struct DriverAuthor: Message {
+    public var userID = UserID.none
+    /// Outlives the user's row.
+    public var name = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "user_id", &userID)
+        try coder.string(2, "name", &name)
         try coder.unknown(&unknown)
     }
 }

@@ -171,6 +171,9 @@ public struct Service: Message {
     public var isWithdrawn = false
     /// With only its own sources. Absent: no stack file has deployed it at level 12 or later.
     @Boxed public var origin: StackOrigin?
+    /// The aliases and host names that a deployer has added, and that other stacks resolve only with an allowance.
+    /// Level 12.
+    public var deployersNames: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -197,6 +200,7 @@ public struct Service: Message {
         try coder.message(17, "hold", &_hold)
         try coder.bool(18, "is_withdrawn", &isWithdrawn)
         try coder.message(19, "origin", &_origin)
+        try coder.strings(20, "deployers_names", &deployersNames)
         try coder.unknown(&unknown)
     }
 }

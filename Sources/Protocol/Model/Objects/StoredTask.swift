@@ -136,6 +136,8 @@ public struct StoredTask: Message {
     public var links: [String] = []
     /// For a grant's folder: since when its predecessors have failed. Level 12.
     public var failingSince = Timestamp.zero
+    /// Only in an assignment.
+    @Boxed public var bindGuard: BindGuard?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -176,6 +178,7 @@ public struct StoredTask: Message {
         try coder.strings(31, "aliases", &aliases)
         try coder.strings(32, "links", &links)
         try coder.uint64(33, "failing_since", &failingSince)
+        try coder.message(34, "bind_guard", &_bindGuard)
         try coder.unknown(&unknown)
     }
 }

@@ -202,6 +202,18 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A stack uses more than its allowances permit, so its deployers can operate it but not change it.
     /// - Remedy: [Add the allowance, or change the service](../Users/Team/Allowances.md).
     case stackNotConfined = "stack-not-confined"
+    /// A removed user, or one who has lost a permit, may still know values or have left code behind.
+    /// - Remedy: [Finish the removal](../Users/Team/WhoCan.md#remove-a-user).
+    case accessRemains = "access-remains"
+    /// A secret's driver or hook does not run, because a user who has set it may no longer do so.
+    /// - Remedy: [Check its address, and accept it](../Users/Team/WhoCan.md#held-drivers).
+    case driverHeld = "driver-held"
+    /// A stack answers to a name on a shared network that would need an allowance today.
+    /// - Remedy: [Remove the name, or allow it](../Users/Team/Allowances.md#names-on-a-shared-network).
+    case nameClaimed = "name-claimed"
+    /// A stack's bind mount leads through a link that is no longer followed, so the node keeps its earlier target.
+    /// - Remedy: [Mount the path that the link leads to](../Users/Team/Allowances.md#host-paths).
+    case linkKept = "link-kept"
     /// All users are suspended, because the cluster was restored or recovered.
     /// - Remedy: [Review the users, and resume them](../Users/Team/WhoCan.md).
     case usersSuspended = "users-suspended"
@@ -256,7 +268,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
-            .credentialRevived, .notificationFailed, .unclassified:
+            .credentialRevived, .notificationFailed, .accessRemains, .driverHeld, .nameClaimed, .linkKept,
+            .unclassified:
             .warning
         }
     }

@@ -71,6 +71,12 @@ public struct ServiceEndpoint: Message {
     public var isReached = false
     /// As in `ServiceSpec`.
     public var links: [String] = []
+    /// Empty: none.
+    public var stack = ""
+    /// The host name of the service's tasks, unless that is a template.
+    public var hostname = ""
+    /// Those of its names that only tasks of its stack resolve, in small letters.
+    public var privateNames: [String] = []
 
     @inlinable
     public init() {}
@@ -82,6 +88,9 @@ public struct ServiceEndpoint: Message {
         try coder.messages(4, "ports", &ports)
         try coder.bool(5, "is_reached", &isReached)
         try coder.strings(6, "links", &links)
+        try coder.string(7, "stack", &stack)
+        try coder.string(8, "hostname", &hostname)
+        try coder.strings(9, "private_names", &privateNames)
         coder.dropUnknown()
     }
 }
@@ -117,6 +126,8 @@ public struct TaskEndpoint: Message {
     public var state = EndpointState.unspecified
     /// The task's own names.
     public var names: [String] = []
+    /// As in `ServiceEndpoint`.
+    public var privateNames: [String] = []
 
     @inlinable
     public init() {}
@@ -129,6 +140,7 @@ public struct TaskEndpoint: Message {
         try coder.messages(5, "ports", &ports)
         try coder.enumeration(6, "state", &state)
         try coder.strings(7, "names", &names)
+        try coder.strings(8, "private_names", &privateNames)
         coder.dropUnknown()
     }
 }

@@ -1,0 +1,31 @@
+extension Leftover {
+    /// Whether it is a spec, a config or a driver, which an administrator must replace or accept.
+    package var needsReview: Bool { kind != "task" && kind != "secret" }
+}
+
+extension [Leftover] {
+    /// Such as `ann may know secret shop_key, and could have changed task shop_web.1`.
+    ///
+    /// - Parameter bytes: for the names. Each kind gets an equal share of what the shorter lists leave.
+    package func sentence(about user: String, bytes: Int) -> String {
+        let kinds = ["secret", "service", "grant", "config", "driver", "task"]
+        let lists = kinds.map { kind in filter { $0.kind == kind }.map(\.name) }
+        func size(_ names: [String]) -> Int { names.reduce(0) { $0 + $1.utf8.count + 2 } }
+        var (room, phrases) = (bytes, [String](repeating: "", count: kinds.count))
+        let filled = lists.indices.filter { !lists[$0].isEmpty }.sorted { size(lists[$0]) < size(lists[$1]) }
+        for (done, place) in filled.enumerated() {
+            var shown = lists[place]
+            let share = room / (filled.count - done)
+            while shown.count > 1, size(shown) > share { shown.removeLast() }
+            room -= size(shown)
+            phrases[place] =
+                "\(kinds[place])\(lists[place].count > 1 ? "s" : "") \(shown.joined(separator: ", "))"
+                + (shown.count < lists[place].count ? " and more" : "")
+        }
+        let changed = phrases.dropFirst().filter { !$0.isEmpty }.joined(separator: "; ")
+        let parts = [
+            phrases[0].isEmpty ? "" : "may know \(phrases[0])", changed.isEmpty ? "" : "could have changed \(changed)",
+        ]
+        return "\(user) " + parts.filter { !$0.isEmpty }.joined(separator: ", and ")
+    }
+}
