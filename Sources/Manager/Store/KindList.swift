@@ -28,11 +28,12 @@ enum SavedKind: UInt32, CaseIterable {
     case deployedChange = 18
     case user = 19
     case allowances = 20
+    case pastUse = 21
 
     /// The kinds of rows, in the order of the stream.
     static let rowKinds: [any StoredKind.Type] = [
         Node.self, Secret.self, Config.self, Service.self, StoredTask.self, Rollout.self, Exposure.self,
-        Network.self, VolumeHome.self, DeployedChange.self, User.self, StackAllowances.self,
+        Network.self, VolumeHome.self, DeployedChange.self, User.self, StackAllowances.self, PastUse.self,
     ]
 
     /// The order of the stream; a record of any other kind belongs to the record before it.

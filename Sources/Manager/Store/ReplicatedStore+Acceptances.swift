@@ -17,6 +17,10 @@ extension ReplicatedStore {
         guard ProblemCode(rawValue: given.code)?.isStateOfDaemon != true else {
             throw Failure(.invalid, "\(given.code) can't be accepted", why: "it is the state of one daemon")
         }
+        // This acceptance ends its problem, so that it covers no later one.
+        if given.code == ProblemCode.driverHeld.rawValue, command.accept != nil, at.level >= FeatureLevel.leavers {
+            return try acceptDriver(of: object, at)
+        }
         cluster.acceptances.removeAll { $0.covers(given.code, object) || $0.object.map(wasRemoved) != false }
         if var accepted = command.accept {
             guard cluster.acceptances.count < StoreLimits.acceptances else {
@@ -36,6 +40,7 @@ extension ReplicatedStore {
             ID<Kind>(object.id).flatMap(rows.shared) != nil
         }
         return !object.id.isEmpty && !(has(nodes) || has(services) || has(secrets) || has(configs))
+            && !leavers.contains { $0.object.id == object.id }
     }
 }
 

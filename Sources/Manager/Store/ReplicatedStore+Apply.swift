@@ -85,6 +85,7 @@ extension ReplicatedStore {
             outcome = try executeIfPermitted(command, at)
             if at.isOfFirstLevel { finishFirstLevelEntry() }
             advanceAuthority(at)
+            advanceRemovals(after: command, at)
         } catch {
             precondition(changes.isEmpty, "S1: a refused command changed \(changes.count) objects")
             outcome = Outcome()
@@ -167,8 +168,15 @@ extension ReplicatedStore {
         if level < FeatureLevel.networks, command.level >= FeatureLevel.networks { fillStackFields() }
         if level < FeatureLevel.returns, command.level >= FeatureLevel.returns { skipEarlierOrdinals(at) }
         if level < FeatureLevel.users, command.level >= FeatureLevel.users { dateFormerManagers(at) }
+        let beginsRecords = level < FeatureLevel.leavers && command.level >= FeatureLevel.leavers
         cluster.level = command.level
         put(cluster, at)
+        if beginsRecords {
+            for task in tasks.values.sorted(by: { $0.meta?.created ?? .zero < $1.meta?.created ?? .zero }) {
+                recordPastUses(of: task)
+            }
+            findAuthorsInAudit()
+        }
         if command.level >= FeatureLevel.networks { numberAllNodes() }
         return Self.successOutcome(cluster.id, at)
     }

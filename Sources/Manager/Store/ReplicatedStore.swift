@@ -24,6 +24,7 @@ package struct ReplicatedStore: Sendable {
         var deployedChanges = OrderedMap<CompositeKey<String, String>, DeployedChange>()
         var users = OrderedMap<UserID, User>()
         var allowances = OrderedMap<String, StackAllowances>()
+        var pastUses = OrderedMap<CompositeKey<String, String>, PastUse>()
         var confinedStacks: Set<String> = []
         var deployments = OrderedMap<DeploymentID, Deployment>()
         var requests: RequestMemory
@@ -103,6 +104,11 @@ package struct ReplicatedStore: Sendable {
     package internal(set) var allowances: OrderedMap<String, StackAllowances> {
         get { contents.shared.value.allowances }
         _modify { yield &contents.owned.value.allowances }
+    }
+    /// By the secret or the place, and then by the stack.
+    package internal(set) var pastUses: OrderedMap<CompositeKey<String, String>, PastUse> {
+        get { contents.shared.value.pastUses }
+        _modify { yield &contents.owned.value.pastUses }
     }
     /// Stacks that were found confined, until an entry changes more than a value. It only saves time, and is not saved.
     var confinedStacks: Set<String> {

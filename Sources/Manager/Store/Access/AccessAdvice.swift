@@ -18,8 +18,5 @@ extension Allowance {
 
 extension Sequence<Allowance> {
     /// Their flags, each once.
-    package var flags: String {
-        var seen: Set<String> = []
-        return map(\.flag).filter { seen.insert($0).inserted }.joined(separator: " ")
-    }
+    package var flags: String { map(\.flag).distinct.joined(separator: " ") }
 }

@@ -13,14 +13,16 @@ extension ReplicatedStore {
             for user in users.values where user.isSuspended { setSuspended(user, false) }
             return Outcome { $0.revision = at.index }
         }
+        if change.settles, at.level >= FeatureLevel.leavers { return try settleRemovals(of: change.name, at) }
         var user = change.creates ? try makeUser(change, at) : try findUser(change.name)
         user.forgetExpired(at: at.time)
         let changesPermits = change.removes || !change.permitsRemoved.isEmpty || !change.permitsAdded.isEmpty
         let end = changesPermits && user.permits.contains(where: \.showsValues) ? endOfAccess(at) : at.time
-        try user.changePermits(change, at: at.time, endingAt: end)
+        let removal = at.level >= FeatureLevel.leavers ? at.index : .zero
+        try user.changePermits(change, at: at.time, endingAt: end, by: removal)
         try changeLogins(of: &user, change, at)
         if change.resumes { user.isSuspended = false }
-        if change.removes { user.markRemoved(at: at.time, endingAt: end) }
+        if change.removes { user.markRemoved(at: at.time, endingAt: end, by: removal) }
         try user.checkLimits()
         if !user.endedPermits.isEmpty { forgetEndedPermits(of: &user) }
         if change.creates, users.count >= StoreLimits.users { try makeRoomForUser() }
@@ -129,8 +131,16 @@ extension ReplicatedStore {
 
     private func forgetEndedPermits(of user: inout User) {
         let oldest = oldestVersionTime
-        user.endedPermits = user.endedPermits.filter { permit in oldest.map { $0 <= permit.expires } == true }
-            .suffix(StoreLimits.permits)
+        user.endedPermits.removeAll { permit in
+            !permit.isOpen && oldest.map { $0 <= max(permit.expires, permit.closed) } != true
+        }
+        if level >= FeatureLevel.leavers {
+            user.endedPermits.joinPeriods(toFit: StoreLimits.permits, since: \.since) { earlier, later in
+                earlier.text == later.text
+                    && (later.isOpen || !earlier.isOpen && earlier.closed <= max(later.expires, later.closed))
+            }
+        }
+        user.endedPermits = user.endedPermits.suffix(StoreLimits.permits)
     }
 
     private mutating func makeRoomForUser() throws(Failure) {

@@ -8,9 +8,14 @@ extension ReplicatedStore {
     mutating func changeAllowances(_ change: ChangeAllowances, _ at: ApplyContext) throws(Failure) -> Outcome {
         try Names.checkStack(change.stack)
         var row = allowances[change.stack] ?? StackAllowances { $0.stack = change.stack }
+        let isCurrent = at.level >= FeatureLevel.leavers
+        let remembered: [AllowanceKind] = isCurrent ? [.secret, .root, .volume, .bind] : [.secret, .root]
         for named in change.removed {
             let value = (try? resolved(named).value) ?? named.value
-            guard row.withdraw(at: endOfAccess(at), where: { $0.kind == named.kind && $0.value == value }) else {
+            guard
+                row.withdraw(
+                    at: endOfAccess(at), remembering: remembered, where: { $0.kind == named.kind && $0.value == value })
+            else {
                 throw Failure(
                     .notFound, "stack \(change.stack) is not allowed \(named.flag.printable)",
                     try: "conclave stack allowances \(change.stack)")
@@ -28,8 +33,9 @@ extension ReplicatedStore {
             guard !row.allowances.contains(where: { $0.isSame(as: allowance) && $0.id == allowance.id }) else {
                 continue
             }
-            _ = row.withdraw(at: endOfAccess(at)) { $0.isSame(as: allowance) }
-            if allowance.kind == .bind { try checkNesting(of: allowance, beside: row) }
+            _ = row.withdraw(at: endOfAccess(at), remembering: remembered) { $0.isSame(as: allowance) }
+            // From level 12 on, nodes follow no link that a task could have planted.
+            if allowance.kind == .bind, !isCurrent { try checkNesting(of: allowance, beside: row) }
             allowance.since = at.time
             row.allowances.append(allowance)
             guard row.allowances.count <= StoreLimits.allowances else {
@@ -42,8 +48,13 @@ extension ReplicatedStore {
         }
         if !row.ended.isEmpty {
             let oldest = oldestVersionTime
-            row.ended = row.ended.filter { ended in oldest.map { $0 <= ended.ended } == true }.suffix(
-                StoreLimits.allowances)
+            row.ended.removeAll { ended in oldest.map { $0 <= ended.ended } != true }
+            if isCurrent {
+                row.ended.joinPeriods(toFit: StoreLimits.allowances, since: \.since) {
+                    $0.isSame(as: $1) && $0.id == $1.id
+                }
+            }
+            row.ended = row.ended.suffix(StoreLimits.allowances)
         }
         if row.allowances.isEmpty, row.ended.isEmpty { removeSilently(row) } else { putSilently(row) }
         return Outcome { $0.revision = at.index }
@@ -51,7 +62,8 @@ extension ReplicatedStore {
 
     /// What a stack's services use now. A seed is left out: it is usually an administrator's password.
     private func currentNeeds(of stack: String) -> [Allowance] {
-        (StackBounds(of: stack, in: self).violation?.missing ?? []).filter { allowance in
+        let bounds = StackBounds(of: stack, in: self)
+        return ((bounds.violation?.missing ?? []) + bounds.claimedNames.map(\.allowance)).filter { allowance in
             allowance.kind != .secret
                 || secret(named: allowance.value).map { rotationRules.seededSecrets(of: $0).isEmpty } == true
         }
@@ -74,6 +86,11 @@ extension ReplicatedStore {
             (allowance.value, allowance.id) = (config.name, config.id.bytes)
         case .network where given.value == "bridge": break
         case .network where network(named: given.value) == nil && nodeWithEngineNetwork(given.value) != nil: break
+        // The stack may create it.
+        case .network
+        where level >= FeatureLevel.leavers && Names.isHost(given.value) && (try? findNetwork(given.value)) == nil
+            && !Network.builtInNames.contains(given.value):
+            break
         case .network:
             try require(
                 !["host", "none"].contains(given.value), "--root for the host's network; none needs no allowance")
@@ -85,7 +102,9 @@ extension ReplicatedStore {
             let path = BindPath(given.value)
             try require(
                 path != nil, "an absolute path without .., with :ro for reading only; only {{.Task.Slot}} may vary")
-            try require(path?.isOfSystem == false, "a path such as /srv/data; the system's own folders need --root")
+            try require(
+                path?.isOfSystem == false || path.map(isFree) == true,
+                "a path such as /srv/data; the system's own folders need --root")
             allowance.value = path?.text ?? ""
         case .port:
             try require(StackBounds.ports(given.value) != nil, "a port such as 443, or a range such as 8000-8099")
@@ -98,6 +117,9 @@ extension ReplicatedStore {
         case .certificateName:
             allowance.value = given.value.lowercased()
             try CertificateRules.checkName(allowance.value)
+        case .alias where level >= FeatureLevel.leavers:
+            allowance.value = given.value.lowercased()
+            try require(!given.value.isEmpty, "a name such as smtp.example.com")
         case .subnet:
             try require(Subnet(given.value) != nil, "a range such as 10.20.0.0/16")
             allowance.value = Subnet(given.value)?.description ?? ""
@@ -106,6 +128,9 @@ extension ReplicatedStore {
         }
         return allowance
     }
+
+    /// Whether every stack may mount a path.
+    func isFree(_ path: BindPath) -> Bool { level >= FeatureLevel.leavers && path.isReadOnly && path.isPublic }
 
     /// A task can plant links in a path that it may write, and so lead a mount below it anywhere.
     private func checkNesting(of allowance: Allowance, beside row: StackAllowances) throws(Failure) {
@@ -137,10 +162,11 @@ extension Allowance {
 
 extension StackAllowances {
     /// - Returns: whether there was such an allowance.
-    fileprivate mutating func withdraw(at end: @autoclosure () -> Timestamp, where matches: (Allowance) -> Bool) -> Bool
-    {
+    fileprivate mutating func withdraw(
+        at end: @autoclosure () -> Timestamp, remembering kinds: [AllowanceKind], where matches: (Allowance) -> Bool
+    ) -> Bool {
         let found = allowances.filter(matches)
-        for var allowance in found where [.secret, .root].contains(allowance.kind) {
+        for var allowance in found where kinds.contains(allowance.kind) {
             allowance.ended = end()
             ended.append(allowance)
         }

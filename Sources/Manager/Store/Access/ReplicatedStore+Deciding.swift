@@ -6,7 +6,7 @@ import Model
 extension ReplicatedStore {
     mutating func executeIfPermitted(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
         do throws(Failure) {
-            if command.mayEndConfinement, let rights = try Rights.of(at.actor, in: self, at: at.time) {
+            if command.hasCheckedResult(at), let rights = try Rights.of(at.actor, in: self, at: at.time) {
                 return try executeOnCopy(command, at, checkedBy: rights)
             }
             let confined = try checkRights(for: command, at)
@@ -29,6 +29,7 @@ extension ReplicatedStore {
         var copy = self
         let outcome = try copy.executeCommand(command, at)
         copy.confinedStacks = try rights.checkResult(copy)
+        copy.noteDeployersNames(after: self)
         self = copy
         return outcome
     }
@@ -77,6 +78,9 @@ extension Rights {
             if case .service(let id) = change.object, let service = after.services[id] {
                 services[change.stack, default: []].append(service)
             }
+            if case .secret(let id) = change.object, let secret = after.secrets[id] {
+                try checkServers(of: secret, after)
+            }
             guard case .network(let id) = change.object, change.name != Network.ingressName else { continue }
             // A network that is allowed by its name may be made when a service first names it.
             if after.networks[id]?.isImplicit == true, isAllowed({ $0.allows(network: change.name) }) { continue }
@@ -84,7 +88,8 @@ extension Rights {
             guard after.networks[id]?.isLocal == true else { continue }
             let bounds = StackBounds(of: change.stack, in: after)
             try refuse(
-                bounds.violation("network \(change.name), which is local,", bounds.missingBridge), in: change.stack)
+                Violation(of: "network \(change.name), which is local,", missing: bounds.missingBridge),
+                in: change.stack)
         }
         // An operator's change of a stack that is not confined passes.
         let stacks = services.keys.sorted().filter { violation(of: $0) == nil }
@@ -94,15 +99,32 @@ extension Rights {
                 StackBounds(of: stack, in: after), hasNetworks ? after.services(in: stack) : services[stack] ?? []
             )
             try refuse(bounds.violation(among: changed), in: stack)
+            for service in services[stack] ?? [] {
+                let (spec, old) = (service.spec ?? ServiceSpec(), store.service(service.id)?.spec)
+                try refuse(bounds.violation(ofNamesIn: spec, beside: old), in: stack)
+            }
             for other in bounds.neighbours(through: changed) where violation(of: other) == nil {
                 guard let ended = StackBounds(of: other, in: after).violation else { continue }
                 throw refusal(
                     "make this change",
                     why: "stack \(other) would no longer be confined, since it shares a name or a volume",
-                    try: ended.advice(for: other))
+                    try: ended.advice(for: other, lead: Self.lead))
             }
         }
         return Set(stacks)
+    }
+
+    /// Names are bound to services only when the command is executed.
+    private func checkServers(of secret: Secret, _ after: ReplicatedStore) throws(Failure) {
+        guard after.level >= FeatureLevel.leavers, secret.hasOtherSettings(than: store.secret(secret.id)),
+            let bound = StackBounds(of: secret.stack, in: after).unreachable(
+                among: secret.boundServices(in: secret.programOptions))
+        else { return }
+        throw refusal(
+            "let secret \(secret.name) connect to \(bound.host)",
+            why:
+                "a deployer's driver reaches only services of stack \(secret.stack), or on a network that it is allowed",
+            try: "let an administrator create the secret, or allow the stack a network of that service")
     }
 }
 
@@ -116,8 +138,10 @@ extension Command {
         }
     }
 
-    fileprivate var mayEndConfinement: Bool {
+    fileprivate func hasCheckedResult(_ at: ApplyContext) -> Bool {
         switch self {
+        case .createSecret(let create): create.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
+        case .updateSecret(let update): update.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
         case .createService, .updateService, .createNetwork, .publishStack, .undoDeploy: true
         default: false
         }

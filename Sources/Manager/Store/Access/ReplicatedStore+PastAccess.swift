@@ -6,7 +6,7 @@ extension ReplicatedStore {
     /// Who could read values only before this time can't know any that is still kept.
     var oldestVersionTime: Timestamp? { secrets.lazy.compactMap { $0.value.versions.first?.created }.min() }
 
-    /// The time to record for access that an entry ends: later than every version, permit and allowance that exists.
+    /// The time to record for access that an entry ends: later than every version, permit, allowance and task that exists.
     ///
     /// An earlier leader's clock may have run ahead. By the entry's own time, a user would then seem to have lost
     /// access before a value was made, and `Readers` would leave the user out (U1).
@@ -15,6 +15,28 @@ extension ReplicatedStore {
         for (_, secret) in secrets { for version in secret.versions { latest = max(latest, version.created) } }
         for (_, user) in users { for permit in user.permits { latest = max(latest, permit.since) } }
         for (_, row) in allowances { for allowance in row.allowances { latest = max(latest, allowance.since) } }
+        if at.level >= FeatureLevel.leavers {
+            for (_, config) in configs { latest = max(latest, config.newest?.created ?? .zero) }
+            for (_, service) in services { latest = max(latest, service.meta?.created ?? .zero) }
+            for (_, task) in tasks { latest = max(latest, task.meta?.created ?? .zero) }
+        }
         return latest < at.time ? at.time : latest.adding(milliseconds: 1)
+    }
+}
+
+extension Array {
+    /// Shortens a list of periods, the oldest first, without forgetting one: a later period of the same kind takes it in.
+    mutating func joinPeriods(
+        toFit limit: Int, since: WritableKeyPath<Element, Timestamp>, where areAlike: (Element, Element) -> Bool
+    ) {
+        var place = 0
+        while count > limit, place < count {
+            guard let later = self[(place + 1)...].firstIndex(where: { areAlike(self[place], $0) }) else {
+                place += 1
+                continue
+            }
+            self[later][keyPath: since] = Swift.min(self[place][keyPath: since], self[later][keyPath: since])
+            remove(at: place)
+        }
     }
 }

@@ -26,7 +26,7 @@ extension Rights {
             let spec = create.spec ?? ServiceSpec()
             guard spec.kind != .grant else { throw needsAdmin(to: "create a grant") }
             let stack = try stack(ofNew: "service", spec.name, spec.labels)
-            try refuse(StackBounds(of: stack, in: store).violation(of: spec), in: stack)
+            try refuse(StackBounds(of: stack, in: store).violation(ofRequested: spec), in: stack)
         case .updateService(let update):
             if let service = store.services.shared(update.id) { try check(update, of: service.value) }
         case .removeService(let remove):
@@ -37,7 +37,7 @@ extension Rights {
             let spec = create.spec ?? NetworkSpec()
             let stack = try stack(ofNew: "network", spec.name, spec.labels)
             let bounds = StackBounds(of: stack, in: store)
-            try refuse(bounds.violation("network \(spec.name)", bounds.missing(for: spec)), in: stack)
+            try refuse(Violation(of: "network \(spec.name)", missing: bounds.missing(for: spec)), in: stack)
         case .removeNetwork(let remove): if let network = store.networks[remove.id] { try checkRemoval(of: network) }
         case .steerRollout(let steer): if let rollout = store.rollouts[steer.id] { try check(steer, of: rollout) }
         case .stagePiece(let stage): if let piece = stage.piece { try checkOwner(of: piece) }
@@ -86,7 +86,8 @@ extension Rights {
             .denied, "user \(self.name) may not create \(kind) \(name)",
             why: "the name of a new object of stack \(stack) must begin with \(stack)_",
             try:
-                "another name; or let an administrator create it and allow it to the stack, and call it external in the file"
+                "no allowance admits this name, so change it, for example by removing name: from the file; or let an "
+                + "administrator create the \(kind) and allow it to the stack, and call it external in the file"
         )
     }
 
@@ -110,7 +111,7 @@ extension Rights {
         }
         try require(.deploy, on: service.stack, to: "change \(service.workload)")
         guard let spec = update.rollback ? service.previousSpec : update.spec else { return }
-        try refuse(StackBounds(of: service.stack, in: store).violation(of: spec), in: service.stack)
+        try refuse(StackBounds(of: service.stack, in: store).violation(ofRequested: spec), in: service.stack)
     }
 
     func check(_ steer: SteerRollout, of rollout: Rollout) throws(Failure) {

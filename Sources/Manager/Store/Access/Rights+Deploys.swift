@@ -64,11 +64,11 @@ extension Rights {
                 found.append(try violation(of: staged, hasValue: !piece.sealed.isEmpty, in: stack))
             case .config(let staged): try check(staged, in: stack)
             case .service(let staged):
-                found.append(bounds.violation(of: staged.spec ?? ServiceSpec(), declaring: declared))
+                found.append(bounds.violation(ofRequested: staged.spec ?? ServiceSpec(), declaring: declared))
             case .network(let staged): found.append(try violation(of: staged.spec ?? NetworkSpec(), bounds))
             }
         }
-        try refuse(Violation.joined(found.compactMap(\.self)), in: stack)
+        try refuse(Violation.joined(found), in: stack)
     }
 
     /// A piece of a set is a new version of a secret or config of any stack.
@@ -124,19 +124,23 @@ extension Rights {
         let (name, held) = (spec.name, store.network(named: spec.name))
         let isOwn = held?.meta?.stack == bounds.stack
         let isNew = held == nil && !store.isNamedByServices(name) && store.nodeWithEngineNetwork(name) == nil
-        if isOwn || isNew && bounds.owns(name: name) {
+        if isOwn || isNew && (bounds.owns(name: name) || store.level >= FeatureLevel.leavers) {
             // A subnet that an administrator has given the network stays.
             var changed = spec
             if isOwn, spec.subnet == held?.spec?.subnet { changed.subnet = "" }
-            return bounds.violation("network \(name)", bounds.missing(for: changed))
-        }
-        guard bounds.allows(network: name) || bounds.has(.root) else {
-            return bounds.violation("the stack", [Allowance(.network, name)])
+            let isAllowed = isOwn || bounds.owns(name: name) || bounds.allows(network: name) || bounds.has(.root)
+            return Violation.joined([
+                Violation(of: "the stack", missing: isAllowed ? [] : [Allowance(.network, name)]),
+                Violation(of: "network \(name)", missing: bounds.missing(for: changed)),
+            ])
         }
         // A declared network of another stack stays as it is. Any other would join this stack.
-        guard held?.isImplicit != false else { return nil }
-        throw Failure(
-            .denied, "user \(self.name) may not take network \(name) into stack \(bounds.stack)",
-            try: "write external: true for that network")
+        guard held?.isImplicit == false else {
+            throw Failure(
+                .denied, "user \(self.name) may not take network \(name) into stack \(bounds.stack)",
+                try: "no allowance admits that, so write external: true for that network")
+        }
+        let isAllowed = bounds.allows(network: name) || bounds.has(.root)
+        return Violation(of: "the stack", missing: isAllowed ? [] : [Allowance(.network, name)])
     }
 }

@@ -62,7 +62,10 @@ extension Rights {
         _ kind: String, _ reference: String, _ lookUp: (String) throws(Failure) -> Object,
         where isSeen: (Object) -> Bool
     ) throws(Failure) -> Object {
-        if let found = try? lookUp(reference), isSeen(found) { return found }
+        if let found = try? lookUp(reference) {
+            if isSeen(found) { return found }
+            hasHidden = true
+        }
         throw Failure(.notFound, "\(kind) \(reference) not found").because(.noSuchObject)
     }
 }

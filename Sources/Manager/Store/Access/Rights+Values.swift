@@ -109,8 +109,9 @@ extension Rights {
         for head in [store.head(of: secret)] + store.rotationRules.seededSecrets(of: secret) {
             guard let violation = store.guardReason(of: head) else { continue }
             throw refusal(
-                "\(verb) secret \(secret.name)", why: "only an administrator changes it, since \(violation.text)",
-                try: violation.advice(for: head.stack))
+                "\(verb) secret \(secret.name)",
+                why: "only an administrator changes it, since \(violation.explanation)",
+                try: violation.advice(for: head.stack, lead: Self.lead))
         }
     }
 }

@@ -11,6 +11,8 @@ package final class Rights {
     let actor: Actor
     /// Covers the stacks that were examined, since the store did not know them to be confined.
     private(set) var violations: [String: Violation?] = [:]
+    /// Whether an object that exists was said not to be found.
+    package internal(set) var hasHidden = false
 
     /// - Returns: `nil` for an administrator, who may do everything.
     /// - Throws: `denied` if the user or its key is no longer valid.
@@ -37,7 +39,8 @@ package final class Rights {
     }
 
     package func readsLogs(of stack: String) -> Bool {
-        permits.contains { $0.logs && $0.covers(stack) } || has(.deploy, on: stack)
+        permits.contains { $0.logs && $0.covers(stack) }
+            || grantedRole(on: stack) >= .deploy && violation(of: stack)?.keepsLogs != false
     }
 
     func violation(of stack: String) -> Violation? {
@@ -57,8 +60,8 @@ package final class Rights {
         let granted = grantedRole(on: stack)
         if granted >= role, let violation = violation(of: stack) {
             throw refusal(
-                deed(), why: "stack \(stack) is not confined, so deploy counts as operate: \(violation.text)",
-                try: violation.advice(for: stack))
+                deed(), why: "stack \(stack) is not confined, so deploy counts as operate: \(violation.explanation)",
+                try: violation.advice(for: stack, lead: Self.lead))
         }
         let held = granted == .unspecified ? "no permit there" : granted.word
         throw refusal(
@@ -77,7 +80,7 @@ package final class Rights {
 
     package func requireRoot(in stack: String, for cause: String) throws(Failure) {
         guard !StackBounds(of: stack, in: store).has(.root) else { return }
-        throw refusal(of: Violation(text: "\(cause) needs --root", missing: [.root]), in: stack)
+        throw refusal(of: Violation("\(cause) needs --root", missing: [.root]), in: stack)
     }
 
     package func requireAnyPermit() throws(Failure) {
@@ -95,17 +98,18 @@ package final class Rights {
 
     package func refusal(of violation: Violation, in stack: String) -> Failure {
         Failure(
-            .denied, "stack \(stack) lacks an allowance", why: violation.text,
-            try: Self.byAdministrator(violation.advice(for: stack)))
+            .denied, "stack \(stack) lacks an allowance", why: violation.explanation,
+            try: violation.advice(for: stack, lead: Self.lead))
     }
 
-    func refusal(_ deed: String, why: String, try command: String) -> Failure {
-        Failure(.denied, "user \(name) may not \(deed)", why: why, try: Self.byAdministrator(command))
+    func refusal(_ deed: String, why: String, try advice: String) -> Failure {
+        Failure(
+            .denied, "user \(name) may not \(deed)", why: why,
+            try: (advice.hasPrefix("conclave ") ? Self.lead : "") + advice)
     }
 
-    private static func byAdministrator(_ advice: String) -> String {
-        advice.hasPrefix("conclave ") ? "ask an administrator to run: \(advice)" : advice
-    }
+    /// Comes before a command in a user's advice.
+    static let lead = "ask an administrator to run: "
 }
 
 extension User {

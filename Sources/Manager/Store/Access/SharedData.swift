@@ -8,47 +8,60 @@ package struct SharedData {
         /// Whether it includes the places whose keys begin with its own.
         var isWide: Bool
         var isWritten = false
-        var owners: Set<String> = []
+        /// Each with the time when it last had the place; zero: it has it now.
+        var owners: [String: Timestamp] = [:]
     }
 
     private var leaders: [String: String] = [:]
     private var groups: [String: [String]] = [:]
+    /// When each owner last had a shared place that it has no longer.
+    private var ends: [String: Timestamp] = [:]
     /// One thing that each owner shares, in words.
     package private(set) var words: [String: String] = [:]
 
+    /// The groups of today, and those that all places and allowances there have ever been would make.
+    ///
     /// - Parameter isCounted: selects the allowances.
-    package init(_ store: ReplicatedStore, counting isCounted: (Allowance) -> Bool) {
+    package static func groups(in store: ReplicatedStore, counting isCounted: (Allowance) -> Bool)
+        -> (now: SharedData, ever: SharedData)
+    {
         var places: [String: Place] = [:]
-        func add(_ key: String, _ words: String, isWide: Bool, isWritten: Bool, _ owner: String) {
-            places[key, default: Place(words: words, isWide: isWide)].owners.insert(owner)
-            if isWritten { places[key]?.isWritten = true }
-            if isWide { places[key]?.isWide = true }
+        func add(_ text: String, of owner: String, until: Timestamp = .zero) {
+            let (path, volume) = (BindPath(text), Wildcard(text))
+            let key = path.map { "p" + ($0.path + "/").prefix { $0 != "{" } } ?? "v" + volume.start
+            var place = places[key] ?? Place(words: path?.path ?? "volume \(volume.text)", isWide: false)
+            place.isWide = place.isWide || path != nil || !volume.isExact
+            place.isWritten = place.isWritten || path?.isReadOnly != true
+            if place.owners[owner] != .zero { place.owners[owner] = max(until, place.owners[owner] ?? .zero) }
+            places[key] = place
         }
-        func add(_ volume: Wildcard, _ owner: String) {
-            guard !volume.start.isEmpty else { return }
-            add("v" + volume.start, "volume \(volume.text)", isWide: !volume.isExact, isWritten: true, owner)
-        }
-        func add(_ path: BindPath?, _ owner: String) {
-            // Such mounts need --root, which reaches everything anyway.
-            guard let path, !path.isOfSystem else { return }
-            let key = "p" + (path.path + "/").prefix { $0 != "{" }
-            add(key, path.path, isWide: true, isWritten: !path.isReadOnly, owner)
-        }
-        for (_, service) in store.services where service.hasMounts {
-            let owner = Self.owner(of: service)
-            for volume in service.volumePatterns { add(volume, owner) }
-            for mount in service.spec?.task?.program?.mounts ?? [] where mount.type == .bind {
-                add(BindPath(mount.source, isReadOnly: mount.readOnly), owner)
+        func add(_ kept: KeyPath<StackAllowances, [Allowance]>) {
+            for (stack, row) in store.allowances {
+                for allowance in row[keyPath: kept] where isCounted(allowance) {
+                    guard
+                        allowance.kind == .volume
+                            || allowance.kind == .bind && BindPath(allowance.value)?.isOfSystem == false
+                    else { continue }
+                    add(allowance.value, of: stack, until: allowance.ended)
+                }
             }
         }
-        for (stack, row) in store.allowances {
-            for allowance in row.allowances where isCounted(allowance) {
-                if allowance.kind == .volume { add(Wildcard(allowance.value), stack) }
-                if allowance.kind == .bind { add(BindPath(allowance.value), stack) }
+        for (id, service) in store.services where service.hasMounts || service.previousSpec != nil {
+            let older = store.sharedTasks(of: id).filter {
+                $0.value.isAlive && $0.value.serviceRevision != service.meta?.specRevision
+            }
+            for spec in service.runnableSpecs.map(\.task) + older.map(\.value.spec) {
+                for place in spec?.sharedPlaces(of: service.name) ?? [] { add(place, of: owner(of: service)) }
             }
         }
-        joinOwners(of: places.sorted { $0.key < $1.key })
+        add(\.allowances)
+        let now = SharedData(places)
+        add(\.ended)
+        for use in store.pastPlaces { add(use.place, of: use.owner, until: use.until) }
+        return (now, SharedData(places))
     }
+
+    private init(_ places: [String: Place]) { joinOwners(of: places.sorted { $0.key < $1.key }) }
 
     /// A stack, or a name that no stack has for a service outside stacks.
     package static func owner(of service: Service) -> String {
@@ -58,19 +71,24 @@ package struct SharedData {
     /// All owners that share something with this one, directly or not, sorted; none if it shares nothing.
     package func group(of owner: String) -> [String] { leaders[owner].flatMap { groups[$0] } ?? [] }
 
+    /// When the owners of a group last shared what they share no longer; `nil`: nothing has ended.
+    package func end(of group: [String]) -> Timestamp? { group.compactMap { ends[$0] }.max() }
+
     private mutating func joinOwners(of places: [(key: String, value: Place)]) {
         for (index, (key, place)) in places.enumerated() {
             if place.isWritten { join(place.owners, by: place.words) }
             for (_, inner) in places[(index + 1)...].prefix(while: { place.isWide && $0.key.begins(with: key) })
             where place.isWritten || inner.isWritten {
-                join(place.owners.union(inner.owners), by: inner.words)
+                join(place.owners.merging(inner.owners, uniquingKeysWith: max), by: inner.words)
             }
         }
         groups = groups.mapValues { $0.sorted() }
     }
 
-    private mutating func join(_ owners: Set<String>, by shared: String) {
-        guard owners.count > 1 else { return }
+    private mutating func join(_ uses: [String: Timestamp], by shared: String) {
+        guard uses.count > 1 else { return }
+        let owners = uses.keys
+        for (owner, until) in uses where until != .zero { ends[owner] = max(until, ends[owner] ?? .zero) }
         for owner in owners where leaders[owner] == nil {
             (leaders[owner], groups[owner], words[owner]) = (owner, [owner], shared)
         }

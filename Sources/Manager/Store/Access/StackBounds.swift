@@ -10,12 +10,6 @@ package struct StackBounds {
     let stack: String
     package let allowances: [Allowance]
 
-    private static let usualCapabilities: Set = [
-        "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW",
-        "SETFCAP",
-        "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
-    ]
-
     package init(of stack: String, in store: ReplicatedStore) {
         (self.store, self.stack) = (store, stack)
         allowances = store.allowances[stack]?.allowances ?? []
@@ -33,12 +27,13 @@ package struct StackBounds {
     /// - Parameter declared: the networks that the same deploy creates.
     package func missing(for spec: ServiceSpec, declaring declared: Set<String> = []) -> [Allowance] {
         guard !has(.root) else { return [] }
-        // The state of a dependency shows in the reason of a hold.
-        let waitsForOthers = spec.dependencies.contains {
-            !owns(name: $0.service) && store.service(named: $0.service)?.stack != stack
-        }
         return missing(for: spec.task ?? TaskSpec(), of: spec.name, declaring: declared)
-            + (waitsForOthers ? [.root] : [])
+            + (waitsForOthers(spec) ? [.root] : [])
+    }
+
+    /// The state of a dependency shows in the reason of a hold.
+    func waitsForOthers(_ spec: ServiceSpec) -> Bool {
+        spec.dependencies.contains { !owns(name: $0.service) && store.service(named: $0.service)?.stack != stack }
     }
 
     func missing(for task: TaskSpec, of service: String, declaring declared: Set<String> = []) -> [Allowance] {
@@ -50,7 +45,7 @@ package struct StackBounds {
         found += task.ports.compactMap(missing)
         if task.container == nil, !has(.hostPrograms) { found.append(Allowance(.hostPrograms)) }
         if task.dockerAPI == .discover, !has(.discover) { found.append(Allowance(.discover)) }
-        return found + (rootReason(of: task) == nil ? [] : [.root])
+        return found + (rootCauses(of: task).isEmpty ? [] : [.root])
     }
 
     /// The same for a secret. Whoever sets a driver's address gets its seeds.
@@ -126,7 +121,13 @@ package struct StackBounds {
 
     /// An allowance is for one network, and not for a later one of the same name.
     package func allows(network name: String) -> Bool {
-        has(.network) { $0.value == name && ($0.id.isEmpty || $0.id == store.network(named: name)?.id.bytes) }
+        has(.network) { allowance in
+            guard allowance.value == name else { return false }
+            let network = store.network(named: name)
+            guard allowance.id.isEmpty else { return allowance.id == network?.id.bytes }
+            guard let network, store.level >= FeatureLevel.leavers else { return true }
+            return network.isImplicit || network.isLocal || network.meta?.stack == stack
+        }
     }
 
     private func missingNetworks(of task: TaskSpec, _ declared: Set<String>) -> [Allowance] {
@@ -159,86 +160,20 @@ package struct StackBounds {
 
     private func missing(for mount: Mount, of service: String) -> Allowance? {
         if mount.type == .bind {
-            guard let path = BindPath(mount.source, isReadOnly: mount.readOnly), !path.isOfSystem else { return nil }
+            guard let path = mount.bindPath, !path.isOfSystem, !store.isFree(path) else { return nil }
             return has(.bind) { BindPath($0.value)?.allows(path) == true } ? nil : Allowance(.bind, path.text)
         }
         guard let volume = Wildcard(mount, of: service), !volume.start.isEmpty else { return nil }
         return mayUse(volume) ? nil : Allowance(.volume, volume.text)
     }
 
+    /// Whether nodes must check the links in the sources of the stack's bind mounts.
+    package var guardsBinds: Bool { (store.allowances[stack] != nil || store.hasDeployers(stack)) && !has(.root) }
+
     func mayUse(_ volume: Wildcard) -> Bool {
         has(.volume) { Wildcard($0.value).includes(volume) }
             || owns(name: volume.start) && store.stacks(using: volume).isSubset(of: [stack])
                 && !store.leadsElsewhere(volume)
-    }
-
-    /// What would make a task of this spec root on its node, in words; `nil`: nothing.
-    func rootReason(of task: TaskSpec) -> String? {
-        let (program, isOnHost) = (task.program ?? ProgramSpec(), task.container == nil)
-        if task.grant != nil { return "a grant" }
-        // The node fills in placeholders first, and may then find another path than the socket.
-        if let mount = task.engineSocketMounts.first(where: { $0.source.utf8.contains(UInt8(ascii: "{")) }) {
-            return "the path \(mount.source)"
-        }
-        let targets = program.mounts.map(\.target) + Optional(task).files.compactMap(\.target?.name)
-        if let target = targets.first(where: { $0.utf8.contains(UInt8(ascii: "{")) || !Mount.isPlainPath($0) }) {
-            return "the comma, quote or placeholder in the target \(target)"
-        }
-        if task.usesHostNetwork || isOnHost && task.networks.isEmpty { return "the host's network" }
-        if task.dockerAPI != .discover, task.dockerAPI != .unspecified || !task.engineSocketMounts.isEmpty {
-            return "the engine's socket"
-        }
-        if !program.devices.isEmpty { return "devices" }
-        for option in PlainOption.all {
-            if case .root(let words, let matches) = option.allowance, matches(task) { return words }
-        }
-        for limit in program.ulimits
-        where limit.name == "rtprio" && limit.hard != 0 || limit.name == "nice" && !(0...20).contains(limit.hard) {
-            return "the ulimit \(limit.name)"
-        }
-        if isOnHost, !program.groups.isEmpty { return "a user or group of the host" }
-        // A host program sees the host's files, so the engines' usual capabilities would open them.
-        let usual = isOnHost ? ["NET_BIND_SERVICE"] : Self.usualCapabilities
-        for name in program.capabilitiesAdded.map({ $0.uppercased() })
-        where !usual.contains(name.hasPrefix("CAP_") ? String(name.dropFirst(4)) : name) {
-            return "the capability \(name)"
-        }
-        // Engines turn the dots into slashes, so two of them lead out of the folder.
-        for (key, _) in program.sysctls.pairs where !key.begins(with: "net.") || key.contains("..") || key.contains("/")
-        {
-            return "the kernel setting \(key)"
-        }
-        return Self.rootReason(of: task.logging) ?? rootReason(ofLabels: task.container?.labels ?? [:])
-            ?? program.mounts.lazy.filter { !$0.isEngineSocket }.compactMap(Self.rootReason).first
-    }
-
-    private static func rootReason(of logging: LogDriver?) -> String? {
-        guard let logging else { return nil }
-        guard ["", "json-file", "local", "none"].contains(logging.name) else { return "the log driver \(logging.name)" }
-        return logging.options.pairs.first { !["max-size", "max-file", "compress", "tag"].contains($0.key) }.map {
-            "the log option \($0.key)"
-        }
-    }
-
-    /// Nodes and other tools believe these labels of a container.
-    private func rootReason(ofLabels labels: StringMap) -> String? {
-        labels.pairs.first { key, value in
-            [StackLabel.namespace, StackLabel.dockerNamespace].contains(key)
-                ? value != stack : key.begins(with: "conclave.") || key.begins(with: "com.docker.")
-        }.map { "the container label \($0.key)" }
-    }
-
-    private static func rootReason(of mount: Mount) -> String? {
-        if mount.type == .bind {
-            if BindPath(mount.source, isReadOnly: mount.readOnly)?.isOfSystem != false {
-                return "the path \(mount.source)"
-            }
-            return ["", "private", "rprivate"].contains(mount.propagation)
-                ? nil : "the propagation \(mount.propagation)"
-        }
-        if !["", "local"].contains(mount.volumeDriver) { return "the volume driver \(mount.volumeDriver)" }
-        if !mount.volumeOptions.pairs.isEmpty { return "a volume's options" }
-        return Wildcard(mount, of: "-")?.start == "" ? "a volume of any name" : nil
     }
 }
 

@@ -11,7 +11,10 @@ extension User {
         endPermits(at: nil) { $0.expires.hasPassed(at: time) }
     }
 
-    mutating func changePermits(_ change: ChangeUser, at time: Timestamp, endingAt end: Timestamp) throws(Failure) {
+    /// - Parameter removal: as in `Permit`.
+    mutating func changePermits(_ change: ChangeUser, at time: Timestamp, endingAt end: Timestamp, by removal: Index)
+        throws(Failure)
+    {
         for named in change.permitsRemoved {
             func matches(_ permit: Permit) -> Bool {
                 permit.stack == named.stack
@@ -20,7 +23,7 @@ extension User {
             guard permits.contains(where: matches) else {
                 throw Failure(.notFound, "user \(name) has no such permit", try: "conclave permit ls \(name)")
             }
-            endPermits(at: end, where: matches)
+            endPermits(at: end, by: removal, where: matches)
         }
         for given in change.permitsAdded {
             var permit = try given.checked(at: time)
@@ -35,15 +38,19 @@ extension User {
         }
     }
 
-    mutating func markRemoved(at time: Timestamp, endingAt end: Timestamp) {
+    mutating func markRemoved(at time: Timestamp, endingAt end: Timestamp, by removal: Index) {
         endPermits(at: end) { _ in true }
+        // Also the permits that have expired.
+        for place in endedPermits.indices where endedPermits[place].removal == .zero {
+            endedPermits[place].removal = removal
+        }
         (keys, invitations, spentTokens, trust, serviceID, removed) = ([], [], [], nil, .none, time)
     }
 
     /// - Parameter end: `nil`: the permits have expired.
-    private mutating func endPermits(at end: Timestamp?, where ends: (Permit) -> Bool) {
+    private mutating func endPermits(at end: Timestamp?, by removal: Index = .zero, where ends: (Permit) -> Bool) {
         for var permit in permits where ends(permit) && permit.showsValues {
-            permit.expires = end ?? permit.expires
+            (permit.expires, permit.removal) = (end ?? permit.expires, removal)
             endedPermits.append(permit)
         }
         permits.removeAll(where: ends)
@@ -106,6 +113,7 @@ extension ChangeUser {
         if invitation != nil { parts.append("invited") }
         if let trust { parts.append(trust.text) }
         if !service.isEmpty { parts.append("service \(service)") }
+        if settles { parts.append("changes accepted") }
         if !keyRemoved.isEmpty { parts.append("key \(keyRemoved) removed") }
         return parts.joined(separator: "; ")
     }

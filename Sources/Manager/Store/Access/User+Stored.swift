@@ -11,6 +11,7 @@ extension User: StoredKind {
     static func replace(_ old: User?, with new: User?, at id: UserID, in store: inout ReplicatedStore) {
         if let old, old.removed == .zero { store.indexes.users.list(old, isPresent: false) }
         if let new, new.removed == .zero { store.indexes.users.list(new, isPresent: true) }
+        store.indexes.users.listRemovals(of: new?.endedPermits ?? [], id)
         store.users[id] = new
         store.accessChanges += 1
     }
@@ -25,6 +26,14 @@ struct UserIndexes: Sendable {
     /// The number of `deploy` permits that name each stack; those for all stacks have the empty name.
     var deployers: [String: Int] = [:]
     var suspended = 0
+    /// These two also have removed users.
+    var withRemovals: Set<UserID> = []
+    var withOpenRemovals: Set<UserID> = []
+
+    fileprivate mutating func listRemovals(of ended: [Permit], _ id: UserID) {
+        if ended.contains(where: { $0.removal != .zero }) { withRemovals.insert(id) } else { withRemovals.remove(id) }
+        if ended.contains(where: \.isOpen) { withOpenRemovals.insert(id) } else { withOpenRemovals.remove(id) }
+    }
 
     fileprivate mutating func list(_ user: User, isPresent: Bool) {
         let (id, sign) = isPresent ? (user.id, 1) : (UserID?.none, -1)

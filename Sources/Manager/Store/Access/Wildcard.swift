@@ -6,7 +6,7 @@ package struct Wildcard: Equatable {
     let isExact: Bool
 
     /// - Parameter text: a name, or the start of names and `*`.
-    init(_ text: String) {
+    package init(_ text: String) {
         isExact = !text.hasSuffix("*")
         start = isExact ? text : String(text.dropLast())
     }
@@ -34,6 +34,14 @@ package struct Wildcard: Equatable {
 
     var text: String { isExact ? start : start + "*" }
 
+    /// The patterns that include this one. One that is shorter than a stack's prefix says too little to count.
+    fileprivate var widerPatterns: [String] {
+        let units = Array(start.utf8.prefix(StoreLimits.componentBytes))
+        return units.indices.drop { units[$0] != UInt8(ascii: "_") }.map {
+            String(decoding: units[...$0], as: UTF8.self) + "*"
+        }
+    }
+
     func includes(_ other: Wildcard) -> Bool { isExact ? self == other : other.start.begins(with: start) }
     func includes(_ name: String) -> Bool { isExact ? name == start : name.begins(with: start) }
 }
@@ -53,25 +61,48 @@ extension ReplicatedStore {
             stacks.insert(stack)
             return true
         }
-        // A pattern that is shorter than a stack's prefix says too little to count against that stack.
-        let units = Array(volume.start.utf8.prefix(StoreLimits.componentBytes))
-        for end in units.indices.drop(while: { units[$0] != UInt8(ascii: "_") }) {
-            let wider = String(decoding: units[...end], as: UTF8.self) + "*"
+        for wider in volume.widerPatterns {
             named.scan(from: CompositeKey(wider, .none)) { key, stack in
                 if key.first == wider { stacks.insert(stack) }
                 return key.first == wider
             }
         }
+        return stacks.union(earlierStacks(using: volume))
+    }
+
+    /// The stacks whose data may still be in one of these volumes. A stack that has only borrowed a volume, after its
+    /// first user and without its prefix, is forgotten.
+    private func earlierStacks(using volume: Wildcard) -> [String] {
+        var uses: [String: [(stack: String, since: Timestamp)]] = [:]
         volumeHomes.scan(from: CompositeKey(volume.start, "")) { key, home in
             guard volume.includes(key.first) else { return false }
-            if !home.service.isEmpty { stacks.insert(home.stack) }
+            if !home.service.isEmpty { uses[key.first, default: []].append((home.stack, home.since)) }
             return true
         }
-        return stacks
+        guard level >= FeatureLevel.leavers else { return uses.values.flatMap { $0.map(\.stack) } }
+        var rows = volume.widerPatterns.flatMap(pastUses.rows(under:))
+        pastUses.scan(from: CompositeKey(volume.start, "")) { key, row in
+            if volume.includes(key.first) { rows.append(row) }
+            return volume.includes(key.first)
+        }
+        for row in rows where mayStillExist(row) {
+            uses[row.place, default: []].append((Names.isHost(row.owner) ? row.owner : "", row.since))
+        }
+        return uses.flatMap { name, users in
+            let first = users.map(\.since).min()
+            return users.filter { $0.since == first || name.begins(with: $0.stack + "_") }.map(\.stack)
+        }
+    }
+
+    /// Nodes report a new volume only after some seconds.
+    private func mayStillExist(_ use: PastUse) -> Bool {
+        let volume = Wildcard(use.place)
+        return time < use.until.adding(milliseconds: 300_000)
+            || nodes.contains { $0.value.volumes.map { $0.isCut || $0.local.contains(where: volume.includes) } == true }
     }
 
     /// Whether a node has one of these volumes with a driver or options: it may be a bind mount, or a grant.
-    func leadsElsewhere(_ volume: Wildcard) -> Bool {
+    package func leadsElsewhere(_ volume: Wildcard) -> Bool {
         let remote = indexes.nodes.remoteVolumes
         return volume.isExact ? remote[volume.start] != nil : remote.keys.contains(where: volume.includes)
     }

@@ -224,6 +224,12 @@ extension ReplicatedStore {
         indexes.networks.users.secondKeys(of: name, from: ServiceID.none).compactMap { services[$0] }
     }
 
+    /// The same without the services of these stacks, which are not copied.
+    package func services(naming name: String, outside stacks: Set<String>) -> [Service] {
+        let ids = indexes.networks.users.secondKeys(of: name, from: ServiceID.none)
+        return services.values(of: ids.filter { !stacks.contains(stack(of: $0)) })
+    }
+
     package func countLiveTasks(in network: NetworkID) -> Int { indexes.networks.liveTasks[network] ?? 0 }
 
     package func isNamedByServices(_ name: String) -> Bool {

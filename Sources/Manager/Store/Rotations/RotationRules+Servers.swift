@@ -81,7 +81,7 @@ extension ReplicatedStore {
 
 extension Secret {
     /// Whether the secret has a driver or hooks.
-    package var hasPrograms: Bool { spec?.driver != nil || !hook.isEmpty }
+    package var hasPrograms: Bool { spec?.hasPrograms == true }
     /// The name of its hook, or else of its driver.
     package var programName: String { hook.isEmpty ? driverName : hook }
     package var driverTraits: DriverTraits { .of(spec?.driver?.name) }

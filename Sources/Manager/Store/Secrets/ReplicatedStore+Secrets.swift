@@ -23,6 +23,7 @@ extension ReplicatedStore {
         if spec.driver == nil { secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)] }
         let mayRotate = secret.mayRotate || command.change?.rotate == true
         if mayRotate { try rotationRules.settleRotation(of: &secret, after: nil, command.change, at) }
+        noteAuthor(of: &secret, after: nil, at)
         put(secret, at, spec: true)
         noticeReceiver(secret, at)
         if mayRotate { arrangeMembers(of: secret, after: nil, at) }
@@ -109,6 +110,7 @@ extension ReplicatedStore {
         try rotationRules.settleRotation(of: &secret, after: before, command.change, at)
         let isAlone = at.level >= FeatureLevel.logins && !at.awaitsValues && command.spec != nil
         if isAlone { try checkUserName(of: secret, after: before, command.change) }
+        if command.spec != nil { noteAuthor(of: &secret, after: before, at) }
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
         arrangeMembers(of: secret, after: before, at)
@@ -141,6 +143,7 @@ extension ReplicatedStore {
         rolloutRules.leaveRollout(secret, at)
         removeObject(secret, at)
         for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
+        for use in pastUses(of: secret.id) { removeSilently(use) }
         cluster?.keyState?.purge = at.index
         markPreviousUnusable(naming: secret.source, at)
     }

@@ -9,6 +9,11 @@ extension Secret: StoredObject, StoredWithContents {
     static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<SecretID, Secret> { store.secrets }
 
     static func replace(_ old: Secret?, with new: Secret?, at id: SecretID, in store: inout ReplicatedStore) {
+        if let old, !old.boundServices.isEmpty,
+            old.boundServices != new?.boundServices || old.rotationSpec != new?.rotationSpec
+        {
+            store.recordPastServers(of: old)
+        }
         store.weight += (new?.weight ?? 0) - (old?.weight ?? 0)
         store.indexes.replace(old, new)
         store.secrets[id] = new

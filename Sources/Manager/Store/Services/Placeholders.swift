@@ -144,7 +144,7 @@ package struct Placeholders {
         }
     }
 
-    static func isTemplate(_ text: some StringProtocol) -> Bool {
+    package static func isTemplate(_ text: some StringProtocol) -> Bool {
         // The search by characters takes tens of milliseconds for a large variable.
         text.utf8.contains(UInt8(ascii: "{")) && text.contains("{{")
     }

@@ -138,7 +138,16 @@ extension ReplicatedStore {
                 of: command.stack, named.sorted(), targets, pruned: at.level >= FeatureLevel.steps ? pruned : [],
                 after: before)
         }
+        if !command.set { noteReview(of: deployment.pieces.compactMap(source(of:)), named.sorted(), at) }
         return (rollout, isUnchanged && command.set)
+    }
+
+    private func source(of piece: Deployment.Piece) -> Source? {
+        switch piece.content {
+        case .secret(let staged): secret(named: staged.spec?.name ?? "")?.source
+        case .config(let staged): config(named: staged.spec?.name ?? "")?.source
+        case .service, .network: nil
+        }
     }
 
     /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.

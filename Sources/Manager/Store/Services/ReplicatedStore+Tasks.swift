@@ -28,7 +28,9 @@ extension ReplicatedStore {
                 removeObject(task, at)
             } else if task != before {
                 put(task, at)
-                if task.nodeID != before.nodeID { recordExposures(of: task) }
+                guard task.nodeID != before.nodeID else { continue }
+                recordExposures(of: task)
+                recordPastUses(of: task)
             }
         }
         for progress in command.updates { applyUpdateProgress(progress, at) }

@@ -9,6 +9,7 @@ extension StoredTask: StoredObject {
     static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<TaskID, StoredTask> { store.tasks }
 
     static func replace(_ old: StoredTask?, with new: StoredTask?, at id: TaskID, in store: inout ReplicatedStore) {
+        if let old, !old.hasEnded, new?.hasEnded != false { store.recordPastUses(of: old) }
         store.indexes.replace(old, new)
         store.indexes.networks.replace(old, new)
         store.tasks[id] = new

@@ -44,7 +44,9 @@ extension ReplicatedStore {
         let creatable = Set(origin.creatableSources)
         for var service in services(in: stack) {
             let (before, paths) = (service.origin, creationPaths(of: service))
-            let binds = (service.spec?.task?.program?.mounts ?? []).filter { $0.type == .bind }.map(\.source)
+            let binds = (service.spec?.task?.program?.mounts ?? []).filter {
+                $0.type == .bind && $0.bindPath?.isPublic != true
+            }.map(\.source)
             var own = origin
             own.creatableSources =
                 named.contains(service.id) ? binds.filter(creatable.contains) : before?.creatableSources ?? []

@@ -1,0 +1,40 @@
+import Model
+import Wire
+
+extension ReplicatedStore {
+    /// What a node must know to mount a task's host paths safely; `nil`: it mounts them as they are written.
+    ///
+    /// - Parameter task: with its placeholders filled in.
+    package func bindGuard(of task: StoredTask) -> BindGuard? {
+        let mounts = (task.spec?.program?.mounts ?? []).filter { $0.bindPath?.isOfSystem == false }
+        guard !mounts.isEmpty, StackBounds(of: stack(of: task.serviceID), in: self).guardsBinds else { return nil }
+        var written = writableAllowances
+        pastUses.scan(from: CompositeKey("/", "")) { key, _ in
+            if let path = BindPath(key.first), !path.isReadOnly { written.append(path) }
+            return key.first.begins(with: "/")
+        }
+        // The folders above the sources come first. The others matter only if one of root's links leads there.
+        let sources = mounts.compactMap(\.bindPath)
+        let folders = (written.filter { sources.contains(where: $0.canRedirect) } + written).map { path in
+            "/" + path.parts.prefix { !Placeholders.isTemplate($0) }.joined(separator: "/")
+        }
+        return BindGuard { ($0.sources, $0.writable) = (mounts.map(\.source), Array(folders.distinct.prefix(64))) }
+    }
+
+    /// Whether a task mounts an allowed path below another that is allowed for writing, which no earlier level admitted.
+    package func hasNestedBinds(_ task: StoredTask) -> Bool {
+        let sources = (task.spec?.program?.mounts ?? []).compactMap(\.bindPath)
+        guard !sources.isEmpty, level >= FeatureLevel.leavers else { return false }
+        let (bounds, written) = (StackBounds(of: stack(of: task.serviceID), in: self), writableAllowances)
+        return bounds.guardsBinds
+            && sources.contains { source in
+                bounds.has(.bind) { BindPath($0.value)?.allows(source) == true }
+                    && written.contains { $0.canRedirect(source) }
+            }
+    }
+
+    private var writableAllowances: [BindPath] {
+        allowances.flatMap { $0.value.allowances.filter { $0.kind == .bind }.compactMap { BindPath($0.value) } }
+            .filter { !$0.isReadOnly }
+    }
+}

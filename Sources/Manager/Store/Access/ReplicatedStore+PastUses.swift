@@ -1,0 +1,74 @@
+import Model
+import Wire
+
+// Specs say what a stack has now. A value that it once had may still be in its logs or its volumes, and a volume keeps
+// its data when its stack is removed. So each task leaves a row for its secrets and places, when it begins and ends.
+
+extension ReplicatedStore {
+    package func pastUses(of secret: SecretID) -> [PastUse] { pastUses.rows(under: PastUse.key(of: secret)) }
+
+    /// The rows of all volumes and paths.
+    var pastPlaces: [PastUse] {
+        var found: [PastUse] = []
+        pastUses.scan(from: CompositeKey("$", "")) { _, row in
+            found.append(row)
+            return true
+        }
+        return found
+    }
+
+    mutating func recordPastUses(of task: StoredTask) {
+        guard level >= FeatureLevel.leavers, task.nodeID != .none, task.kind != .grant else { return }
+        let (secrets, places) = (task.spec.secretIDs, task.spec?.sharedPlaces(of: task.serviceName) ?? [])
+        guard !secrets.isEmpty || !places.isEmpty else { return }
+        let owner = services.read(task.serviceID) { SharedData.owner(of: $0) } ?? task.meta?.stack ?? ""
+        guard !owner.isEmpty else { return }
+        for id in secrets {
+            recordPastUse(PastUse { ($0.secretID, $0.owner, $0.service) = (id, owner, task.serviceName) })
+        }
+        for place in places {
+            recordPastUse(PastUse { ($0.place, $0.owner, $0.service) = (place, owner, task.serviceName) })
+        }
+    }
+
+    /// A driver has sent its seeds and its values to the services that it called.
+    mutating func recordPastServers(of head: Secret) {
+        guard level >= FeatureLevel.leavers else { return }
+        let sent = [head] + members(of: head) + head.rotationSpec.seedNames.compactMap(secret(named:))
+        for bound in head.boundServices {
+            let owner = bound.stack.isEmpty ? Workload(.service, bound.service).description : bound.stack
+            for secret in sent { recordPastUse(PastUse { ($0.secretID, $0.owner) = (secret.id, owner) }) }
+        }
+    }
+
+    private mutating func recordPastUse(_ given: PastUse) {
+        var row = given
+        let (old, newest) = (pastUses[row.rowKey], secrets.read(row.secretID) { $0.newest?.created ?? .zero })
+        guard row.secretID == .none || newest != nil else { return }
+        // An earlier leader's clock may have run ahead.
+        (row.since, row.until) = (old?.since ?? time, max(time, old?.until ?? .zero, newest ?? .zero))
+        if row.service.isEmpty { row.service = old?.service ?? "" }
+        if old == nil, pastUses.count >= StoreLimits.pastUses { makeRoomForPastUses() }
+        pastUses[row.rowKey] = row
+    }
+
+    /// No stack can push out the rows of another that has fewer. Many go at once, since finding them takes a while.
+    private mutating func makeRoomForPastUses() {
+        let rows = pastUses.values
+        var counts: [String: Int] = [:]
+        for row in rows { counts[row.owner, default: 0] += 1 }
+        let ranked = rows.indices.map { (-(counts[rows[$0].owner] ?? 0), rows[$0].until, $0) }.sorted(by: <)
+        for (_, _, place) in ranked.prefix(StoreLimits.pastUses / 64) { removeSilently(rows[place]) }
+    }
+}
+
+extension TaskSpec {
+    /// The volumes and host paths that another stack could have too, as `PastUse.place` writes them.
+    func sharedPlaces(of service: String) -> [String] {
+        (program?.mounts ?? []).compactMap { mount in
+            // The others need --root, which reaches everything anyway.
+            mount.bindPath.flatMap { $0.isOfSystem ? nil : $0.text }
+                ?? Wildcard(mount, of: service).flatMap { $0.start.isEmpty ? nil : $0.text }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+import Model
+import Text
+
+// A task asks its own stack first, so a short name on a shared network takes nothing from a neighbour. Two kinds of names
+// still would: those that a neighbour expects outside its own stack, and those that an engine answers on a local network,
+// where it treats all containers alike.
+
+/// A name that a service answers to on a shared network, and that needs an allowance there.
+package struct NameClaim {
+    package let service: String
+    package let network: String
+    package let name: String
+
+    package var allowance: Allowance { Allowance(.alias, name) }
+}
+
+extension StackBounds {
+    /// Whether other stacks may resolve a name of this one, wherever they meet it.
+    package func mayShare(name: String) -> Bool {
+        isAllowed(name: name) || !name.utf8.contains(UInt8(ascii: ".")) && !store.hasPrefix(ofOtherThan: stack, name)
+    }
+
+    private func isAllowed(name: String) -> Bool { has(.root) || has(.alias) { $0.value == name } }
+
+    /// The claims that take effect without an allowance, since they are older than the rule or than the sharing.
+    package var claimedNames: [NameClaim] {
+        var neighbours = Neighbours(self)
+        return store.services(in: stack).flatMap { service in
+            claims(of: service.spec ?? ServiceSpec(), &neighbours).filter { claim in
+                !service.deployersNames.contains(claim.name) || store.network(named: claim.network)?.isLocal != false
+            }
+        }
+    }
+
+    /// The claims that a spec adds to the one that it replaces.
+    func violation(ofNamesIn spec: ServiceSpec, beside old: ServiceSpec?, declaring declared: Set<String> = [])
+        -> Violation?
+    {
+        var neighbours = Neighbours(self, declared: declared)
+        let new = claims(of: spec, &neighbours).filter { old?.names(on: $0.network).contains($0.name) != true }
+        guard let first = new.first else { return nil }
+        return Violation(
+            of: "service \(spec.name)", ", unless it gives up those names on the shared network \(first.network),",
+            missing: new.map(\.allowance))
+    }
+
+    private func claims(of spec: ServiceSpec, _ neighbours: inout Neighbours) -> [NameClaim] {
+        guard store.level >= FeatureLevel.leavers, !has(.root) else { return [] }
+        return (spec.task?.networkNames ?? []).flatMap { network in
+            spec.names(on: network).filter { name in
+                mayShare(name: name)
+                    ? !isAllowed(name: name) && neighbours.engineNames(on: network).contains(name)
+                    : neighbours.isShared(network)
+            }.map { NameClaim(service: spec.name, network: network, name: $0) }
+        }
+    }
+
+    /// The other stacks on a stack's networks.
+    private struct Neighbours {
+        let bounds: StackBounds
+        /// The networks that the same deploy creates, unless they exist.
+        let declared: Set<String>
+        private var names: [String: Set<String>] = [:]
+
+        init(_ bounds: StackBounds, declared: Set<String> = []) { (self.bounds, self.declared) = (bounds, declared) }
+
+        func isShared(_ name: String) -> Bool {
+            let isOwn =
+                bounds.store.network(named: name).map { $0.meta?.stack == bounds.stack } ?? declared.contains(name)
+            return !isOwn || !others(on: name).isEmpty
+        }
+
+        /// The names that the other tasks on a local network expect in their own stacks.
+        mutating func engineNames(on name: String) -> Set<String> {
+            if let known = names[name] { return known }
+            let store = bounds.store
+            let others = store.network(named: name)?.isLocal == false ? [] : others(on: name)
+            let services = others + Set(others.map(\.stack)).subtracting([""]).flatMap(store.services(in:))
+            let found = Set(services.compactMap(\.spec).flatMap { ($0.task?.networkNames ?? []).flatMap($0.names) })
+            names[name] = found
+            return found
+        }
+
+        private func others(on name: String) -> [Service] {
+            bounds.store.services(naming: name, outside: [bounds.stack])
+        }
+    }
+}
+
+extension ServiceSpec {
+    /// The names that the service answers to on one of its networks, in small letters. A host name with placeholders is
+    /// that of a sample task.
+    package func names(on network: String) -> [String] {
+        guard let attachment = task?.networks.first(where: { $0.network == network }) else { return [] }
+        var hostname = task?.program?.hostname ?? ""
+        if Placeholders.isTemplate(hostname) {
+            var sample = Placeholders(tryOut: self, level: FeatureLevel.own)
+            hostname = (try? sample.fill(hostname, "")) ?? ""
+        }
+        return ([name, hostname] + attachment.aliases + aliases).filter { !$0.isEmpty }.map { $0.lowercased() }.distinct
+    }
+
+    /// The aliases and the host name as they were written, in small letters.
+    fileprivate var writtenNames: [String] {
+        (aliases + (task?.networks ?? []).flatMap(\.aliases) + [task?.program?.hostname ?? ""]).map { $0.lowercased() }
+    }
+}
+
+extension ReplicatedStore {
+    /// Remembers the names that a deployer has just added, and that may come to need an allowance: another stack may join
+    /// the network later, or get that prefix.
+    mutating func noteDeployersNames(after before: ReplicatedStore) {
+        guard level >= FeatureLevel.leavers else { return }
+        for case .service(let id) in changes.map(\.object) {
+            guard var service = services[id] else { continue }
+            let (written, old) = (service.spec?.writtenNames ?? [], before.services[id]?.spec?.writtenNames ?? [])
+            let added = written.filter { name in !old.contains(name) && name.utf8.contains(where: "._{".utf8.contains) }
+            guard !added.isEmpty || !service.deployersNames.isEmpty else { continue }
+            let running = tasks(of: id).filter(\.isAlive).compactMap { $0.spec?.program?.hostname.lowercased() }
+            service.deployersNames = Set(service.deployersNames + added).intersection(written + running).sorted()
+            putSilently(service)
+        }
+    }
+
+    fileprivate func hasPrefix(ofOtherThan stack: String, _ name: String) -> Bool {
+        name.utf8.indices.contains { end in
+            guard name.utf8[end] == UInt8(ascii: "_") else { return false }
+            let prefix = String(decoding: name.utf8[..<end], as: UTF8.self)
+            return prefix != stack.folded
+                && indexes.services.stacks.names.first(from: CompositeKey(prefix, ""))?.key.first == prefix
+        }
+    }
+
+    /// Changes whenever `mayShare(name:)` may have another answer.
+    package var sharingState: [Int] { [accessChanges, indexes.services.stacks.names.count] }
+}
