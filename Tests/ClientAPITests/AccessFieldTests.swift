@@ -26,19 +26,19 @@ import Wire
         "ChangeRollout": "| reference action", "PreviewChange": "| secret config service stack",
         "ChangeVolume": "node accepts_empty | volume",
         "ServiceSpec":
-            "replicated global update rollback job dns_round_robin aliases links | name labels task dependencies",
+            "replicated global update rollback job dns_round_robin links | aliases name labels task dependencies",
         "Dependency": "awaits_completion | service",
         "TaskSpec": "limits reservations restart placement force_update on_partition memory is_attached"
             + " | program container networks ports logging grant docker_api",
         "ContainerSpec": "image lookup unpinned never_pulls | labels registry",
         "ProgramSpec":
-            "command arguments environment variable_templates directory hostname stop_signal stop_grace_ms terminal"
+            "command arguments environment variable_templates directory stop_signal stop_grace_ms terminal"
             + " open_input read_only init health reaction capabilities_dropped hosts dns shm_bytes"
             + " forbids_new_privileges cpu_shares cpu_set"
-            + " | ulimits user groups secrets configs mounts devices capabilities_added sysctls oom_score_adjustment",
+            + " | hostname ulimits user groups secrets configs mounts devices capabilities_added sysctls oom_score_adjustment",
         "SecretReference": "target version reaction | secret_id secret_name",
         "ConfigReference": "target version reaction | config_id config_name",
-        "NetworkAttachment": "aliases links | network",
+        "NetworkAttachment": "links | aliases network",
         "Mount":
             "target no_copy size_bytes mode volume_labels | type source read_only propagation volume_driver volume_options",
         "PortConfig": "target udp host_mode address name | published", "LogDriver": "| name options",
@@ -155,7 +155,7 @@ import Wire
         Restriction("--bind /srv/x", Mount(.bind, "/srv//x/")),
         Restriction("--bind /srv/x:ro", Mount(.bind, "/srv/x") { $0.readOnly = true }),
         Restriction("--bind '/srv/{{.Task.Slot}}'", Mount(.bind, "/srv/{{.Task.Slot}}")),
-        Restriction("--bind /etc/localtime:ro", Mount(.bind, "/etc/localtime") { $0.readOnly = true }),
+        Restriction("--root", Mount(.bind, "/etc/ssl/certs") { $0.readOnly = true }),
         Restriction("--root", Mount(.bind, "/")), Restriction("--root", Mount(.bind, "/var")),
         Restriction("--root", Mount(.bind, "/etc/localtime")),
         Restriction("--root", Mount(.bind, "/srv/../etc")),
@@ -184,6 +184,7 @@ import Wire
         Restriction("--root") { $0.program?.sysctls = ["kernel.shmmax": "1"] },
         Restriction("--root") { $0.program?.oomScoreAdjustment = -1 },
         Restriction("--root") { $0.logging = LogDriver { $0.name = "syslog" } },
+        Restriction("--root") { $0.logging = LogDriver { ($0.name, $0.options) = ("journald", ["env": "KEY"]) } },
         Restriction("--root") { $0.logging = LogDriver { $0.options = ["path": "/etc/cron.d/x"] } },
         Restriction("--root") { $0.container?.labels = [StackLabel.dockerNamespace: "mail"] },
         Restriction("--root") { $0.container?.labels = ["com.docker.swarm.service.name": "mail_web"] },
@@ -209,15 +210,25 @@ import Wire
             team.refusal(.previewChange(preview)),
             team.deploy([.service(spec("shop_new"))]),
         ]
+        let missing = StackBounds(of: "shop", in: team.store).missing(for: spec("shop_new"))
+        #expect(missing.flags == one.flags)
         for refusal in refusals {
+            #expect(refusal?.code == .denied)
+            guard one.flags.hasSuffix("--root") else {
+                #expect(refusal?.advice == "ask an administrator to run: conclave stack allow shop \(one.flags)")
+                continue
+            }
             #expect(
-                refusal?.code == .denied
-                    && refusal?.advice == "ask an administrator to run: conclave stack allow shop \(one.flags)")
+                refusal?.why.contains("needs --root for ") == true
+                    && refusal?.why.contains("root on every node") == true)
+            #expect(
+                refusal?.advice == "ask an administrator to run: conclave stack allow shop --root"
+                    || refusal?.advice.hasPrefix("nothing short of --root admits it as it is, so change it: in service")
+                        == true
+            )
         }
         #expect(team.store.allServices == before)
-        for missing in StackBounds(of: "shop", in: team.store).missing(for: spec("shop_new")) {
-            try team.allow("shop", missing)
-        }
+        for allowance in missing { try team.allow("shop", allowance) }
         #expect(team.refusal(.service(spec("shop_new")))?.code != .denied)
     }
 
@@ -269,12 +280,17 @@ import Wire
         }
     }
 
-    @Test func `no path is allowed below one that a stack may write, or in the system's folders`() throws {
-        let team = try Team()
+    /// From level 12 on, nodes check the links in such a path.
+    @Test(arguments: [FeatureLevel.users, FeatureLevel.leavers])
+    func `no path is allowed in the system's folders, or below a writable one that no node checks`(level: UInt32) throws
+    {
+        let team = try Team(level: level)
         try team.allow(
             "mail", Allowance(.bind, "/srv/mail"), Allowance(.bind, "/srv/open:ro"),
             Allowance(.bind, "/srv/s/{{.Task.Slot}}"))
-        for path in ["/srv/mail/in:ro", "/srv", "/srv/s/1/x", "/etc/ssl:ro", "/", "srv", "/srv/a/../mail/x"] {
+        let nested = ["/srv/mail/in:ro", "/srv", "/srv/s/1/x"]
+        for path in level < FeatureLevel.leavers ? [] : nested { try team.allow("shop", Allowance(.bind, path)) }
+        for path in (level < FeatureLevel.leavers ? nested : []) + ["/etc/ssl:ro", "/", "srv", "/srv/a/../mail/x"] {
             #expect(throws: Failure.self, "\(path)") { try team.allow("shop", Allowance(.bind, path)) }
         }
         try team.allow(

@@ -58,11 +58,13 @@ import Wire
         try team.allow("mail", Allowance(.secret, "shop_key"))
         try team.must(
             .changeAllowances(ChangeAllowances { ($0.stack, $0.removed) = ("mail", [Allowance(.secret, "shop_key")]) }))
-        try team.must(.changeUser(ChangeUser { ($0.name, $0.removes) = ("ann", true) }))
+        try team.removeUser("ann")
+        try team.must(.changeUser(ChangeUser { ($0.name, $0.settles) = ("ann", true) }))
         try team.addUser("late", Permit(.deploy, on: "mail"))
         let readers = try team.readers(of: "shop_key")
         #expect(
-            readers.keys.sorted() == ["ann", "lou", "max"] && readers["ann"]?.path == "removed; had deploy on shop")
+            readers.keys.sorted() == ["ann", "lou", "max"]
+                && readers["ann"]?.path == "removed; had deploy on shop, whose service shop_web has it")
         for name in ["ann", "max"] {
             #expect(readers[name].map { $0.isPast && $0.isInUse && $0.versions == "v1" } == true)
         }

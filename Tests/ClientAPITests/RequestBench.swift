@@ -52,7 +52,7 @@ final class RequestBench {
 
     static let clientChannel: ChannelID = 1
 
-    let manager = TestManager()
+    let manager: TestManager
     private(set) var tracker = RequestTracker(generator: SplitMix(seed: 1))
     /// Every effect so far.
     private(set) var effects: [RequestTracker.Effect] = []
@@ -69,7 +69,10 @@ final class RequestBench {
     private(set) var sealed = Bytes()
 
     /// The links to `m2` and `m3` are the channels 2 and 3.
-    init(leader: NodeID? = .m1) {
+    init(leader: NodeID? = .m1, level: UInt32? = nil) {
+        var bootstrap = Bootstrap.founder
+        if let level { bootstrap.cluster?.level = level }
+        manager = TestManager(bootstrap)
         for number in 2...3 as ClosedRange<UInt8> {
             let row = manager.addNode(number, .manager)
             manager.links[row.id] = ChannelID(number)

@@ -193,12 +193,7 @@ import Wire
     }
 
     @Test func `the tasks of a removed service are listed until they have ended`() throws {
-        let (service, node) = (try team.store.findService("shop_web"), team.bench.manager.addNode(7))
-        let task = StoredTask {
-            ($0.serviceID, $0.slot, $0.serviceRevision) = (service.id, 1, service.meta?.specRevision ?? .zero)
-        }
-        let change = TaskChange { ($0.id, $0.create, $0.nodeID) = (TaskID(high: 1, low: 1), task, node.id) }
-        team.bench.manager.commit(.changeTasks(ChangeTasks { $0.changes = [change] }))
+        try team.startTask(of: "shop_web")
         try team.must(.deleteService(DeleteObject { $0.reference = "shop_web" }), as: "ann")
         guard case .tasks(let list)? = try team.must(.listTasks(ListTasks()), as: "ann").result else {
             throw Failure(.invalid, "no list")

@@ -13,11 +13,13 @@ import Wire
 /// Each stack has the secret `STACK_key`, the config `STACK_conf`, the network `STACK_net` and the service `STACK_web`. `ann`
 /// deploys `shop`, `olga` operates it, `vic` views it, and `lou` reads its logs.
 final class Team {
-    let bench = RequestBench()
+    let bench: RequestBench
     var store: ReplicatedStore { bench.manager.store }
 
-    init() throws {
-        bench.manager.commit(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+    private lazy var worker = bench.manager.addNode(7).id
+
+    init(level: UInt32 = FeatureLevel.own) throws {
+        bench = RequestBench(level: level)
         bench.manager.drivers = ["postgres"]
         for stack in ["shop", "mail"] {
             try must(.secret("\(stack)_key", in: stack))
@@ -42,6 +44,61 @@ final class Team {
     @discardableResult
     func allow(_ stack: String, _ allowances: Allowance...) throws -> Reply {
         try must(.changeAllowances(ChangeAllowances { ($0.stack, $0.added) = (stack, allowances) }))
+    }
+
+    func disallow(_ stack: String, _ allowances: Allowance...) throws {
+        try must(.changeAllowances(ChangeAllowances { ($0.stack, $0.removed) = (stack, allowances) }))
+    }
+
+    func removeUser(_ name: String) throws {
+        try must(.changeUser(ChangeUser { ($0.name, $0.removes) = (name, true) }))
+    }
+
+    /// Assigns a new task to a worker.
+    @discardableResult
+    func startTask(of name: String) throws -> TaskID {
+        let (service, node) = (try store.findService(name), worker)
+        let task = StoredTask {
+            ($0.serviceID, $0.slot, $0.serviceRevision) = (service.id, 1, service.meta?.specRevision ?? .zero)
+        }
+        let id = TaskID(high: 1, low: store.index.rawValue)
+        commit(ChangeTasks { $0.changes = [TaskChange { ($0.id, $0.create, $0.nodeID) = (id, task, node) }] })
+        return id
+    }
+
+    func endTask(_ id: TaskID) {
+        let status = TaskStatus { ($0.state, $0.exitCode) = (.shutdown, 0) }
+        commit(ChangeTasks { $0.changes = [TaskChange { ($0.id, $0.desired, $0.status) = (id, .shutdown, status) }] })
+    }
+
+    /// Gives a secret a new value, and completes its rollout.
+    func replaceValue(of name: String) throws {
+        let id = try must(.newValue(of: name)).rolloutID
+        guard let rollout = store.rollouts[id], !rollout.state.hasEnded else { return }
+        commit(
+            ChangeTasks {
+                $0.rollouts = [
+                    RolloutProgress {
+                        ($0.id, $0.revision, $0.state) = (id, rollout.meta?.revision ?? .zero, .completed)
+                    }
+                ]
+            })
+    }
+
+    private func commit(_ batch: ChangeTasks) {
+        bench.manager.advance(by: .milliseconds(1))
+        bench.manager.commit(.changeTasks(batch))
+    }
+
+    func reportVolumes(_ names: [String]) {
+        let (node, description) = (worker, NodeDescription { $0.volumes = NodeVolumes { $0.local = names } })
+        bench.manager.commit(
+            .observeNodes(
+                ObserveNodes { $0.nodes = [NodeObservation { ($0.id, $0.description) = (node, description) }] }))
+    }
+
+    func problems(_ code: ProblemCode) -> [Problem] {
+        ProblemFinder(store, at: bench.manager.wallClock).problems.filter { $0.knownCode == code }
     }
 
     /// - Parameter user: `nil`: root at the control socket.

@@ -64,7 +64,14 @@ struct StreamRight {
 extension Relays {
     /// Decides a user's opening at the leader.
     mutating func admitUser(of opening: StreamOpening, _ view: some ManagerView) throws(Failure) -> StreamRight? {
-        guard let right = try StreamRight(for: opening, view) else { return nil }
+        let found: StreamRight?
+        do throws(Failure) { found = try StreamRight(for: opening, view) } catch {
+            if let actor = opening.actor, error.code == .notFound, opening.hasTarget(in: view.store) {
+                effects.append(.recordAccess(RecordAccess(refusal: error, of: actor), by: actor))
+            }
+            throw error
+        }
+        guard let right = found else { return nil }
         do throws(Failure) { try right.check(view) } catch {
             effects.append(.recordAccess(RecordAccess(refusal: error, of: right.actor), by: right.actor))
             throw error
@@ -85,5 +92,19 @@ extension Relays {
                 refuseAsker(asker, right.kind, error)
             }
         }
+    }
+}
+
+extension StreamOpening {
+    /// Whether the task or service that it names exists, for anybody.
+    fileprivate func hasTarget(in store: ReplicatedStore) -> Bool {
+        let reference =
+            switch self {
+            case .exec(let start): start.task
+            case .usage(let start): start.task
+            case .logs(let start): start.reference
+            case .paths: ""
+            }
+        return (try? store.findTask(reference)) != nil || (try? store.findService(reference)) != nil
     }
 }

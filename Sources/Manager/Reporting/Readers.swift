@@ -17,6 +17,10 @@ package struct Readers {
         var since = Timestamp.zero
         /// Zero: it is open.
         var until = Timestamp.zero
+        /// Whether what came this way may still be in the stack's logs or volumes, for users who come later.
+        var isLasting = false
+        /// Whether the stack's tasks get the value, so that code which a user has left there does.
+        var isOfTasks = false
     }
 
     /// All ways to one secret.
@@ -24,6 +28,10 @@ package struct Readers {
         var byStack: [String: [Way]] = [:]
         /// One service of each stack that has the secret.
         var services: [String: String] = [:]
+        /// The same for the stacks that have had it.
+        var pastServices: [String: PastUse] = [:]
+
+        var openCounts: [String: Int] { byStack.mapValues { $0.count { $0.until == .zero } } }
     }
 
     /// Whether a stack is confined, for those that were looked at.
@@ -34,17 +42,17 @@ package struct Readers {
     private let time: Timestamp
     /// Permits and allowances from this time don't count.
     private let ignored: Timestamp?
-    private let shared: SharedData
+    private let shared: (now: SharedData, ever: SharedData)
     private var roots: [(stack: String, Allowance)] = []
     private var allowed: [Bytes: [(stack: String, Allowance)]] = [:]
 
-    private static let mostRows = 8192
+    package static let mostRows = 8192
 
     package init(_ store: ReplicatedStore, at time: Timestamp) { self.init(store, at: time, ignoring: nil) }
 
     private init(_ store: ReplicatedStore, at time: Timestamp, ignoring ignored: Timestamp?) {
         (self.store, self.time, self.ignored) = (store, time, ignored)
-        shared = SharedData(store) { $0.since != ignored }
+        shared = SharedData.groups(in: store) { $0.since != ignored }
         for (stack, row) in store.allowances {
             for allowance in row.allowances + row.ended where allowance.since != ignored {
                 if allowance.kind == .root { roots.append((stack, allowance)) }
@@ -64,6 +72,50 @@ package struct Readers {
         Self.list(store.secrets.compactMap { reader(user, of: $0.value, ways(to: $0.value)) })
     }
 
+    /// The secrets in use that a user could know by these removals, and can't read now.
+    package func leftovers(of removals: [Removal], atMost limit: Int) -> [Leftover] {
+        guard let present = removals.last?.user else { return [] }
+        var (former, found) = (present, [Leftover]())
+        (former.permits, former.endedPermits) = ([], removals.map(\.permit))
+        let isReached = reachTest(for: former.endedPermits)
+        let end = former.endedPermits.map { $0.isOpen ? latestTime : max($0.expires, $0.closed) }.max() ?? .zero
+        for (_, secret) in store.secrets where found.count < limit {
+            guard secret.versions.first.map({ $0.created <= end }) == true, isReached(secret),
+                past(ValueReader(), of: secret, until: end)?.isInUse == true, case let ways = ways(to: secret),
+                let row = reader(former, of: secret, ways), row.isInUse,
+                Self.reach(of: reader(present, of: secret, ways)) < (row.path.contains("logs of") ? 1 : 2)
+            else { continue }
+            let isStaged = secret.newest.map {
+                !row.versions.hasSuffix("v\($0.number)") && $0.number > secret.completed
+            }
+            found.append(
+                Leftover {
+                    ($0.kind, $0.name, $0.detail, $0.isStaged) = ("secret", secret.name, row.versions, isStaged == true)
+                })
+        }
+        return found
+    }
+
+    private var latestTime: Timestamp { Timestamp(rawValue: .max) }
+
+    /// A quick test that passes every secret to which these permits may have a way.
+    private func reachTest(for permits: [Permit]) -> (Secret) -> Bool {
+        let stacks = Set(permits.flatMap { [$0.stack] + shared.ever.group(of: $0.stack) })
+        guard stacks.allSatisfy(Names.isHost), !roots.contains(where: { stacks.contains($0.stack) }) else {
+            return { _ in true }
+        }
+        var ids = Set(allowed.filter { $0.value.contains { stacks.contains($0.stack) } }.keys)
+        ids.formUnion(
+            stacks.flatMap(store.services(in:)).flatMap {
+                ($0.spec?.task).secretIDs + ($0.previousSpec?.task).secretIDs
+            }.map(\.bytes))
+        ids.formUnion(store.pastUses.lazy.filter { stacks.contains($0.value.owner) }.map(\.value.secretID.bytes))
+        return { [store] secret in
+            stacks.contains(secret.stack) || ids.contains(secret.id.bytes) || secret.hasPrograms || !secret.head.isEmpty
+                || !store.rotationRules.seededSecrets(of: secret).isEmpty
+        }
+    }
+
     /// What users can read by the permits and allowances of the entry with this time, and could not before.
     package static func added(at time: Timestamp, in store: ReplicatedStore) -> ReaderList {
         let (after, before) = (Readers(store, at: time), Readers(store, at: time, ignoring: time))
@@ -75,7 +127,7 @@ package struct Readers {
         for (_, secret) in store.secrets where rows.count <= mostRows {
             let new = after.ways(to: secret)
             let old = hasAllowances ? before.ways(to: secret) : new
-            let hasNewWays = new.byStack.mapValues(\.count) != old.byStack.mapValues(\.count)
+            let hasNewWays = new.openCounts != old.openCounts
             for user in hasNewWays ? all : permitted {
                 guard let row = after.reader(user, of: secret, new) else { continue }
                 if reach(of: row) > reach(of: before.reader(user, of: secret, old)) { rows.append(row) }
@@ -102,40 +154,69 @@ package struct Readers {
 
     private func ways(to secret: Secret) -> Ways {
         var ways = Ways()
-        func add(_ stack: String, _ words: String, _ allowance: Allowance = Allowance()) {
-            guard !stack.isEmpty else { return }
-            ways.byStack[stack, default: []].append(Way(words: words, since: allowance.since, until: allowance.ended))
+        func add(_ stack: String, _ way: Way) { if !stack.isEmpty { ways.byStack[stack, default: []].append(way) } }
+        func add(_ stack: String, _ thing: String, _ allowance: Allowance) {
+            let words = ", which \(allowance.ended == .zero ? "is" : "was") allowed \(thing)"
+            add(
+                stack,
+                Way(words: words, since: allowance.since, until: allowance.ended, isOfTasks: allowance.kind == .root))
         }
-        add(secret.stack, "")
-        for (stack, allowance) in allowed[secret.id.bytes] ?? [] {
-            add(stack, ", which \(allowance.ended == .zero ? "is" : "was") allowed \(secret.name)", allowance)
-        }
+        add(secret.stack, Way(words: ""))
+        for (stack, allowance) in allowed[secret.id.bytes] ?? [] { add(stack, secret.name, allowance) }
         for service in (store.serviceIDs(using: secret.source) + store.serviceIDs(withTasksUsing: secret.source))
             .compactMap(store.service)
         where ways.services[SharedData.owner(of: service)] == nil {
             ways.services[SharedData.owner(of: service)] = service.name
-            add(SharedData.owner(of: service), ", whose service \(service.name) has it")
+            add(SharedData.owner(of: service), Way(words: ", whose service \(service.name) has it", isOfTasks: true))
         }
         // A driver gives the service that it calls both its seeds and the values that it makes.
         for head in [store.head(of: secret)] + store.rotationRules.seededSecrets(of: secret) {
             for bound in head.boundServices {
-                add(bound.stack, ", whose service \(bound.service) is called for \(head.name)")
+                add(
+                    bound.stack,
+                    Way(words: ", whose service \(bound.service) is called for \(head.name)", isOfTasks: true))
             }
             if head.id != secret.id, store.guardReason(of: head) == nil, store.head(of: secret).id != head.id {
-                add(head.stack, ", which can change the driver of \(head.name)")
+                add(head.stack, Way(words: ", which can change the driver of \(head.name)"))
             }
         }
-        for (stack, allowance) in roots {
-            add(stack, ", which \(allowance.ended == .zero ? "is" : "was") allowed --root", allowance)
+        for use in store.pastUses(of: secret.id) {
+            if !use.service.isEmpty { ways.pastServices[use.owner] = use }
+            add(
+                use.owner,
+                Self.way(
+                    use.service.isEmpty ? ", to which a driver has sent it" : ", whose service \(use.service) had it",
+                    use))
         }
-        func isOpen(_ stack: String) -> Bool { ways.byStack[stack]?.contains { $0.until == .zero } == true }
-        var reached: Set<String> = []
-        for stack in ways.byStack.keys.sorted() where isOpen(stack) && !reached.contains(stack) {
-            for other in shared.group(of: stack) where reached.insert(other).inserted && !isOpen(other) {
-                add(other, ", which shares \(shared.words[other] ?? "data") and so reaches \(stack)")
-            }
-        }
+        for (stack, allowance) in roots { add(stack, "--root", allowance) }
+        addSharedData(to: &ways)
         return ways
+    }
+
+    private static func way(_ words: String, _ use: PastUse) -> Way {
+        Way(words: words, since: use.since, until: use.until, isLasting: true, isOfTasks: true)
+    }
+
+    private func addSharedData(to ways: inout Ways) {
+        let ends = ways.byStack.mapValues {
+            $0.contains { $0.until == .zero } ? latestTime : $0.map(\.until).max() ?? .zero
+        }
+        var reached: [String: Timestamp] = [:]
+        for (stack, end) in ends.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }) {
+            guard case let group = shared.ever.group(of: stack), !group.isEmpty else { continue }
+            let (present, groupEnd) = (Set(shared.now.group(of: stack)), shared.ever.end(of: group) ?? end)
+            for other in group where other != stack {
+                let until = present.contains(other) ? end : min(end, groupEnd)
+                guard until > reached[other] ?? .zero else { continue }
+                reached[other] = until
+                let words =
+                    present.contains(other)
+                    ? ", which shares \(shared.now.words[other] ?? "data") and so reaches \(stack)"
+                    : ", which has shared \(shared.ever.words[other] ?? "data") and so reached \(stack)"
+                ways.byStack[other, default: []].append(
+                    Way(words: words, until: until == latestTime ? .zero : until, isLasting: true, isOfTasks: true))
+            }
+        }
     }
 
     // MARK: - Users
@@ -147,9 +228,13 @@ package struct Readers {
         for (place, permit) in permits.enumerated() where permit.showsValues && permit.since != ignored {
             // A recorded end may lie ahead of this clock; see `endOfAccess`.
             let hasEnded = place >= user.permits.count || permit.expires.hasPassed(at: time)
+            // Code that a user has left in a task gets new values for as long as it runs.
+            let codeEnd = permit.isOpen ? latestTime : max(permit.expires, permit.closed)
             for way in self.ways(of: permit, ways) where best?.until != .zero {
-                let until = [hasEnded ? permit.expires : .zero, way.until].compactMap(\.unlessZero).min() ?? .zero
-                guard until == .zero || until > max(permit.since, way.since, best?.until ?? .zero) else { continue }
+                let end = !hasEnded ? .zero : way.isOfTasks ? codeEnd : permit.expires
+                let until = [end, way.until].compactMap(\.unlessZero).min() ?? .zero
+                let hasMet = way.isLasting ? end == .zero || end >= way.since : until > max(permit.since, way.since)
+                guard until == .zero || hasMet && until > best?.until ?? .zero else { continue }
                 best = Way(words: way.words, stack: way.stack, until: until)
             }
         }
@@ -161,6 +246,7 @@ package struct Readers {
             return row
         }
         if user.removed != .zero { row.path = "removed; had " + row.path }
+        if best.until == latestTime { row.path += "; may get new values until conclave user offboard \(user.name)" }
         return past(row, of: secret, until: best.until)
     }
 
@@ -182,15 +268,20 @@ package struct Readers {
     }
 
     private func ways(of permit: Permit, _ ways: Ways) -> [Way] {
-        guard permit.role != .admin else { return [Way(words: "admin")] }
+        guard permit.role != .admin else {
+            return [Way(words: "admin", isOfTasks: ways.byStack.values.contains { $0.contains(where: \.isOfTasks) })]
+        }
         // The other owners are services outside stacks.
         let stacks = permit.stack.isEmpty ? ways.byStack.keys.filter(Names.isHost).sorted() : [permit.stack]
         return stacks.flatMap { stack -> [Way] in
             guard permit.role == .deploy else {
-                return ways.services[stack].map { [Way(words: "logs of \($0)")] } ?? []
+                return ways.services[stack].map { [Way(words: "logs of \($0)")] }
+                    ?? ways.pastServices[stack].map { [Self.way("logs of \($0.service), which had it", $0)] } ?? []
             }
-            return (ways.byStack[stack] ?? []).map {
-                Way(words: "deploy on \(stack)\($0.words)", stack: stack, since: $0.since, until: $0.until)
+            return (ways.byStack[stack] ?? []).map { way in
+                var way = way
+                (way.words, way.stack) = ("deploy on \(stack)\(way.words)", stack)
+                return way
             }
         }
     }

@@ -16,12 +16,20 @@ extension RequestTracker {
 
     /// Fails a request whose refusal is certain. The audit trail gets a denial, which only the leader can put there.
     mutating func refuseRequest(_ asked: OpenRequest, _ failure: Failure, _ view: some RequestView) {
-        guard failure.code == .denied, let actor = asked.request.actor, actor.kind == .remote else {
+        guard let actor = asked.request.actor, actor.kind == .remote,
+            failure.code == .denied || failure.code == .notFound && concernsHidden(asked.request, view)
+        else {
             return failRequest(asked, failure)
         }
         guard view.isLeading else { return forwardRequest(asked, view) }
         effects.append(.recordAccess(RecordAccess(refusal: failure, of: actor), by: actor))
         failRequest(asked, failure)
+    }
+
+    /// Whether a request names an object that exists, and that its user may not see.
+    private func concernsHidden(_ request: Request, _ view: some RequestView) -> Bool {
+        guard let rights = try? Rights.of(request.actor, in: view.store, at: view.wallClock) else { return false }
+        return (try? rights.admit(request)) == nil && rights.hasHidden
     }
 
     /// Decides the command that a user's request has become.

@@ -1,5 +1,6 @@
 import Model
 import Store
+import Text
 
 extension Caveats {
     func confinementCaveats(of changes: [Change]) -> [String] {
@@ -12,7 +13,40 @@ extension Caveats {
             if case .service(let id) = change.object { store.services[id]?.volumePatterns ?? [] } else { [] }
         }
         let affected = stacks.union(stacks.flatMap(store.stacks(overlapping:)) + volumes.flatMap(store.stacks(using:)))
-        return affected.sorted().filter(store.hasDeployers).compactMap(confinementCaveat)
+        let held = changes.compactMap { change in
+            if case .secret(let id) = change.object { store.secrets[id] } else { nil }
+        }
+        return affected.sorted().filter(store.hasDeployers).compactMap(confinementCaveat) + holdCaveats(among: held)
+    }
+
+    private func holdCaveats(among secrets: [Secret]) -> [String] {
+        let held = secrets.filter { !$0.authors.isEmpty }
+        guard !held.isEmpty else { return [] }
+        let finder = ProblemFinder(store, at: store.time)
+        return held.lazy.compactMap(finder.heldDriver).prefix(10).map(\.warning)
+    }
+
+    /// The short names that the changed services share with another stack, on a network where a third may ask for them.
+    func nameCaveats(of changes: [Change]) -> [String] {
+        let changed = changes.compactMap { change -> Service? in
+            guard case .service(let id) = change.object, let service = store.services[id] else { return nil }
+            return service.meta?.specRevision == change.index ? service : nil
+        }
+        return Set(changed.flatMap { $0.spec?.task?.networkNames ?? [] }).sorted().flatMap { network -> [String] in
+            let stacks = Set(changed.map(\.stack))
+            let others = store.services(naming: network, outside: stacks)
+            guard !others.isEmpty else { return [] }
+            let theirs = Set(others.flatMap { $0.spec?.names(on: network) ?? [] })
+            let both = changed.flatMap { $0.spec?.names(on: network) ?? [] }.filter(theirs.contains).distinct
+            guard !both.isEmpty else { return [] }
+            let (names, isLocal) = (Names.list(both).printable, store.network(named: network)?.isLocal != false)
+            return [
+                "another stack also answers to \(names) on network \(network); "
+                    + (isLocal
+                        ? "that network is local, so each task may get either, and must use a service's full name"
+                        : "each stack gets its own, and a third stack must use a service's full name")
+            ]
+        }
     }
 
     private func confinementCaveat(of stack: String) -> String? {
@@ -23,6 +57,10 @@ extension Caveats {
     package func text(after change: ChangeUser) -> String {
         let deploying = change.permitsAdded.filter { $0.role == .deploy }
         var lines = deploying.map(\.stack).filter { !$0.isEmpty }.compactMap(confinementCaveat)
+        if change.removes || !change.permitsRemoved.isEmpty {
+            lines += holdCaveats(
+                among: store.secretsWithPrograms.filter { $0.authors.contains { $0.name == change.name } })
+        }
         let unknown = Set(change.permitsAdded.map(\.stack)).filter {
             !$0.isEmpty && store.allowances[$0] == nil && store.services(in: $0).isEmpty
         }
@@ -47,6 +85,25 @@ extension Caveats {
         let isRoot = StackBounds(of: change.stack, in: store).has(.root) { $0.since == store.time }
         let root =
             "--root amounts to admin: whoever deploys \(change.stack) can be root on every node, and read every value"
-        return [isRoot ? root : nil, confinementCaveat(of: change.stack)].compactMap(\.self).joined(separator: "\n")
+        let held = change.removed.isEmpty ? [] : store.secretsWithPrograms.filter { $0.stack == change.stack }
+        let lines = [isRoot ? root : nil, confinementCaveat(of: change.stack)] + change.added.map(allowanceCaveat)
+        return (lines.compactMap(\.self) + holdCaveats(among: held)).distinct.joined(separator: "\n")
+    }
+
+    private func allowanceCaveat(_ allowance: Allowance) -> String? {
+        let name = allowance.value.printable
+        switch allowance.kind {
+        case .network
+        where allowance.value != "bridge" && (try? store.findNetwork(allowance.value)) == nil
+            && store.nodeWithEngineNetwork(allowance.value) == nil:
+            return "there is no network \(name) yet; the stack may create it"
+        case .volume where store.leadsElsewhere(Wildcard(allowance.value)):
+            return "a node has volume \(name) with a driver or options, so the stack gets whatever those lead to"
+        case .bind:
+            let old = store.allNodes.filter { $0.hasRegistered && $0.description?.places == nil }
+            guard !old.isEmpty else { return nil }
+            return "\(Names.list(old.map(store.shownName))) can't check the links in a mounted path until upgraded"
+        default: return nil
+        }
     }
 }

@@ -26,7 +26,7 @@ package struct Caveats {
             }
         }
         var seenLines: Set<String> = []
-        return (confinementCaveats(of: changes) + lines + jobCaveats(of: changes)).filter {
+        return (confinementCaveats(of: changes) + nameCaveats(of: changes) + lines + jobCaveats(of: changes)).filter {
             seenLines.insert($0).inserted
         }
         .prefix(10).joined(separator: "\n")

@@ -1,26 +1,89 @@
 import Model
 import Store
+import Text
 
 extension ProblemFinder {
     var accessProblems: [Problem] {
-        guard store.hasUsers else { return [] }
-        let found = store.stackNames.filter(store.hasDeployers).compactMap { stack in
-            StackBounds(of: stack, in: store).violation.map {
-                Problem(
-                    .stackNotConfined, ProblemObject("stack", stack, id: ""), Fault(text: $0.sentence(for: stack)),
-                    try: $0.advice(for: stack))
-            }
-        }
-        guard store.hasSuspendedUsers else { return found }
+        let found = leaverProblems + store.secretsWithPrograms.compactMap(heldDriver) + keptLinks
+        guard store.hasUsers else { return found }
+        let stacks = store.stackNames.filter(store.hasDeployers).flatMap(stackProblems)
+        guard store.hasSuspendedUsers else { return stacks + found }
         let fault: Fault = "the users are suspended, since a restore or a recovery may have brought removed ones back"
-        return found + [
+        return stacks + found + [
             Problem(.usersSuspended, .cluster, fault, try: "conclave user ls, then conclave user resume --all")
         ]
+    }
+
+    private func stackProblems(_ stack: String) -> [Problem] {
+        let (bounds, object) = (StackBounds(of: stack, in: store), ProblemObject("stack", stack, id: ""))
+        let unconfined = bounds.violation.map {
+            Problem(.stackNotConfined, object, Fault(text: $0.sentence(for: stack)), try: $0.advice(for: stack))
+        }
+        let claims = bounds.claimedNames
+        guard !claims.isEmpty else { return [unconfined].compactMap(\.self) }
+        let names = Names.list(claims.map { "\($0.name) on \($0.network)" }.distinct).printable
+        let claimed = Problem(
+            .nameClaimed, object,
+            "stack \(stack) answers to names that other stacks may mean for something else: \(names)",
+            try: "remove them, or: conclave stack allow \(stack.shellWord) \(claims.prefix(10).map(\.allowance).flags)")
+        return [unconfined, claimed].compactMap(\.self)
+    }
+
+    func heldDriver(of secret: Secret) -> Problem? {
+        store.holdReason(of: secret, at: time).map { reason in
+            Problem(
+                .driverHeld, ProblemObject(secret),
+                "secret \(secret.name) keeps its value, and its driver \(secret.programText) gets no seed: \(reason)",
+                try:
+                    "remove the secret; or check its settings, then: conclave problem accept driver-held \(secret.name)"
+            )
+        }
+    }
+
+    private var leaverProblems: [Problem] {
+        guard case let leavers = store.leavers, !leavers.isEmpty else { return [] }
+        let readers = Readers(store, at: time)
+        return leavers.compactMap { leaver in
+            guard case let all = leaver.leftovers(atMost: 50, readers), !all.isEmpty else { return nil }
+            return Problem(
+                .accessRemains, leaver.object, since: leaver.removals.last?.permit.expires ?? .zero,
+                Fault(text: all.sentence(about: leaver.name, bytes: 400)), try: "conclave user offboard \(leaver.name)")
+        }
+    }
+
+    private var keptLinks: [Problem] {
+        var seen: Set<ServiceID> = []
+        return store.nodes.flatMap { id, node in
+            (node.description?.places?.links ?? []).compactMap { link in
+                guard let service = store.service(link.serviceID),
+                    StackBounds(of: service.stack, in: store).guardsBinds,
+                    store.tasks(of: service.id).contains(where: {
+                        $0.nodeID == id && $0.isActive && $0.mounts(link.source)
+                    }),
+                    seen.insert(service.id).inserted
+                else { return nil }
+                let (source, target) = (
+                    link.source.prefix(bytes: 150).printable, link.target.prefix(bytes: 150).printable
+                )
+                return Problem(
+                    .linkKept, ProblemObject(service),
+                    "on \(store.shownName(node)), \(service.name) keeps \(target) for its mount of \(source), whose link is no longer followed",
+                    try: "if that is the right folder, allow it to the stack and mount it by its own path")
+            }
+        }
+    }
+}
+
+extension StoredTask {
+    fileprivate func mounts(_ source: String) -> Bool {
+        spec?.program?.mounts.contains {
+            $0.type == .bind && ($0.source == source || Placeholders.isTemplate($0.source))
+        } == true
     }
 }
 
 extension Violation {
     func sentence(for stack: String) -> String {
-        "stack \(stack) is not confined, so its deployers can only operate it: \(text)"
+        "stack \(stack) is not confined, so its deployers can only operate it: \(explanation)"
     }
 }
