@@ -127,7 +127,8 @@ package struct NetworkPlan: Equatable, Sendable {
             })
         placeAddresses(endpoints, reachable)
         let byService = Dictionary(grouping: endpoints, by: \.serviceID)
-        var zones = Zones(attached, view.networks + ownTasks.flatMap(\.networks).compactMap(\.network))
+        var zones = Zones(
+            attached, view.networks + ownTasks.flatMap(\.networks).compactMap(\.network), view.services, ownTasks)
         for endpoint in endpoints { zones.addTask(endpoint) }
         for service in view.services {
             let serving = Self.serving(byService[service.serviceID] ?? [])
@@ -137,7 +138,7 @@ package struct NetworkPlan: Equatable, Sendable {
         sharesPorts = !ports.isEmpty
         findNeededPeers(endpoints)
         publishHostPorts(ownTasks)
-        names = zones.table(for: tasks, attached, view.services)
+        names = zones.table(for: tasks, attached)
         let used = reached.union(ports.flatMap(\.backends).map(\.address))
         let far = view.networks.compactMap(\.subnet).filter { subnet in
             used.contains(where: subnet.contains) && own.route(overlapping: subnet) == nil
@@ -258,7 +259,7 @@ extension NetworkPlan {
     ) {
         for joined in service.networks where zones.has(joined.networkID) {
             let behind = serving.flatMap(\.addresses).filter { $0.networkID == joined.networkID }.map(\.address)
-            zones.addService(joined, tasks: behind)
+            zones.addService(service, on: joined, tasks: behind)
             if joined.virtualAddress != 0 {
                 virtuals[IPv4Address(joined.virtualAddress)] = behind.map { IPv4Address($0) }
             }

@@ -2,16 +2,61 @@ import Model
 import NameService
 
 /// Collects the names of the networks that a node is attached to.
+///
+/// A task that meets other stacks searches its own stack's names on all its networks first, and then everybody's.
 struct Zones {
-    private var places: [NetworkID: Int] = [:]
-    private var zones: [NameTable.Zone] = []
-    /// The names of services so far, each with its zone.
-    private var serviceNames: Set<String> = []
+    /// The names of one network, or those of one stack there.
+    private struct Names {
+        var zone: NameTable.Zone
+        /// The names of services so far.
+        private var ofServices: Set<String> = []
 
-    init(_ attached: [NetworkPlan.Attached], _ networks: [Network]) {
+        init(of network: String) { zone = NameTable.Zone(name: network) }
+
+        mutating func addTask(_ names: Set<String>, at address: UInt32) {
+            for name in names { zone.records[name, default: []].append(address) }
+        }
+
+        mutating func addService(_ names: Set<String>, at virtual: UInt32, tasks: [UInt32]) {
+            for name in names {
+                zone.records["tasks.\(name)", default: []] += tasks
+                if tasks.isEmpty, !ofServices.contains(name), zone.records[name] != nil { continue }
+                // Several services may share an alias.
+                if ofServices.insert(name).inserted { zone.records[name] = [] }
+                zone.records[name, default: []] += virtual == 0 ? tasks : [virtual]
+            }
+        }
+    }
+
+    private var places: [NetworkID: Int] = [:]
+    private var shared: [Names] = []
+    /// By stack, and then by the place in `shared`; only for the stacks of this node's tasks that need them.
+    private var own: [String: [Int: Names]] = [:]
+    private let services: [ServiceID: ServiceEndpoint]
+
+    init(
+        _ attached: [NetworkPlan.Attached], _ networks: [Network], _ services: [ServiceEndpoint],
+        _ tasks: [NetworkedTask]
+    ) {
+        self.services = Dictionary(services.map { ($0.serviceID, $0) }) { first, _ in first }
         for each in attached where !each.isIngress {
-            places[each.id] = zones.count
-            zones.append(NameTable.Zone(name: networks.first { $0.id == each.id }?.name ?? ""))
+            places[each.id] = shared.count
+            shared.append(Names(of: networks.first { $0.id == each.id }?.name ?? ""))
+        }
+        var stacks: [NetworkID: Set<String>] = [:]
+        for service in services {
+            for joined in service.networks { stacks[joined.networkID, default: []].insert(service.stack) }
+        }
+        let withPrivateNames = Set(services.filter { !$0.privateNames.isEmpty }.map(\.stack))
+        for task in tasks {
+            let ids = task.networks.compactMap(\.network?.id)
+            guard let stack = self.services[task.serviceID]?.stack,
+                withPrivateNames.contains(stack)
+                    || ids.contains(where: { stacks[$0]?.subtracting([stack]).isEmpty == false })
+            else { continue }
+            for place in ids.compactMap({ places[$0] }) {
+                own[stack, default: [:]][place] = Names(of: shared[place].zone.name)
+            }
         }
     }
 
@@ -21,46 +66,41 @@ struct Zones {
     mutating func addTask(_ task: TaskEndpoint) {
         for each in task.addresses {
             guard let place = places[each.networkID] else { continue }
-            if let name = task.names.first { zones[place].pointers[each.address] = "\(name).\(zones[place].name)" }
-            guard task.state != .lost else { continue }
-            for name in Set(task.names.map { $0.lowercased() }) {
-                zones[place].records[name, default: []].append(each.address)
+            if let name = task.names.first {
+                shared[place].zone.pointers[each.address] = "\(name).\(shared[place].zone.name)"
             }
+            guard task.state != .lost else { continue }
+            let names = Set(task.names.map { $0.lowercased() })
+            shared[place].addTask(names.subtracting(task.privateNames), at: each.address)
+            if let stack = services[task.serviceID]?.stack { own[stack]?[place]?.addTask(names, at: each.address) }
         }
     }
 
     /// Tasks must be added first: a service's name replaces a host name that equals it, once a task is ready. Until then
     /// the virtual address would refuse the peers without which the task can't get ready.
-    mutating func addService(_ service: ServiceNames, tasks: [UInt32]) {
-        guard let place = places[service.networkID] else { return }
-        for name in Set(service.names.map { $0.lowercased() }) {
-            zones[place].records["tasks.\(name)", default: []] += tasks
-            let key = "\(place) \(name)"
-            if tasks.isEmpty, !serviceNames.contains(key), zones[place].records[name] != nil { continue }
-            // Several services may share an alias.
-            if serviceNames.insert(key).inserted { zones[place].records[name] = [] }
-            zones[place].records[name, default: []] += service.virtualAddress == 0 ? tasks : [service.virtualAddress]
-        }
+    mutating func addService(_ service: ServiceEndpoint, on joined: ServiceNames, tasks: [UInt32]) {
+        guard let place = places[joined.networkID] else { return }
+        let names = Set(joined.names.map { $0.lowercased() })
+        shared[place].addService(names.subtracting(service.privateNames), at: joined.virtualAddress, tasks: tasks)
+        own[service.stack]?[place]?.addService(names, at: joined.virtualAddress, tasks: tasks)
     }
 
-    /// The zone in which only one task finds the aliases of its links.
-    private func zone(of links: [String], searching searched: [Int]) -> NameTable.Zone {
-        var zone = NameTable.Zone()
-        for link in links.compactMap(NameLink.init) {
-            zone.records[link.alias] = searched.lazy.compactMap { zones[$0].records[link.name.lowercased()] }.first
+    func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached]) -> NameTable {
+        var (clients, zones, ownPlaces) = ([NameTable.Client](), shared.map(\.zone), [String: [Int: Int]]())
+        for (stack, all) in ownZones.sorted(by: { $0.key < $1.key }) {
+            for (place, names) in all.sorted(by: { $0.key < $1.key }) {
+                ownPlaces[stack, default: [:]][place] = zones.count
+                zones.append(names.zone)
+            }
         }
-        return zone
-    }
-
-    func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached], _ services: [ServiceEndpoint])
-        -> NameTable
-    {
-        var (clients, zones) = ([NameTable.Client](), zones)
-        let linking = services.filter { !$0.links.isEmpty }
         for own in tasks {
+            let service = services[own.task.serviceID]
             var searched = own.task.networks.compactMap { $0.network.flatMap { places[$0.id] } }
-            if let service = linking.first(where: { $0.serviceID == own.task.serviceID }) {
-                zones.append(zone(of: service.links, searching: searched))
+            if let first = service.flatMap({ ownPlaces[$0.stack] }) {
+                searched = searched.compactMap { first[$0] } + searched
+            }
+            if let links = service?.links, !links.isEmpty {
+                zones.append(Self.zone(of: links, searching: searched.map { zones[$0] }))
                 searched.insert(zones.count - 1, at: 0)
             }
             clients += own.members.map {
@@ -77,5 +117,25 @@ struct Zones {
                     forwards: !network.isInternal, servers: []))
         }
         return NameTable(zones: zones, clients: clients)
+    }
+
+    /// A service's host name is its stack's also while no task has it.
+    private var ownZones: [String: [Int: Names]] {
+        var own = own
+        for service in services.values where !service.hostname.isEmpty {
+            for place in service.networks.compactMap({ places[$0.networkID] }) {
+                own[service.stack]?[place]?.zone.records[service.hostname.lowercased(), default: []] += []
+            }
+        }
+        return own
+    }
+
+    /// The zone in which only one task finds the aliases of its links.
+    private static func zone(of links: [String], searching searched: [NameTable.Zone]) -> NameTable.Zone {
+        var zone = NameTable.Zone()
+        for link in links.compactMap(NameLink.init) {
+            zone.records[link.alias] = searched.lazy.compactMap { $0.records[link.name.lowercased()] }.first
+        }
+        return zone
     }
 }

@@ -20,6 +20,8 @@ package struct HookLaunch: Sendable {
     package var hosts: [(name: String, addresses: [String])] = []
     /// The subset of the addresses that are in networks of the cluster.
     package var reached: [String] = []
+    /// The only other addresses in those networks that the program may connect to; `nil`: all.
+    package var openSubnets: [Subnet]?
     /// The inputs whose pieces are not hidden in the program's error: they are no secret, or it never quotes them.
     package var unmasked: [SecretBox] = []
     /// Whether the program gets the daemon's variables for an HTTP proxy.

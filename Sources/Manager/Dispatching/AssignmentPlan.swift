@@ -77,6 +77,9 @@ struct AssignmentPlan {
             } else if level < FeatureLevel.gateway, task.spec?.dockerAPI == .discover {
                 // The node was downgraded since the task was placed, and would mount the engine's own socket.
                 holdBack(task, isThere(task.id), "conclaved on its node is too old for --docker-api discover")
+            } else if !keepsPlaces, !isThere(task.id), task.needsValues, store.hasNestedBinds(task) {
+                holdBack(
+                    task, false, "conclaved on its node is too old to check a path below another stack's or its own")
             } else if surplus.contains(task.id) {
                 holdBack(
                     task, isThere(task.id),
@@ -104,7 +107,7 @@ struct AssignmentPlan {
             if keepsPlaces {
                 let spec = store.service(task.serviceID)?.spec
                 (filled.aliases, filled.links) = (spec?.aliases ?? [], spec?.links ?? [])
-                filled.places = store.expectedPlaces(of: task)
+                (filled.places, filled.bindGuard) = (store.expectedPlaces(of: task), store.bindGuard(of: filled))
             }
             addFiles(of: task)
             add(filled)

@@ -4,7 +4,10 @@ import Store
 // MARK: - The nodes' views of the networks
 
 extension Dispatcher {
-    package func hasOtherBindings(than store: ReplicatedStore) -> Bool { directory.bindings != store.boundServices }
+    /// Whether the store has changed in a way that concerns the networks, and that no `Change` tells of.
+    package func lagsSilently(behind store: ReplicatedStore) -> Bool {
+        directory.bindings != store.boundServices || directory.sharingState != store.sharingState
+    }
 
     mutating func noticeObjects(_ objects: [Change.Object], _ store: ReplicatedStore) {
         let reached = directory.reached

@@ -19,9 +19,12 @@ struct NetworkDirectory {
     /// Whether the nodes have rows. A cluster without networks spends nothing on them.
     private var listsPeers = false
     private var nodePool: Subnet
+    /// The services with names that may be private, and the store's `sharingState` by which that was decided.
+    private var withDeployersNames: Set<ServiceID> = []
+    private(set) var sharingState: [Int]
 
     init(_ store: ReplicatedStore) {
-        nodePool = store.nodePool
+        (nodePool, sharingState) = (store.nodePool, store.sharingState)
         (bindings, reached) = (store.boundServices, store.reachedServices)
         guard !store.networks.isEmpty else { return }
         stale.formUnion(store.networks.map { .network($0.key) })
@@ -36,6 +39,12 @@ struct NetworkDirectory {
             (bindings, reached) = (store.boundServices, store.reachedServices)
         }
         let isPoolNew = exchange(&nodePool, with: store.nodePool) != nodePool
+        if exchange(&sharingState, with: store.sharingState) != sharingState {
+            for id in withDeployersNames {
+                stale.insert(.service(id))
+                for task in store.tasks(of: id) { noticeTask(task) }
+            }
+        }
         guard listsPeers || !store.networks.isEmpty else { return }
         if isPoolNew { stale.formUnion(store.nodes.map { .peer($0.key) }) }
         for object in objects {
@@ -62,6 +71,10 @@ struct NetworkDirectory {
         listsPeers = true
         return exchange(&stale, with: []).sorted().compactMap { key in
             let (old, new) = (rows[key], Self.row(key, store, state))
+            if case .service(let id) = key {
+                let hasNames = store.service(id)?.deployersNames.isEmpty == false
+                if hasNames { withDeployersNames.insert(id) } else { withDeployersNames.remove(id) }
+            }
             guard old != new else { return nil }
             rows[key] = new
             publishers +=
@@ -91,7 +104,15 @@ struct NetworkDirectory {
         var endpoint = ServiceEndpoint()
         endpoint.serviceID = service.id
         endpoint.name = service.name
+        endpoint.stack = service.stack
         endpoint.links = service.spec?.links ?? []
+        if let hostname = service.spec?.task?.program?.hostname, !Placeholders.isTemplate(hostname) {
+            endpoint.hostname = hostname
+        }
+        // A template is listed whatever it gives, so that the stack's tasks search their own names first.
+        endpoint.privateNames = service.deployersNames.filter {
+            Placeholders.isTemplate($0) || isPrivate($0, of: service, store)
+        }
         endpoint.ports = service.ports.filter { !$0.isHostMode }
         for attachment in service.spec?.task?.networks ?? [] {
             guard let network = store.network(named: attachment.network), !network.isLocal else { continue }
@@ -113,8 +134,22 @@ struct NetworkDirectory {
         endpoint.addresses = task.addresses
         endpoint.ports = task.ports.filter { !$0.isHostMode }
         endpoint.state = state
-        endpoint.names = ["\(task.name).\(task.id)", hostname(of: task, store)]
+        let hostname = hostname(of: task, store)
+        endpoint.names = ["\(task.name).\(task.id)", hostname]
+        // The task of a removed service may take a long time to stop.
+        if task.desired == .remove, task.meta?.stack.isEmpty == false {
+            endpoint.privateNames = [hostname.lowercased()]
+        }
+        if let written = task.spec?.program?.hostname, !written.isEmpty, let service = store.service(task.serviceID),
+            service.deployersNames.contains(written.lowercased()), isPrivate(hostname.lowercased(), of: service, store)
+        {
+            endpoint.privateNames = [hostname.lowercased()]
+        }
         return endpoint
+    }
+
+    private static func isPrivate(_ name: String, of service: Service, _ store: ReplicatedStore) -> Bool {
+        !StackBounds(of: service.stack, in: store).mayShare(name: name)
     }
 
     /// Members of a database cluster find each other by host names such as `db{{.Task.Slot}}`.

@@ -107,7 +107,7 @@ package final class Leadership {
             }
         }
         if manager.store.level >= FeatureLevel.networks,
-            changes.contains(where: { $0.object.kind != .secret }) || dispatcher.hasOtherBindings(than: manager.store)
+            changes.contains(where: { $0.object.kind != .secret }) || dispatcher.lagsSilently(behind: manager.store)
         {
             stepDispatcher(.objectsChanged(changes.map(\.object)))
         }

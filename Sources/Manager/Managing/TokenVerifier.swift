@@ -26,7 +26,6 @@ final class TokenVerifier {
 
     private static let mostRunning = 2
     private static let mostWaiting = 64
-    private static let tokenBytes = 16 << 10
     /// How long an issuer's keys are trusted, and how soon a token that names another key has them fetched again.
     private static let keyLife = Duration.seconds(600)
     private static let fetchPause = Duration.seconds(10)
@@ -37,7 +36,7 @@ final class TokenVerifier {
     func verifyToken(
         _ token: SecretBox, of issuer: String, from host: String, by hooks: (any Hooks)?, done: @escaping Done
     ) {
-        guard let hooks, token.count <= Self.tokenBytes else {
+        guard let hooks, token.count <= StoreLimits.tokenBytes else {
             let failure = Failure(
                 .denied, "the token can't be verified",
                 why: hooks == nil ? "this manager runs no programs" : "it is over 16 KiB")

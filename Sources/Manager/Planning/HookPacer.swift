@@ -125,7 +125,7 @@ package struct HookPacer {
 
     private func mayStart(_ run: HookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {
         if let rest = rests[run.call], now < rest.until, rest.run.seeds == run.seeds, rest.run.program == run.program,
-            rest.run.servers == run.servers
+            rest.run.servers == run.servers, rest.run.isHeld == run.isHeld
         {
             return false
         }

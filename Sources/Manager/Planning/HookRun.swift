@@ -31,6 +31,10 @@ package struct HookRun: Sendable {
     private let cluster: ClusterID
     /// For the authority's run: the names of the certificates that it would have to sign.
     private var namesInUse: [String] = []
+    /// Why the program must not run.
+    private let hold: String?
+    /// The only subnets of the cluster that the program may connect to, beside its servers; `nil`: all.
+    package let openSubnets: [Subnet]?
     /// `false`: the program has reported for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
@@ -42,6 +46,11 @@ package struct HookRun: Sendable {
         guard let seeds = isGenerating ? [] : store.rotationRules.seedVersions(of: secret, named: seedNames) else {
             return nil
         }
+        (hold, openSubnets) =
+            isGenerating
+            ? (nil, nil) : (store.holdReason(of: secret, at: time), store.openSubnets(of: secret, at: time))
+        // The hold is a problem already, so only a check that somebody has asked for fails with it.
+        guard hold == nil || call.program != .check || call.since != .zero else { return nil }
         self.call = call
         self.secret = secret
         self.seeds = seeds
@@ -61,7 +70,8 @@ package struct HookRun: Sendable {
     /// Whether the run makes the first value for a server that can't start without it.
     private var precedesServer: Bool { isServersOwn && call.program == .obtain && secret.versions.isEmpty }
 
-    var awaitsServer: Bool { !precedesServer && servers.contains(where: \.isStarting) }
+    var isHeld: Bool { hold != nil }
+    var awaitsServer: Bool { !isHeld && !precedesServer && servers.contains(where: \.isStarting) }
 
     /// Whether a check would log in with a seed that is just being replaced, and that its server may refuse already.
     func awaitsSeeds(in store: ReplicatedStore) -> Bool {
@@ -71,8 +81,11 @@ package struct HookRun: Sendable {
         }
     }
 
-    /// Why the program need not be started: it could not reach a server.
-    package var absence: String? { precedesServer ? nil : servers.lazy.compactMap(\.absence).first }
+    /// Why the program is not started: it is held, or could not reach a server.
+    package var absence: String? {
+        hold.map { "\(program.name) is held: \($0); see conclave problem ls" }
+            ?? (precedesServer ? nil : servers.lazy.compactMap(\.absence).first)
+    }
 
     /// Whether a program that has ended with this code is run again in a moment, without counting as failed.
     package func isPostponed(by code: DriverExit?) -> Bool {
@@ -179,9 +192,4 @@ package struct HookRun: Sendable {
     package func isStray(lease handle: String, in store: ReplicatedStore) -> Bool {
         !(secret.versions + (store.secret(secret.id)?.versions ?? [])).contains { $0.obtained?.handle == handle }
     }
-}
-
-extension StringMap {
-    /// The options that say which server is meant.
-    fileprivate var hostText: [String?] { ["host", "port", "address"].map { self[$0] } }
 }

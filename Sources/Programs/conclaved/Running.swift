@@ -231,7 +231,8 @@ final class Running {
         parts.hooks = HookRunner(
             host: environment, options: options.hooks, user: hookUser,
             authorityUser: Result { () throws(SystemError) in try options.taskUsers.authorityUser(in: environment.files)
-            }, networks: networks)
+            }, networks: networks,
+            fences: DriverFences(host: environment, user: hookUser.uid, groups: options.taskUsers.range))
         parts.networks = networks
         return parts
     }

@@ -32,14 +32,16 @@ package final class HookRunner: Hooks {
     /// The user of the drivers that get the certificate authority's key.
     private let authorityUser: Result<UInt32, SystemError>
     private let networks: LinuxNetworks?
+    private let fences: DriverFences?
 
     package init(
         host: any Host, options: Options, user: (uid: UInt32, gid: UInt32),
         authorityUser: Result<UInt32, SystemError> = .failure(
-            SystemError("run the authority", detail: "it has no user")), networks: LinuxNetworks? = nil
+            SystemError("run the authority", detail: "it has no user")), networks: LinuxNetworks? = nil,
+        fences: DriverFences? = nil
     ) {
         self.authorityUser = authorityUser
-        self.networks = networks
+        (self.networks, self.fences) = (networks, fences)
         self.host = host
         self.options = options
         self.user = user
@@ -77,12 +79,23 @@ package final class HookRunner: Hooks {
     package func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void {
         var launch = launch
         launch.files += HookNames.files(for: launch.hosts)
-        let process = HookProcess(launch, done: done)
+        var group: UInt32?
+        let process = HookProcess(launch) { [fences] end in
+            if let group { fences?.lower(group) }
+            done(end)
+        }
         awaitRoutes(to: launch.reached, tries: Self.routePolls.count) { [self] obstacle in
-            if let obstacle {
-                process.abandonHook(HookEnd(failure: obstacle, code: .away), on: host)
-            } else {
-                startHook(launch, process)
+            if let obstacle { return process.abandonHook(HookEnd(failure: obstacle, code: .away), on: host) }
+            // A host without networks has no route into one.
+            guard let open = launch.openSubnets, let fences, networks?.description.unavailable.isEmpty == true else {
+                return startHook(launch, process)
+            }
+            let servers = launch.reached.compactMap { IPv4Address($0) }.map { Subnet($0, prefix: 32) }
+            fences.raise(except: open + servers) { [self] result in
+                do throws(SystemError) { group = try result.get() } catch {
+                    return process.abandonHook(HookEnd(failure: "\(error)"), on: host)
+                }
+                startHook(launch, process, inGroup: group)
             }
         }
         return process.killHook
@@ -101,7 +114,7 @@ package final class HookRunner: Hooks {
         host.time.after(Self.routePolls.pause) { [self] in awaitRoutes(to: addresses, tries: tries - 1, done: done) }
     }
 
-    private func startHook(_ launch: HookLaunch, _ process: HookProcess) {
+    private func startHook(_ launch: HookLaunch, _ process: HookProcess, inGroup group: UInt32? = nil) {
         guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
         var arguments = ["conclave-hook", "hook", "directory=/"]
         // A check leaves the processor to the daemon.
@@ -124,7 +137,8 @@ package final class HookRunner: Hooks {
         }
         do {
             let own = launch.isOfDriver && DriverTraits.of(launch.hook).holdsKey ? try authorityUser.get() : nil
-            arguments += ["uid=\(own ?? user.uid)", "gid=\(own ?? user.gid)"]
+            arguments += ["uid=\(own ?? user.uid)", "gid=\(own ?? group ?? user.gid)"]
+            if group != nil { arguments.append("group=\(user.gid)") }
             arguments += try command(of: launch.hook, launch.program, isOfDriver: launch.isOfDriver)
             var request = SpawnRequest(
                 program: try Helper.path(on: host), arguments: arguments, environment: environment)
