@@ -44,8 +44,7 @@ extension ContainerLifecycle {
         case (.ensuringNetworks, .failure(let error)) where work.needs.isProof && !error.isMissing:
             failPreparation(.network(error))
         case (.ensuringNetworks, .success): checkMounts(work)
-        case (.checkingMounts, .success):
-            createVolumes((work.needs.mounts ?? []).filter { $0.type == .volume && !$0.source.isEmpty }[...], work)
+        case (.checkingMounts, .success(let sources)): takeSources(sources, work)
         case (.creatingVolume(_, let rest, _), .success): createVolumes(rest, work)
         // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
         case (.creatingVolume(let mount, let rest, isRetry: false), .failure(.refused)):
@@ -104,8 +103,14 @@ extension ContainerLifecycle {
     }
 
     private mutating func checkMounts(_ work: Preparation) -> [Effect] {
-        guard let mounts = work.needs.mounts else { return createRecord(work) }
-        return enter(.preparing(.checkingMounts, work), awaiting: .checkMounts(mounts))
+        guard work.needs.mounts != nil || work.needs.guardsBinds else { return createRecord(work) }
+        return enter(.preparing(.checkingMounts, work), awaiting: .checkMounts(work.needs.mounts ?? []))
+    }
+
+    private mutating func takeSources(_ sources: JSON, _ work: Preparation) -> [Effect] {
+        var work = work
+        if let sources = sources.object { work.needs.replaceSources(sources) }
+        return createVolumes((work.needs.mounts ?? []).filter { $0.type == .volume && !$0.source.isEmpty }[...], work)
     }
 
     private mutating func createVolumes(

@@ -23,6 +23,8 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var firstNetwork = ""
     /// The mounts to check, and to create volumes for; `nil`: the engine does both itself, as Docker does.
     package var mounts: [Mount]?
+    /// Whether the sources of its bind mounts are checked, and may be replaced.
+    package var guardsBinds = false
     /// The body of `containers/create`.
     package var body = JSON.null
     /// The words that go before the container's command, which is known only once the image is there; empty: none.
@@ -59,6 +61,21 @@ extension ContainerNeeds {
             if let index { mounts[index] = .object(mount) } else { mounts.append(.object(mount)) }
         }
         host["Mounts"] = .array(mounts)
+        whole["HostConfig"] = .object(host)
+        body = .object(whole)
+    }
+
+    /// - Parameter sources: the paths that are mounted instead, by the sources as they were written.
+    mutating func replaceSources(_ sources: JSONObject) {
+        guard var whole = body.object, var host = whole["HostConfig"]?.object else { return }
+        host["Mounts"] = .array(
+            (host["Mounts"]?.array ?? []).map { given in
+                guard var mount = given.object, mount["Type"]?.string == "bind",
+                    let source = sources[mount["Source"]?.string ?? ""]
+                else { return given }
+                mount["Source"] = source
+                return .object(mount)
+            })
         whole["HostConfig"] = .object(host)
         body = .object(whole)
     }

@@ -24,7 +24,7 @@ struct PlaceSurvey {
     static let longestSurvey = Duration.seconds(5)
 
     /// The part of the node's description, in at most `room` bytes.
-    func report(volumes: NodeVolumes?, kept: [KeptVolume], room: Int) -> NodePlaces {
+    func report(volumes: NodeVolumes?, kept: [KeptVolume], links: [KeptLink], room: Int) -> NodePlaces {
         guard let watched else { return NodePlaces() }
         let local = Set(volumes?.local ?? [])
         let rows = watched.names.compactMap { name -> PlaceFacts? in
@@ -38,6 +38,8 @@ struct PlaceSurvey {
         report.isCut = watched.isCut || isLate || report.rows.count < rows.count
         report.kept = kept.prefix(fitting: room - report.encodedSize)
         if report.encodedSize > room { report.kept = [] }
+        report.links = links.prefix(fitting: room - report.encodedSize)
+        if report.encodedSize > room { report.links = [] }
         return report
     }
 }
@@ -104,7 +106,7 @@ extension AgentDriver {
         guard !task.createdSources.isEmpty else { return comparePlaces(of: task, done: done) }
         let files = environment.files
         environment.work.diskJob {
-            task.createdSources.lazy.compactMap { Self.createFolder($0, files) }.first
+            task.createdSources.lazy.compactMap { Self.createFolder($0, isGuarded: task.bindGuard != nil, files) }.first
         } done: { [weak self] failure in
             guard let self, !isShut else { return }
             guard let failure else { return comparePlaces(of: task, done: done) }
@@ -113,10 +115,12 @@ extension AgentDriver {
     }
 
     /// Creates a folder and those above it, with the owner and mode that Docker gives them.
-    private static func createFolder(_ path: String, _ files: any Files) -> SystemError? {
+    private static func createFolder(_ path: String, isGuarded: Bool, _ files: any Files) -> SystemError? {
         var reached = ""
         for part in path.split(separator: "/") {
             reached += "/\(part)"
+            // The runner refuses such a source, and says why.
+            if isGuarded, let found = try? files.status(reached), found.kind == .link, found.uid != 0 { return nil }
             do { try files.makeDirectory(reached, mode: 0o755) } catch {
                 guard files.examinePlace(reached).exists else { return error }
             }

@@ -72,6 +72,7 @@ struct LaunchPlan: Sendable {
         launch.configsDirectory = folders?.configs
         launch.stateDirectory = options.folder(of: task.id)
         launch.logPath = options.logPath(of: task.id)
+        (launch.bindGuard, launch.bindsDirectory) = (task.bindGuard, "\(options.runDirectory)/binds")
         launch.maskedPaths = [options.stateDirectory, options.runDirectory] + options.maskedPaths
         return launch
     }

@@ -40,6 +40,10 @@ package struct TaskLaunch: Equatable, Sendable {
     package var stateDirectory = ""
     /// The directories of all daemons on this host, which the task must not see.
     package var maskedPaths: [String] = []
+    /// `nil`: the task's host paths are mounted as they are written.
+    package var bindGuard: BindGuard?
+    /// Where a guarded source is held while the task starts.
+    package var bindsDirectory = ""
     /// The socket of the task's gateway: the only path in those directories that a mount may show.
     package var gatewaySocket: String?
     package init() {}
@@ -155,6 +159,8 @@ package protocol Runner: AnyObject {
     var images: (any ImageKeeper)? { get }
     /// The unnamed volumes that outlive their containers.
     var keptVolumes: [KeptVolume] { get }
+    /// The targets that mounts keep, although their links are no longer followed.
+    var keptLinks: [KeptLink] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
     var showsStaged: Bool { get }
     /// Whether a task's processes open its files themselves, as far as this kernel sees.
@@ -224,6 +230,7 @@ extension Runner {
     package var showsOpeners: Bool { true }
 
     package var keptVolumes: [KeptVolume] { [] }
+    package var keptLinks: [KeptLink] { [] }
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { done(nil) }
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) { done(false) }
     package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? { nil }

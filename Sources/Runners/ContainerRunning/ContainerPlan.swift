@@ -35,6 +35,7 @@ struct ContainerPlan {
         needs.recipes = recipes
         needs.addresses = addresses
         needs.mounts = isForPodman ? program.mounts : nil
+        needs.guardsBinds = launch.bindGuard != nil
         needs.body = body()
         needs.starter = ContainerLayout(launch).starter?.words() ?? []
         return needs

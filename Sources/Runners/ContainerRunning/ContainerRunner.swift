@@ -53,6 +53,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
     let unnamed: UnnamedVolumes
+    let binds: GuardedBinds
     let pulled: PulledImages
     package var tasks: [TaskID: ContainerTask] = [:]
     private var proofs: [SharedProof] = []
@@ -70,6 +71,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         self.finder = finder
         volumeWatch = VolumeWatch(finder: finder, time: host.time)
         unnamed = UnnamedVolumes(host: host, stateDirectory: options.stateDirectory)
+        binds = GuardedBinds(host: host, stateDirectory: options.stateDirectory)
         pulled = PulledImages(host: host, finder: finder, options: options)
         doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
@@ -86,6 +88,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package var volumesFault: Fault? { unavailable == nil ? volumeWatch.fault : nil }
     package var images: (any ImageKeeper)? { pulled }
     package var keptVolumes: [KeptVolume] { unnamed.ledger.rows }
+    package var keptLinks: [KeptLink] { binds.refusedLinks }
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
     }
@@ -134,7 +137,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
             sweepOrphans()
             volumeWatch.listVolumes()
         }
-        volumeWatch.changed = changed
+        (volumeWatch.changed, binds.changed) = (changed, changed)
         finder.changed = report
         // An earlier search may have ended since the node described itself.
         if finder.isPolling { host.time.atEndOfTurn(report) }

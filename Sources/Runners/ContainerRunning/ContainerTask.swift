@@ -28,6 +28,7 @@ package final class ContainerTask: KeptTask {
     private(set) var ownExecs: [String] = []
     /// Whether the engine did not answer when the program ended. An engine stops its containers when it stops or returns.
     private var hasEndedWithEngine = false
+    private var isAdopted = false
     private var watchdog: Watchdog?
     private var timers: [ContainerLifecycle.Timer: any Platform.Timer] = [:]
     private var prepared: ((Result<PreparedTask, SystemError>) -> Void)?
@@ -95,7 +96,7 @@ package final class ContainerTask: KeptTask {
     }
 
     func adopt(_ events: @escaping (TaskEvent) -> Void) {
-        self.events = events
+        (self.events, isAdopted) = (events, true)
         let record = SmallFile.text(recordPath).map { ContainerRecord(parsing: $0) }
         stepCore(.adopt(record, networks: plan.networks.map(\.network)))
     }
@@ -143,6 +144,8 @@ package final class ContainerTask: KeptTask {
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
             forbidSwap()
+            releaseSources()
+            runner.binds.noteRunning(launch, isAdopted: isAdopted)
             program?.onExit { [weak self] _ in
                 self?.hasEndedWithEngine = self?.runner.fault != nil
                 self?.attachment?.programEnded()
@@ -168,6 +171,7 @@ package final class ContainerTask: KeptTask {
             let explained = layout.explain(startFailure: reason)
             events(.failed(reason: explained == reason ? .refusedStart(reason) : Fault(text: explained)))
         case .reportCleanUp(let failure):
+            releaseSources()
             for done in exchange(&cleaned, with: []) {
                 done(failure.map { .failure(SystemError("remove a container", detail: $0)) } ?? .success(()))
             }
@@ -211,11 +215,27 @@ package final class ContainerTask: KeptTask {
             }
         case (.engine, nil), (.findIndex, nil), (.ensureNetworks, nil), (.saveOutput, nil), (.findVolumes, nil):
             done(.failure(.unreachable(runner.unavailable ?? "")))
-        case (.checkMounts(let mounts), _): PodmanMounts.check(mounts, on: host, done: done)
+        case (.checkMounts(let mounts), _): checkMounts(mounts, done: done)
         case (.wait(let delay), _): host.time.after(delay) { done(.done) }
         case (.waitForEndOfTurn, _), (.leaveNetworks, nil): host.time.atEndOfTurn { done(.done) }
         case (.waitForEngineSearch, _): runner.whenKnown { done(.done) }
         }
+    }
+
+    private func checkMounts(_ mounts: [Mount], done: @escaping (EngineAnswer) -> Void) {
+        let socket: String? = if case .unix(let path)? = runner.finder.socket { path } else { nil }
+        runner.binds.checkSources(of: launch, engineSocket: socket) { [weak self] in
+            self?.prepared != nil
+        } done: { [host] sources in
+            guard case .success = sources else { return done(sources) }
+            PodmanMounts.check(mounts, on: host) { answer in
+                if case .success = answer { done(sources) } else { done(answer) }
+            }
+        }
+    }
+
+    private func releaseSources() {
+        if launch.bindGuard != nil { HeldSource.release("\(launch.task)-", in: launch.bindsDirectory) }
     }
 
     private func describe(_ failure: ContainerLifecycle.PreparationFailure) -> SystemError {

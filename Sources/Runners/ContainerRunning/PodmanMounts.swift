@@ -16,6 +16,7 @@ enum PodmanMounts {
 
     /// Refuses a missing source, and options that creating the named volumes beforehand does not make up for.
     static func check(_ mounts: [Mount], on host: any Host, done: @escaping (EngineAnswer) -> Void) {
+        guard !mounts.isEmpty else { return done(.done) }
         let files = host.files
         // A source may be on a file system that is slow to answer.
         host.work.diskJob {

@@ -99,6 +99,7 @@ extension GatewayRunner {
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
     package var keptVolumes: [KeptVolume] { base.keptVolumes }
+    package var keptLinks: [KeptLink] { base.keptLinks }
     package var volumesFault: Fault? { base.volumesFault }
     package var images: (any ImageKeeper)? { base.images }
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { base.listPlaces(done: done) }

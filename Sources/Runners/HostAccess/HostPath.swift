@@ -8,9 +8,13 @@ package enum HostPath {
 
     /// The absolute `path` without links, `.`, `..` and empty parts. It need not exist.
     ///
-    /// - Parameter covered: folders in which the host's links don't count, since a sandbox has something else there.
-    /// - Throws: when the path leads through a link that a user other than root could have put there.
-    package static func resolve(_ path: String, covered: [String] = []) throws(RunnerError) -> String {
+    /// - Parameters:
+    ///   - covered: folders in which the host's links don't count, since a sandbox has something else there.
+    ///   - writable: folders that tasks may write, whatever their owner and mode; `nil`: tasks are trusted.
+    /// - Throws: when the path leads through a link that a task or a user other than root could have put there.
+    package static func resolve(_ path: String, covered: [String] = [], writable: [String]? = nil) throws(RunnerError)
+        -> String
+    {
         guard path.utf8.first == UInt8(ascii: "/"), !path.utf8.contains(0), path.utf8.count < PATH_MAX else {
             throw .refused("it is not a valid absolute path")
         }
@@ -33,6 +37,9 @@ package enum HostPath {
             guard facts.st_uid == 0, onlyRootWrites(["/"] + walked) else {
                 throw .refused("\(place) is a link that users other than root can change; use the path it points to")
             }
+            if let writable, isWritten(folder, byTasksIn: writable) {
+                throw .refused("\(place) is a link that a task can change; use the path it points to")
+            }
             links += 1
             guard links <= maxLinks, let target = try Folder("\(folder)/").target(of: name) else {
                 throw .system("follow \(place)", ELOOP)
@@ -41,6 +48,19 @@ package enum HostPath {
             ahead = (target.pathParts + ahead)[...]
         }
         return walked.last ?? "/"
+    }
+
+    /// Whether only root could put something else at a path without links.
+    package static func isFixed(_ path: String, writable: [String]) -> Bool {
+        let parts = path.pathParts.dropLast()
+        let folders = parts.indices.map { "/" + parts[...$0].joined(separator: "/") }
+        return onlyRootWrites(["/"] + folders) && !isWritten(folders.last ?? "/", byTasksIn: writable)
+    }
+
+    /// Engines keep each volume in a folder `_data`.
+    private static func isWritten(_ folder: String, byTasksIn writable: [String]) -> Bool {
+        folder.pathParts.contains("_data")
+            || writable.contains { MountTable.relativePath(of: folder, below: (try? resolve($0)) ?? $0) != nil }
     }
 
     /// Refuses a program that a user other than root could change or replace.

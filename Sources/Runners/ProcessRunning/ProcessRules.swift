@@ -9,6 +9,7 @@ struct ProcessRules {
     let masks: [String]
     /// The one path below the masks that the task may mount.
     var gatewaySocket: String?
+    var bindGuard: BindGuard?
 
     /// - Throws: an error that names the unsupported feature and the reason.
     func checkSpec(_ spec: TaskSpec) throws(SystemError) {
@@ -65,7 +66,7 @@ struct ProcessRules {
                 throw Self.error("a host program supports only rprivate mount propagation, not \(mount.propagation)")
             }
             let source: String
-            do { source = try HostPath.resolve(mount.source, covered: masks) } catch {
+            do { source = try HostPath.resolve(mount.source, covered: masks, writable: bindGuard?.writable) } catch {
                 throw Self.error("\(mount.source) can't be mounted: \(error)")
             }
             guard HostPath.facts(of: source) != nil else {

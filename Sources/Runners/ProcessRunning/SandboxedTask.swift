@@ -175,7 +175,7 @@ package final class SandboxedTask: KeptTask {
         sandbox.masks = runner.masks(launch)
         let program = launch.spec.program ?? ProgramSpec()
         // Checked again: a path may resolve differently now than when the task was prepared.
-        let rules = ProcessRules(masks: sandbox.masks, gatewaySocket: launch.gatewaySocket)
+        let rules = ProcessRules(masks: sandbox.masks, gatewaySocket: launch.gatewaySocket, bindGuard: launch.bindGuard)
         sandbox.mounts = try rules.checkedMounts(program.mounts)
         sandbox.shmBytes = program.shmBytes
         var files = account.tables

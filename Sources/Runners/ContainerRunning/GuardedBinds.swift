@@ -1,0 +1,143 @@
+import Containers
+import DockerJSON
+import HostAccess
+import Model
+import Platform
+import Supervision
+import Text
+import Wire
+
+/// Decides where the bind mounts of a deployer's container lead, and remembers where those of earlier containers led.
+///
+/// A mount that ran before it was guarded may lead through a link that is refused now. It keeps that target, whatever
+/// becomes of the link.
+final class GuardedBinds {
+    /// The outcome for one source.
+    private struct Source: Sendable {
+        let written: String
+        let path: String
+        /// `nil`: only root could change what is at `path`.
+        let held: HeldSource?
+        let isKept: Bool
+    }
+
+    private let host: any Host
+    private let file: StateFile
+    private var links: [KeptLink]
+    /// Whether the tasks that this daemon adopts were started by a release that kept no links.
+    private let isFirstRun: Bool
+    var changed: () -> Void = {}
+
+    private static let mostLinks = 256
+
+    init(host: any Host, stateDirectory: String) {
+        (self.host, file) = (host, StateFile("\(stateDirectory)/kept-links", on: host))
+        let saved = file.read(NodePlaces.self)
+        (links, isFirstRun) = (saved?.links ?? [], saved == nil)
+    }
+
+    var refusedLinks: [KeptLink] { links.filter(\.isRefused) }
+
+    /// Answers with the paths to give the engine, by the sources as they were written.
+    ///
+    /// - Parameter isWanted: whether the task is still being prepared when the check has ended.
+    func checkSources(
+        of launch: TaskLaunch, engineSocket: String?, isWanted: @escaping () -> Bool,
+        done: @escaping (EngineAnswer) -> Void
+    ) {
+        guard let rules = launch.bindGuard else { return done(.done) }
+        let (kept, closed) = (
+            links.filter { $0.serviceID == launch.service }, launch.maskedPaths + [engineSocket].compactMap(\.self)
+        )
+        // A source may be on a file system that is slow to answer.
+        host.work.diskJob {
+            Result { () throws(RunnerError) in
+                try Set(rules.sources).sorted().map { source throws(RunnerError) in
+                    do throws(RunnerError) {
+                        return try Self.check(
+                            source, rules, kept: kept.first { $0.source == source }?.target, closed: closed)
+                    } catch {
+                        throw .refused("\(source) can't be mounted: \(error)")
+                    }
+                }
+            }
+        } done: { [self] result in
+            guard isWanted() else { return done(.done) }
+            do throws(RunnerError) { done(.success(.object(try mountSources(result.get(), of: launch)))) } catch {
+                done(.failure(.refused(status: 400, "\(error)")))
+            }
+        }
+    }
+
+    private func mountSources(_ sources: [Source], of launch: TaskLaunch) throws(RunnerError) -> JSONObject {
+        var paths = JSONObject()
+        for (number, source) in sources.enumerated() {
+            let point = try source.held?.mount(as: "\(launch.task)-\(number)", in: launch.bindsDirectory)
+            paths[source.written] = JSON(point ?? source.path)
+            note(source.written, of: launch.service, leadingTo: source.isKept ? source.path : nil, isRefused: true)
+        }
+        return paths
+    }
+
+    /// - Parameter closed: the paths that no mount may show.
+    private static func check(_ source: String, _ rules: BindGuard, kept: String?, closed: [String]) throws(RunnerError)
+        -> Source
+    {
+        let (path, isKept): (String, Bool)
+        do throws(RunnerError) { (path, isKept) = (try follow(source, writable: rules.writable), false) } catch {
+            guard let kept else { throw error }
+            (path, isKept) = (kept, true)
+        }
+        for other in closed.map({ NameResolution.resolved($0) ?? $0 })
+        where MountTable.relativePath(of: other, below: path) != nil
+            || MountTable.relativePath(of: path, below: other) != nil
+        {
+            throw .refused("it would show \(other), which needs --root")
+        }
+        let held = HostPath.isFixed(path, writable: rules.writable) && !isKept ? nil : try HeldSource(path)
+        return Source(written: source, path: path, held: held, isKept: isKept)
+    }
+
+    private static func follow(_ source: String, writable: [String]) throws(RunnerError) -> String {
+        let path = try HostPath.resolve(source, writable: writable)
+        guard BindPath(path, isReadOnly: false)?.isOfSystem != true else {
+            throw .refused("it leads to \(path), which needs --root")
+        }
+        return path
+    }
+
+    /// Notes where the sources of an unguarded container lead. A link may have changed since the container started, so
+    /// an adopted one is looked at only once, after the upgrade.
+    func noteRunning(_ launch: TaskLaunch, isAdopted: Bool) {
+        let sources = (launch.spec.program?.mounts ?? []).filter { $0.bindPath?.isOfSystem == false }.map(\.source)
+        guard launch.bindGuard == nil, !sources.isEmpty, !isAdopted || isFirstRun else { return }
+        host.work.diskJob {
+            sources.map { source in
+                let target = NameResolution.resolved(source).flatMap { $0 == BindPath(source)?.path ? nil : $0 }
+                return (source, target, (try? Self.follow(source, writable: [])) == nil)
+            }
+        } done: { [self] found in
+            for (source, target, isRefused) in found {
+                note(source, of: launch.service, leadingTo: target, isRefused: isRefused)
+            }
+            save()
+        }
+    }
+
+    /// - Parameter target: `nil`: the source needs no record.
+    private func note(_ source: String, of service: ServiceID, leadingTo target: String?, isRefused: Bool) {
+        let (before, reported) = (links, refusedLinks)
+        links.removeAll { $0.serviceID == service && $0.source == source }
+        if let target {
+            let link = KeptLink {
+                ($0.serviceID, $0.source, $0.target, $0.isRefused) = (service, source, target, isRefused)
+            }
+            links = before.contains(link) ? before : links.suffix(Self.mostLinks - 1) + [link]
+        }
+        if links != before { save() }
+        if refusedLinks != reported { changed() }
+    }
+
+    /// `isCut` keeps the file from being empty, so that it is written.
+    private func save() { file.save(NodePlaces { ($0.links, $0.isCut) = (links, true) }) }
+}
