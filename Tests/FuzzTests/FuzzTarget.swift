@@ -45,6 +45,7 @@ struct FuzzTarget: Sendable {
             .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .roots,
             .token, .context, .webToken, .bindPath, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
+            .terminalLine,
             .payload,
             .quantities, .values, .socketTables, .keyMaterial, .compose, .settings, .hosts, .audit, .processes,
             .consumerStates,

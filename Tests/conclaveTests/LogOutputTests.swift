@@ -13,6 +13,7 @@ import Wire
     private func output(_ flags: [String] = [], node: String = "w1") throws -> LogOutput {
         let command = try session(["service", "logs"] + flags + ["web"])
         var output = LogOutput(command.parsed)
+        output.terminals = (false, false)
         let source = LogsSource {
             $0.taskID = task
             $0.service = "web"
@@ -42,6 +43,13 @@ import Wire
         #expect(errors.isEmpty)
         #expect(output.formattedLines(chunk(["x"], isError: true)).out.isEmpty)
         #expect(try self.output(["--raw"]).formattedLines(chunk(["one"])).out == Array("one\n".utf8))
+    }
+
+    @Test func `only the stream that is a terminal loses its control sequences`() throws {
+        var output = try output(["--raw"])
+        output.terminals = (out: false, errors: true)
+        #expect(output.formattedLines(chunk(["\u{1b}[2Jx"])).out == Array("\u{1b}[2Jx\n".utf8))
+        #expect(output.formattedLines(chunk(["\u{1b}[2Jx"], isError: true)).errors == Array("x\n".utf8))
     }
 
     @Test func `no part of a line is shown without the name of its task`() throws {

@@ -24,6 +24,23 @@ extension FuzzTarget {
             }
         })
 
+    /// A line of a task's output on its way to a terminal, which gets no control but tabs and colours.
+    static let terminalLine = FuzzTarget(
+        name: "terminal-line",
+        variants: 15,
+        seeds: {
+            ["\u{1b}[1;31mred\u{1b}[0m\r", "\u{1b}]0;title\u{7}\u{9b}2J\u{1b}(0", "\u{1b}P$q\u{1b}\\é"].map {
+                Bytes(utf8: $0)
+            }
+        },
+        run: { (input) throws(Broken) in
+            let shown = String(decoding: unsafe [UInt8](input).keepingOnlyColours, as: UTF8.self)
+            let bare = shown.replacing(/\x{1b}\[[0-9:;]*m|\t/.matchingSemantics(.unicodeScalar), with: "")
+            try Broken.unless(
+                !bare.unicodeScalars.contains { $0.properties.generalCategory == .control },
+                "\(shown.printable) has a control")
+        })
+
     /// A template, filled in from a small value.
     static let template = FuzzTarget(
         name: "template",

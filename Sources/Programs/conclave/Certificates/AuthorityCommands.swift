@@ -63,7 +63,7 @@ enum AuthorityCommands {
             detach,
         ]
     ) { session throws(Failure) in
-        guard try read(session).state?.stage == .unspecified else {
+        guard try readState(session).state.stage == .unspecified else {
             throw Failure(.conflict, "the authority's root is being replaced", try: "conclave authority continue")
         }
         let (source, old) = (
@@ -84,10 +84,10 @@ enum AuthorityCommands {
             """,
         flags: [.list("without", nil, "service", "Do not wait for this service").offering([.services]), detach]
     ) { session throws(Failure) in
-        let shown = try read(session)
-        guard shown.state?.stage != .unspecified else { throw Failure(.conflict, "no root is being replaced") }
+        let (shown, state) = try readState(session)
+        guard state.stage != .unspecified else { throw Failure(.conflict, "no root is being replaced") }
         // Keeps a requested pause that has not been reached yet.
-        let pauses = shown.state?.wishes?.pauses == true && shown.behind > 0
+        let pauses = state.wishes?.pauses == true && shown.behind > 0
         try steer(AuthorityStep { ($0.pauses, $0.skipped) = (pauses, session.parsed.list("without")) }, session)
         return try AuthorityWatch(session: session).followReplacement()
     }
@@ -96,10 +96,7 @@ enum AuthorityCommands {
         "status", "Show the authority, and what a replacement of its root is waiting for", flags: [Flags.inspectFormat]
     ) {
         session throws(Failure) in
-        let shown = try read(session)
-        guard let state = shown.state else {
-            throw Failure(.denied, "that needs the role admin", try: "conclave authority bundle")
-        }
+        let (shown, state) = try readState(session)
         guard !session.parsed.isGiven("format") else {
             return try session.inspect([name]) { _ in
                 [
@@ -131,6 +128,16 @@ enum AuthorityCommands {
     private static func read(_ session: Session) throws(Failure) -> ShownAuthority {
         guard let shown = try session.leaderStatus().authority else { throw .noAuthority }
         return shown
+    }
+
+    /// Only an administrator's status has the state.
+    private static func readState(_ session: Session) throws(Failure) -> (shown: ShownAuthority, state: AuthorityState)
+    {
+        let shown = try read(session)
+        guard let state = shown.state else {
+            throw Failure(.denied, "that needs the role admin", try: "conclave authority bundle")
+        }
+        return (shown, state)
     }
 
     private static func steer(_ step: AuthorityStep, _ session: Session) throws(Failure) {

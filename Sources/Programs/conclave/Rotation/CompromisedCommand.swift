@@ -20,13 +20,11 @@ enum CompromisedCommand {
             held requires --force. A manager could decrypt every secret, and must be demoted first.
             """,
         examples: [Example("conclave node compromised w3", "Stage new values for the secrets that w3 held")],
-        flags: [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace,
+        flags: ValueReplacement.flags,
         arguments: [Argument("NODE", offering: [.nodes])]
     ) { session throws(Failure) in
         let (reference, isDry) = (session.parsed.arguments[0], session.parsed.has("dry-run"))
-        var change = try RolloutFlags.versionChange(session)
-        change.rollout?.stage = true
-        change.note = "node \(reference) was compromised".prefix(bytes: StoreLimits.noteBytes)
+        var replacement = try ValueReplacement(because: "node \(reference) was compromised", session)
         let node = try drainNode(reference, isDry: isDry, session)
         if !isDry { try markVersions(heldBy: reference, session) }
         let list = ListObjects {
@@ -38,47 +36,14 @@ enum CompromisedCommand {
             ]
         }
         guard case .secrets(let exposed)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
-        var table = Table(["SECRET", "ACTION"])
-        var (staged, left) = ([String](), 0)
-        let code = session.tryEach(exposed.secrets) { (shown) throws(Failure) in
-            let secret = shown.secret ?? Secret()
-            guard !secret.isObtained else {
-                left += 1
-                let isMade = secret.hasCredential(shown.current)
-                let step = isMade ? "get a new one from its driver" : "make sure that its source has a new one, then"
-                return table.append([secret.name, "\(step): conclave secret rotate \(secret.name)"])
-            }
-            guard !shown.isPlainSeed else {
-                left += 1
-                return table.append([
-                    secret.name, "change it on its server, then: conclave secret update \(secret.name) FILE",
-                ])
-            }
-            var change = change
-            change.recipe =
-                [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]
-                .first { !$0.isEmpty } ?? ""
-            guard !change.recipe.isEmpty else {
-                left += 1
-                return table.append([secret.name, "replace it yourself: conclave secret update \(secret.name) FILE"])
-            }
-            guard !isDry else { return table.append([secret.name, "would stage a new \(change.recipe)"]) }
-            let reply = try session.askDaemon(
-                .replaceSecret(
-                    ReplaceSecret {
-                        $0.reference = secret.id.description
-                        $0.change = change
-                    }))
-            table.append([secret.name, "staged v\(reply.version), a new \(change.recipe)"])
-            staged.append(secret.name)
-        }
+        let code = replacement.stageValues(of: exposed.secrets)
         if exposed.secrets.isEmpty {
             session.printNote("Node \(reference) never held a secret")
         } else {
-            session.printText(table.text)
+            session.printText(replacement.table.text)
         }
-        left += try warnOfPins(to: Set(exposed.secrets.compactMap { $0.secret?.id }), session)
-        adviseNextSteps(for: node, staged: staged, session)
+        let left = try replacement.left + replacement.warnOfPins(to: exposed.secrets)
+        adviseNextSteps(for: node, then: replacement.nextStep, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0
     }
 
@@ -88,31 +53,6 @@ enum CompromisedCommand {
         } catch  where error.code == .unimplemented {
             session.printWarning("the versions are not marked as exposed until every manager is upgraded")
         }
-    }
-
-    /// Warns of references that are pinned to a version, which no rollout changes, and returns their number.
-    private static func warnOfPins(to secrets: Set<SecretID>, _ session: Session) throws(Failure) -> Int {
-        guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
-            throw .unexpected
-        }
-        var users = list.services
-        do throws(Failure) {
-            users += try GrantCommands.listGrants(ListObjects(), session)
-        } catch {
-            // A cluster that is not upgraded yet has no grants.
-            guard error.code == .unimplemented else { throw error }
-        }
-        var count = 0
-        for service in users.compactMap(\.service) {
-            for pinned in service.spec?.task?.secrets ?? []
-            where pinned.version != 0 && secrets.contains(pinned.secretID) {
-                session.printWarning(
-                    "\(service.workload) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
-                )
-                count += 1
-            }
-        }
-        return count
     }
 
     /// Returns the node's record; `nil`: it has been removed.
@@ -142,14 +82,9 @@ enum CompromisedCommand {
         "conclave node demote \(node.name), then conclave swarm rotate-keys, then this command again"
     }
 
-    private static func adviseNextSteps(for node: Node?, staged: [String], _ session: Session) {
+    private static func adviseNextSteps(for node: Node?, then last: String?, _ session: Session) {
         var steps = node.map { ["conclave node rm --force \($0.id.short)"] } ?? []
         if let node, node.role == .manager { steps = [demotionAdvice(for: node)] }
-        if !staged.isEmpty {
-            steps.append(
-                "conclave secret rollout resume --wait " + staged.prefix(20).joined(separator: " ")
-                    + (staged.count > 20 ? " …" : ""))
-        }
-        for step in steps { session.printNote("next: \(step)") }
+        for step in steps + [last].compactMap(\.self) { session.printNote("next: \(step)") }
     }
 }

@@ -19,6 +19,8 @@ struct LogOutput {
     private let showsID: Bool
     private let showsNames: Bool
     private let isFull: Bool
+    /// Whether standard output, and standard error, is a terminal.
+    var terminals = (out: Output.isTerminal(STDOUT_FILENO), errors: Output.isTerminal(STDERR_FILENO))
     private var names: [TaskID: String] = [:]
     /// Tasks that could not be read to their end.
     private var lost: Set<TaskID> = []
@@ -108,7 +110,8 @@ struct LogOutput {
             if !isRaw { start += Array((padded + "    | ").utf8) }
             // Each part gets the prefix, so a node can't forge another task's line by embedding a newline.
             for part in line.data.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-                let whole = start + part + [UInt8(ascii: "\n")]
+                let isForTerminal = line.error ? terminals.errors : terminals.out
+                let whole = start + (isForTerminal ? part.keepingOnlyColours : Array(part)) + [UInt8(ascii: "\n")]
                 if line.error { errors += whole } else { out += whole }
             }
         }

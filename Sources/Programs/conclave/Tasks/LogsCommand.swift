@@ -11,9 +11,9 @@ enum LogsCommand {
             Show the output of all tasks of a service, or of one task, from any node.
 
             Lines are sorted by time, the newest last; with --follow, lines from different tasks are shown as they \
-            arrive. Control characters reach your terminal unchanged. --follow continues until the service is removed: \
-            it survives a change of leader and a restart of the daemon, and includes tasks that start later and nodes \
-            that come back.
+            arrive. A terminal gets a line's colours, but no other control sequences; a file or a pipe gets every byte. \
+            --follow continues until the service is removed: it survives a change of leader and a restart of the \
+            daemon, and includes tasks that start later and nodes that come back.
 
             A node keeps at least the last 8 MiB of each task's output, and keeps it for a while after the task has \
             stopped. A line's timestamp is at most a second late, unless the node's daemon was down when the line was \

@@ -21,8 +21,13 @@ enum AllowanceCommands {
         .list(
             "bind", nil, "path", "Exact host path that may be bind-mounted; append :ro to allow only read-only mounts"
         ).offering([.absolutePaths]),
+        .list(
+            "alias", nil, "name",
+            "Name with a dot or another stack's prefix that the stack may have on a shared network"),
         .list("port", nil, "port", "Port that may be published, or a range such as 8000-8099"),
-        .list("driver", nil, "name", "Name of a driver or hook; it runs on the leader and can connect to any address"),
+        .list(
+            "driver", nil, "name",
+            "Name of a driver or hook; it runs on the leader, and can connect to any address but other stacks'"),
         .list(
             "subnet", nil, "range",
             "Range from which the stack's networks may choose their subnets, such as 10.20.0.0/16"),
@@ -75,7 +80,8 @@ enum AllowanceCommands {
         "disallow", "Withdraw allowances of a stack",
         discussion: """
             Withdraw allowances of a stack. Running services are not stopped, but while one of them still needs a \
-            withdrawn allowance, the stack's deployers have only the rights of the operate role.
+            withdrawn allowance, the stack's deployers have only the rights of the operate role. A driver that a \
+            deployer has set under a withdrawn allowance stops running until an administrator accepts it.
             """,
         flags: flags, arguments: [stack]
     ) { session throws(Failure) in

@@ -48,7 +48,14 @@ enum LoginCommand {
         var generator = SecureGenerator()
         context.secret = SecretBox(Random.secret(32, from: &generator))
         login.note = localName
-        try ClusterClient(as: context, timeout: try session.timeout()).sendRequest(.logIn(login))
+        do throws(Failure) {
+            try ClusterClient(as: context, timeout: try session.timeout()).sendRequest(.logIn(login))
+        } catch {
+            // There is no context to update yet.
+            var failure = error
+            failure.advice.replace("conclave context update", with: "repeat this command with")
+            throw failure
+        }
         try files.saveContext(context, as: name)
         session.print(name)
         // Scripts on a manager go on using its socket.

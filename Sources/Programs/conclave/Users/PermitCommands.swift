@@ -57,6 +57,7 @@ enum PermitCommands {
         change.permitsRemoved = try permits(session.parsed.arguments.dropFirst().first, session)
         _ = try session.askDaemon(.changeUser(change))
         session.print(change.name)
+        _ = OffboardCommand.advise(afterRemovalOf: change.name, session)
         return 0
     }
 

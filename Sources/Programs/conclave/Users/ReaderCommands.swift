@@ -114,18 +114,18 @@ enum ReaderCommands {
         return names.sorted()
     }
 
-    static func adviseAfterRemoval(of user: String, _ known: ReaderList, _ written: [String], _ session: Session) {
+    static func adviseCheck(of services: [String], by user: String, _ session: Session) {
+        guard !services.isEmpty else { return }
+        session.printNote(
+            "\(user) has changed these services, so check their specs: \(shortList(services, more: "conclave audit"))")
+    }
+
+    /// For a cluster that is not upgraded yet, and for administrators who remove themselves.
+    static func adviseRotation(of known: ReaderList, by user: String, _ session: Session) {
         let secrets = known.readers.filter { !$0.isPast || $0.isInUse }.map(\.secret)
-        if !secrets.isEmpty {
-            session.printNote(
-                "\(user) may know values that are in use. Rotate: \(shortList(secrets, more: "conclave user can \(user)"))"
-            )
-        }
-        if !written.isEmpty {
-            session.printNote(
-                "\(user) has changed these services, so check their specs\(secrets.isEmpty ? "" : " before you rotate"): \(shortList(written, more: "conclave audit"))"
-            )
-        }
+        guard !secrets.isEmpty else { return }
+        session.printNote(
+            "\(user) may know values that are in use. Rotate: \(shortList(secrets, more: "conclave user can \(user)"))")
     }
 
     private static func shortList(_ names: [String], more command: String) -> String {

@@ -15,7 +15,7 @@ enum UserCommands {
             A user has a role on a stack, and connects to the managers' port from any machine, without root. Anyone \
             who can open a manager's control socket remains an administrator, so nobody can be locked out.
             """,
-        commands: [add, invite, update, list, inspect, ReaderCommands.can, remove, resume])
+        commands: [add, invite, update, list, inspect, ReaderCommands.can, remove, OffboardCommand.command, resume])
 
     private static let named = Argument("NAME", offering: [.users])
 
@@ -135,12 +135,13 @@ enum UserCommands {
     }
 
     private static let remove: Verb = Verb(
-        "rm", aliases: ["remove"], "Remove users, and list the secrets to rotate",
+        "rm", aliases: ["remove"], "Remove users, and list what they could know or change",
         discussion: """
             Remove users. Their connections are closed at once, including log streams and exec sessions.
 
-            The command lists the secrets whose values the user may still know, and the services that the user has \
-            changed: a service can pass values to the author of its spec for as long as it runs.
+            The command lists the secrets whose values the user may still know, and the services, configs, drivers and \
+            tasks that the user could have changed to pass new values on. That list is the problem access-remains until \
+            you finish the removal with "conclave user offboard".
             """,
         arguments: [Argument("NAME", .several, offering: [.users])]
     ) { session throws(Failure) in
@@ -152,7 +153,10 @@ enum UserCommands {
             )
             _ = try session.askDaemon(.changeUser(ChangeUser { ($0.name, $0.removes) = (name, true) }))
             session.print(name)
-            ReaderCommands.adviseAfterRemoval(of: user.name, known, written, session)
+            ReaderCommands.adviseCheck(of: written, by: user.name, session)
+            if !OffboardCommand.advise(afterRemovalOf: user.name, session) {
+                ReaderCommands.adviseRotation(of: known, by: user.name, session)
+            }
         }
     }
 

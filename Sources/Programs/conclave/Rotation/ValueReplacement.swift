@@ -1,0 +1,99 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// Stages new values for the secrets that a node or a user may know, and says what to do about those that it can't make.
+struct ValueReplacement {
+    static let flags: [Flag] = [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace
+
+    private let session: Session
+    private var change: VersionChange
+    private var staged: [String] = []
+    private(set) var table = Table(["SECRET", "ACTION"])
+    /// The number of secrets that the user must replace.
+    private(set) var left = 0
+
+    init(because note: String, _ session: Session) throws(Failure) {
+        (self.session, change) = (session, try RolloutFlags.versionChange(session))
+        change.rollout?.stage = true
+        change.note = note.prefix(bytes: StoreLimits.noteBytes)
+    }
+
+    /// The command that rolls the staged values out.
+    var nextStep: String? {
+        guard !staged.isEmpty else { return nil }
+        return "conclave secret rollout resume --wait " + staged.prefix(20).joined(separator: " ")
+            + (staged.count > 20 ? " …" : "")
+    }
+
+    /// - Returns: the exit code of the first failure, or 0.
+    mutating func stageValues(of secrets: [ShownSecret]) -> Int32 {
+        let session = session
+        return session.tryEach(secrets) { shown throws(Failure) in try stageValue(of: shown) }
+    }
+
+    mutating func noteStaged(_ name: String) {
+        table.append([name, "has a new value that is not rolled out yet"])
+        staged.append(name)
+    }
+
+    private mutating func stageValue(of shown: ShownSecret) throws(Failure) {
+        let secret = shown.secret ?? Secret()
+        var change = change
+        change.recipe =
+            [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]
+            .first { !$0.isEmpty } ?? ""
+        if let step = Self.manualStep(for: shown, hasRecipe: !change.recipe.isEmpty) {
+            left += 1
+            return table.append([secret.name, step])
+        }
+        guard !session.parsed.has("dry-run") else {
+            return table.append([secret.name, "would stage a new \(change.recipe)"])
+        }
+        let request = ReplaceSecret { ($0.reference, $0.change) = (secret.id.description, change) }
+        let reply = try session.askDaemon(.replaceSecret(request))
+        table.append([secret.name, "staged v\(reply.version), a new \(change.recipe)"])
+        staged.append(secret.name)
+    }
+
+    private static func manualStep(for shown: ShownSecret, hasRecipe: Bool) -> String? {
+        let secret = shown.secret ?? Secret()
+        if secret.authority != nil { return "replace the root: conclave authority rotate" }
+        if secret.isOfNotifications { return "get a new URL from its receiver, then: conclave notify set" }
+        if secret.isObtained {
+            let step =
+                secret.hasCredential(shown.current)
+                ? "get a new one from its driver" : "make sure that its source has a new one, then"
+            return "\(step): conclave secret rotate \(secret.head.isEmpty ? secret.name : secret.head)"
+        }
+        if shown.isPlainSeed { return "change it on its server, then: conclave secret update \(secret.name) FILE" }
+        return hasRecipe ? nil : "replace it yourself: conclave secret update \(secret.name) FILE"
+    }
+
+    /// Warns of references that are pinned to a version, which no rollout changes, and returns their number.
+    func warnOfPins(to exposed: [ShownSecret]) throws(Failure) -> Int {
+        let secrets = Set(exposed.compactMap { $0.secret?.id })
+        guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
+            throw .unexpected
+        }
+        var users = list.services
+        do throws(Failure) {
+            users += try GrantCommands.listGrants(ListObjects(), session)
+        } catch {
+            // A cluster that is not upgraded yet has no grants.
+            guard error.code == .unimplemented else { throw error }
+        }
+        var count = 0
+        for service in users.compactMap(\.service) {
+            for pinned in service.spec?.task?.secrets ?? []
+            where pinned.version != 0 && secrets.contains(pinned.secretID) {
+                session.printWarning(
+                    "\(service.workload) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
+                )
+                count += 1
+            }
+        }
+        return count
+    }
+}
