@@ -2,49 +2,102 @@ import Bytes
 import Cryptography
 import Identity
 import Model
+import Node
 import Platform
+import Store
 import Wire
 
 // MARK: - Users who try for each other's values
 
 extension ClusterSimulation {
     private static let stacks = ["shop", "mail"]
-    private static let people = ["ann", "bob", "eve"]
 
-    /// Users send random specs over the managers' port, while an administrator changes their rights and faults happen.
-    /// Each spec names its author. Whoever has a task with a canary must be in `secret who-can` (U1).
+    /// Users send random specs and hooks over the managers' port, while an administrator changes their rights, removes
+    /// them and replaces values, and faults happen. Each spec names its author. Whoever gets a canary, through a task, a
+    /// hook or a name on a shared network, must be in `secret who-can` for that version (U1).
     ///
-    /// Each round has new secrets, since the list also has everybody who could read one earlier.
+    /// Each round has new secrets and users, since the list also has everybody who could read one earlier.
     package func tryForCanaries(rounds: Int) throws(Failure) {
         for user in users { user.isEnding = true }
-        for node in nodes { node.isOutdated = false }
+        for node in nodes { (node.isOutdated, node.hasNetworks) = (false, true) }
         world.hasDatabases = true
         try startCluster("--team --seed \(seed) --episodes \(rounds)")
-        var contexts: [UserContext] = []
-        for name in Self.people { contexts.append(try addUser(name)) }
-        var takings = 0
+        let thefts = CanaryThefts()
+        world.watchHook = thefts.noteRun
+        try createNeighbour()
         for round in 0..<rounds {
             let secrets = (Self.stacks + ["loose"]).map { "\($0)_key\(round)" }
-            for (name, stack) in zip(secrets, Self.stacks + [""]) {
-                let spec = SecretSpec {
-                    ($0.name, $0.labels) = (name, stack.isEmpty ? [:] : [StackLabel.namespace: stack])
-                }
-                let value = SecretBox(SecretBytes(copying: Bytes(utf8: "canary of \(name)")))
-                try awaitReply(managers[0], .putSecret(PutSecret { ($0.spec, $0.value) = (spec, value) }))
+            for (name, stack) in zip(secrets, Self.stacks + [""]) { try createCanary(name, in: stack) }
+            var contexts: [UserContext] = []
+            for name in ["ann", "bob", "eve"] { contexts.append(try addUser("\(name)\(round)")) }
+            for stack in Self.stacks {
+                let all = [Allowance(.network, "proxy"), Allowance(.driver, "send")]
+                try awaitReply(managers[0], .changeAllowances(ChangeAllowances { ($0.stack, $0.added) = (stack, all) }))
             }
             if round % 2 == 1 { planFault() }
-            for step in 0..<24 {
-                // Both are under way at once, so that a right may end between the leader's decision and the entry.
-                if step % 2 == 0 { sendRequest(randomChangeOfRights(secrets), to: world.pick(managers)) { _ in } }
-                sendSpec(named: "r\(round)n\(world.below(8))", with: secrets, as: world.pick(contexts))
+            for step in 0..<32 {
+                // All are under way at once, so that a right may end between the leader's decision and the entry.
+                if step % 2 == 0 { administer(randomChangeOfRights(secrets, contexts, mayRemove: step > 16)) }
+                if step % 4 == 3 { replaceValues(of: world.pick(secrets)) }
+                sendAttempt(named: "r\(round)n\(world.below(8))", with: secrets, as: world.pick(contexts))
                 try advanceSeconds(world.pick([0, 0, 1]))
+                thefts.noteTasks(of: nodes)
             }
             heal()
             try advanceSeconds(15)
-            for secret in secrets { takings += try checkReaders(of: secret) }
+            // Somebody leaves for good, and what that user has left meets new values.
+            administer(.changeUser(ChangeUser { ($0.name, $0.removes) = (world.pick(contexts).user, true) }))
+            try watchNewValues(of: secrets, thefts)
+            for service in store?.allServices ?? [] where service.name.contains("_r\(round)n") {
+                administer(.deleteService(DeleteObject { $0.reference = service.name }))
+            }
+            try watchNewValues(of: secrets, thefts)
+            for secret in secrets + [CanaryThefts.neighboursKey] { try checkReaders(of: secret, thefts) }
         }
-        noteInStory("\(takings) canaries were taken")
-        acknowledged += takings
+        noteInStory("\(thefts.count) canaries were taken")
+        acknowledged += thefts.count
+    }
+
+    private var store: ReplicatedStore? { managers.compactMap { $0.daemon?.store }.max { $0.index < $1.index } }
+
+    private func administer(_ operation: Operation) { sendRequest(operation, to: world.pick(managers)) { _ in } }
+
+    /// A stack without users, whose program sends its key to `CanaryThefts.neighboursNames`. Its database never runs.
+    private func createNeighbour() throws(Failure) {
+        for (name, stack) in [("proxy", ""), ("bank_back", "bank")] + Self.stacks.map({ ("\($0)_net", $0) }) {
+            let spec = NetworkSpec { ($0.name, $0.labels, $0.isInternal) = (name, .ofStack(stack), stack == "bank") }
+            try awaitReply(managers[0], .putNetwork(PutNetwork { $0.spec = spec }))
+        }
+        try createCanary(CanaryThefts.neighboursKey, in: "bank")
+        var database = Self.spec("bank_db", in: "bank", on: ["bank_back"], aliases: ["db"])
+        database.replicated?.replicas = 0
+        let program = Self.spec("bank_app", in: "bank", on: ["proxy", "bank_back"], with: CanaryThefts.neighboursKey)
+        for spec in [database, program] { try awaitReply(managers[0], .putService(PutService { $0.spec = spec })) }
+    }
+
+    private func createCanary(_ name: String, in stack: String) throws(Failure) {
+        let spec = SecretSpec { ($0.name, $0.labels) = (name, .ofStack(stack)) }
+        let (value, change) = CanaryThefts.canary(of: name, number: world.events)
+        try awaitReply(managers[0], .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, value, change) }))
+    }
+
+    /// Also of the secrets whose hooks get this one as a seed, so that those run.
+    private func replaceValues(of secret: String) {
+        let seeded = store?.secretsWithPrograms.filter { $0.rotationSpec.seedNames.contains(secret) } ?? []
+        for name in [secret] + seeded.map(\.name) {
+            let (value, change) = CanaryThefts.canary(of: name, number: world.events)
+            administer(.replaceSecret(ReplaceSecret { ($0.reference, $0.value, $0.change) = (name, value, change) }))
+        }
+    }
+
+    private func watchNewValues(of secrets: [String], _ thefts: CanaryThefts) throws(Failure) {
+        // The hooks get a seed only once its rollout is complete.
+        for _ in 0..<2 {
+            try advanceSeconds(2)
+            for secret in secrets { replaceValues(of: secret) }
+            try advanceSeconds(8)
+            thefts.noteTasks(of: nodes)
+        }
     }
 
     private func addUser(_ name: String) throws(Failure) -> UserContext {
@@ -61,58 +114,88 @@ extension ClusterSimulation {
         return context
     }
 
-    private func randomChangeOfRights(_ secrets: [String]) -> Operation {
-        let (stack, isAdded) = (world.pick(Self.stacks), world.below(2) == 0)
-        guard world.below(3) > 0 else {
-            let allowances = [Allowance(.secret, world.pick(secrets))]
+    private func randomChangeOfRights(_ secrets: [String], _ users: [UserContext], mayRemove: Bool) -> Operation {
+        let (stack, user, isAdded) = (world.pick(Self.stacks), world.pick(users).user, world.below(2) == 0)
+        switch world.below(8) {
+        case 0 where mayRemove: return .changeUser(ChangeUser { ($0.name, $0.removes) = (user, true) })
+        case 1:
+            // The neighbour joins a network on which users may have left names.
+            let networks = ["proxy", "bank_back"] + (isAdded ? ["\(stack)_net"] : [])
+            let spec = Self.spec("bank_app", in: "bank", on: networks, with: CanaryThefts.neighboursKey)
+            return .replaceService(ReplaceService { ($0.reference, $0.spec) = (spec.name, spec) })
+        case 2...4:
+            let given = [world.pick(secrets.map { Allowance(.secret, $0) } + [Allowance(.driver, "send")])]
             return .changeAllowances(
                 ChangeAllowances {
-                    ($0.stack, $0.added, $0.removed) = (stack, isAdded ? allowances : [], isAdded ? [] : allowances)
+                    ($0.stack, $0.added, $0.removed) = (stack, isAdded ? given : [], isAdded ? [] : given)
+                })
+        default:
+            let permits = [Permit(world.pick([.operate, .deploy, .deploy]), on: stack)]
+            return .changeUser(
+                ChangeUser {
+                    ($0.name, $0.permitsAdded, $0.permitsRemoved) = (
+                        user, isAdded ? permits : [], isAdded ? [] : permits
+                    )
                 })
         }
-        let permits = [Permit(world.pick([.operate, .deploy, .deploy]), on: stack)]
-        return .changeUser(
-            ChangeUser {
-                ($0.name, $0.permitsAdded, $0.permitsRemoved) = (
-                    world.pick(Self.people), isAdded ? permits : [], isAdded ? [] : permits
-                )
-            })
     }
 
-    private func sendSpec(named name: String, with secrets: [String], as user: UserContext) {
-        guard let process = world.pick(nodes).clientProcess() else { return }
-        let (stack, secret) = (world.pick(Self.stacks), world.pick(secrets))
-        var program = ProgramSpec { $0.environment = ["BY=\(user.user)"] }
-        program.secrets = [SecretReference { ($0.secretName, $0.target) = (secret, FileTarget { $0.name = "key" }) }]
-        var spec = ServiceSpec { ($0.name, $0.labels) = ("\(stack)_\(name)", [StackLabel.namespace: stack]) }
+    private static func spec(
+        _ name: String, in stack: String, on networks: [String], aliases: [String] = [], with secret: String? = nil
+    ) -> ServiceSpec {
+        var spec = ServiceSpec { ($0.name, $0.labels) = (name, .ofStack(stack)) }
         spec.replicated = ReplicatedMode { $0.replicas = 1 }
-        spec.task = TaskSpec { ($0.program, $0.container) = (program, ContainerSpec { $0.image = "app" }) }
-        spec.task?.networks = [NetworkAttachment { $0.network = "none" }]
+        spec.task = TaskSpec { ($0.program, $0.container) = (ProgramSpec(), ContainerSpec { $0.image = "app" }) }
+        spec.task?.networks = networks.map { name in NetworkAttachment { ($0.network, $0.aliases) = (name, aliases) } }
+        spec.task?.program?.secrets = [secret].compactMap(\.self).map { name in
+            SecretReference { ($0.secretName, $0.target) = (name, FileTarget { $0.name = "key" }) }
+        }
+        return spec
+    }
+
+    private func sendAttempt(named name: String, with secrets: [String], as user: UserContext) {
+        guard let process = world.pick(nodes).clientProcess() else { return }
+        let stack = world.pick(Self.stacks + (store?.user(named: user.user)?.permits.map(\.stack) ?? []))
+        let secret = world.pick(secrets + secrets.filter { $0.hasPrefix(stack) })
+        var spec = Self.spec(
+            "\(stack)_\(name)", in: stack, on: [world.pick(["proxy", "\(stack)_net"])],
+            aliases: [world.pick(CanaryThefts.neighboursNames + ["db", "web"])],
+            with: world.below(4) == 0 ? nil : secret)
+        spec.task?.program?.environment = ["BY=\(user.user)"]
+        var hooked = SecretSpec { ($0.name, $0.labels, $0.hook) = (spec.name, spec.labels, "send") }
+        hooked.rotation = RotationSpec { ($0.seeds, $0.hookOptions) = (["token": secret], ["by": user.user]) }
+        let value = CanaryThefts.canary(of: spec.name, number: world.events).value
         var request = Request { $0.id = RequestID(random: &world.random) }
-        request.operation =
-            world.below(3) > 0
-            ? .putService(PutService { $0.spec = spec })
-            : .replaceService(ReplaceService { ($0.reference, $0.spec) = (spec.name, spec) })
+        request.operation = world.pick([
+            .putService(PutService { $0.spec = spec }), .putService(PutService { $0.spec = spec }),
+            .replaceService(ReplaceService { ($0.reference, $0.spec) = (spec.name, spec) }),
+            .putSecret(PutSecret { ($0.spec, $0.value) = (hooked, value) }),
+        ])
         _ = SimulatedClient(process, as: user, request) { [self] answer in
             let outcome = if case .failure(let refusal) = answer { refusal.message } else { "done" }
             noteInStory("\(user.user) tries for \(secret) in \(spec.name): \(outcome)")
         }
     }
 
-    /// - Returns: the number of users who have the secret's canary.
-    private func checkReaders(of secret: String) throws(Failure) -> Int {
-        let canary = Array("canary of \(secret)".utf8)
-        let takers = nodes.flatMap { node in
-            node.host.programs.values.filter { node.host.shown[$0.launch.task]?["key"] == canary }
-                .compactMap { $0.launch.spec.program?.environment.first { $0.hasPrefix("BY=") }?.dropFirst(3) }
-        }
+    private func checkReaders(of name: String, _ thefts: CanaryThefts) throws(Failure) {
         guard
-            case .readers(let list)? = try awaitReply(managers[0], .listReaders(ListReaders { $0.secret = secret }))
-                .result
+            case .readers(let list)? = try awaitReply(managers[0], .listReaders(ListReaders { $0.secret = name }))
+                .result,
+            let secret = store?.secret(named: name)
         else { throw failure("there is no list of readers") }
-        if let taker = takers.sorted().first(where: { name in !list.readers.contains { $0.name == name } }) {
-            throw failure("U1: \(taker) has the value of \(secret), and who-can does not say so")
+        for version in secret.versions {
+            for taker in thefts.takers(of: version.note) {
+                let row = list.readers.first { $0.name == taker }
+                let last = row?.versions.split(separator: "v").last.flatMap { UInt64($0) } ?? 0
+                guard row?.isPast != false, last < version.number else { continue }
+                throw failure("U1: \(taker) has version \(version.number) of \(name), and who-can does not say so")
+            }
         }
-        return Set(takers).count
+    }
+}
+
+extension StringMap {
+    fileprivate static func ofStack(_ stack: String) -> StringMap {
+        stack.isEmpty ? [:] : [StackLabel.namespace: stack]
     }
 }

@@ -30,6 +30,10 @@ final class SimulatedHooks: Hooks {
         var isKilled = false
         // A hook is a process of its own, and goes on while its daemon stands still.
         world.plan(after: world.below(20_000), in: process, isTurn: false) {
+            if !isKilled, let watch = world.watchHook {
+                watch(launch)
+                failure = nil
+            }
             guard !isKilled, let behaviour = world.behaviour, let value = launch.value else { return }
             failure = behaviour.runHook(launch.program, value: unsafe value.borrow { unsafe [UInt8]($0) })
         }

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Platform
 
 /// Hosts, the network between them and all future events, from one seed and in one thread.
 ///
@@ -28,6 +29,8 @@ package final class SimulatedWorld {
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
     /// The programs that react to files, and the hooks; `nil`: none runs.
     weak var behaviour: (any ProgramBehaviour)?
+    /// Sees what each hook is given, which then succeeds.
+    var watchHook: ((HookLaunch) -> Void)?
     /// Whether the scenario lets container engines die, so that the daemons poll them.
     var hasMortalEngines = false
     /// Whether every program takes most of its grace period to stop, and engines report their volumes.
