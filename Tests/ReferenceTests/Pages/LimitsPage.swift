@@ -171,6 +171,7 @@ enum LimitsPage {
             "Connections of a user to one manager": "32, with 32 requests and streams together",
             "Allowances of a stack": number(StoreLimits.allowances),
             "Stacks with allowances": number(StoreLimits.allowedStacks),
+            "Secrets, volumes and paths that stacks are remembered to have had": number(StoreLimits.pastUses),
         ]
     }
 
