@@ -20,6 +20,13 @@ struct TeamTests {
         #expect(finished.code == 0, "\(finished.all)")
     }
 
+    @Test func `no allowance leads further than it says, and a leaver is really gone`() throws {
+        let finished = try run(
+            Repository.root.appending(path: "Tests/Hosts/run").path, ["detours"],
+            environment: ["CONCLAVE_BIN": productsFolder.path])
+        #expect(finished.code == 0, "\(finished.all)")
+    }
+
     @Test func `a user's console shows its stack and logs, and acts only after a confirmation`() throws {
         let cluster = try TestCluster("console")
         defer { cluster.tearDown() }
