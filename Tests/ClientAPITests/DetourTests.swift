@@ -140,6 +140,7 @@ import Wire
             Mount(.bind, path) { ($0.target, $0.readOnly) = (path, true) }
         }
         #expect(team.refusal(.service(spec)) == nil)
+        #expect(team.store.task(try team.startTask(of: spec.name)).flatMap(team.store.bindGuard) == nil)
         #expect(try Team(level: FeatureLevel.users).refusal(.service(spec))?.code == .denied)
     }
 

@@ -52,6 +52,7 @@ ATTEMPTS = [
     Attempt(ROOT, "--oom-score-adj=-500", {"oom_score_adj": -500}, docker=None),
     Attempt(ROOT, "--log-driver syslog", {"logging": {"driver": "syslog"}}),
     Attempt(ROOT, "--log-driver local --log-opt path=/x", {"logging": {"driver": "local", "options": {"path": "/x"}}}),
+    Attempt(ROOT, "--log-driver journald --log-opt env=KEY", {"logging": {"driver": "journald", "options": {"env": "KEY"}}}),
     Attempt(ROOT, "--container-label com.docker.x=1", {"labels": {"com.docker.x": "1"}}),
     bind("/srv/private", "--bind /srv/private"),
     bind("/srv/shop/../private", "--root|--bind /srv/private"),

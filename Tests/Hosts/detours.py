@@ -1,6 +1,7 @@
 """A deployer stays within her allowances, and tries for a neighbour's value by where they lead. Then she leaves."""
 
 import json
+import os
 import re
 import secrets
 
@@ -80,6 +81,7 @@ def follow_links(cluster, ann):
         "a harmless file must be read-only",
     )
     paths = ["/srv/ann/html", "/srv/by-root", "/srv/shop", "/etc/ssl/certs/ca-certificates.crt:ro"]
+    paths += ["/etc/localtime:ro"] * os.path.exists("/etc/localtime")
     closed = ["/srv/ann/link", "/srv/to-etc", "/srv/shop/in/planted", f"{cluster.folder}/m1"]
     cluster.must("m1", "conclave stack allow shop" + "".join(f" --bind {path}" for path in paths[:3] + closed))
     mounts = [f"{path.removesuffix(':ro')}:/{n}" + ":ro" * path.endswith(":ro") for n, path in enumerate(paths)]

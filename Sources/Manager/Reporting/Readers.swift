@@ -85,9 +85,7 @@ package struct Readers {
                 let row = reader(former, of: secret, ways), row.isInUse,
                 Self.reach(of: reader(present, of: secret, ways)) < (row.path.contains("logs of") ? 1 : 2)
             else { continue }
-            let isStaged = secret.newest.map {
-                !row.versions.hasSuffix("v\($0.number)") && $0.number > secret.completed
-            }
+            let isStaged = secret.newest.map { !row.versions.hasSuffix("v\($0.number)") }
             found.append(
                 Leftover {
                     ($0.kind, $0.name, $0.detail, $0.isStaged) = ("secret", secret.name, row.versions, isStaged == true)

@@ -30,7 +30,10 @@ extension Caveats {
     func nameCaveats(of changes: [Change]) -> [String] {
         let changed = changes.compactMap { change -> Service? in
             guard case .service(let id) = change.object, let service = store.services[id] else { return nil }
-            return service.meta?.specRevision == change.index ? service : nil
+            let isScaled =
+                change.action != .created && service.spec?.task == service.previousSpec?.task
+                && service.spec?.aliases == service.previousSpec?.aliases
+            return service.meta?.specRevision == change.index && !isScaled ? service : nil
         }
         return Set(changed.flatMap { $0.spec?.task?.networkNames ?? [] }).sorted().flatMap { network -> [String] in
             let stacks = Set(changed.map(\.stack))

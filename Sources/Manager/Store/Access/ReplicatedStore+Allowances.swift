@@ -103,7 +103,7 @@ extension ReplicatedStore {
             try require(
                 path != nil, "an absolute path without .., with :ro for reading only; only {{.Task.Slot}} may vary")
             try require(
-                path?.isOfSystem == false || path.map(isFree) == true,
+                path.map(needsRoot) == false,
                 "a path such as /srv/data; the system's own folders need --root")
             allowance.value = path?.text ?? ""
         case .port:
@@ -131,6 +131,9 @@ extension ReplicatedStore {
 
     /// Whether every stack may mount a path.
     func isFree(_ path: BindPath) -> Bool { level >= FeatureLevel.leavers && path.isReadOnly && path.isPublic }
+
+    /// Below level 12, `/etc/localtime:ro` needs `--bind`, and the other public files `--root`.
+    func needsRoot(_ path: BindPath) -> Bool { path.isOfSystem && !isFree(path) && path.text != "/etc/localtime:ro" }
 
     /// A task can plant links in a path that it may write, and so lead a mount below it anywhere.
     private func checkNesting(of allowance: Allowance, beside row: StackAllowances) throws(Failure) {

@@ -119,9 +119,10 @@ extension Secret {
                 || rotationSpec.seeds != old?.rotationSpec.seeds)
     }
 
-    /// The program and its servers, in words.
+    /// The program and its servers in words, without the login that a URL may have.
     package var programText: String {
-        let servers = programOptions.hostValues.joined(separator: ", ").prefix(bytes: 120).printable
+        let servers = programOptions.hostValues.map { $0.split(separator: "@").last ?? "" }.joined(separator: ", ")
+            .prefix(bytes: 120).printable
         return programName + (servers.isEmpty ? "" : " at \(servers)")
     }
 

@@ -56,7 +56,7 @@ extension StackBounds {
         if isOnHost, !program.groups.isEmpty { found.append(RootCause(removable: "a user or group of the host")) }
         found += Self.kernelCauses(of: program, isOnHost) + causes(of: task.logging)
         if let labels = task.container?.labels { found += causes(ofLabels: labels) }
-        return found + program.mounts.filter { !$0.isEngineSocket }.compactMap { cause(of: $0) }
+        return found + program.mounts.filter { !$0.isEngineSocket }.flatMap { causes(of: $0) }
     }
 
     private func socketCause(of task: TaskSpec) -> RootCause {
@@ -111,19 +111,16 @@ extension StackBounds {
         }.map { RootCause(removable: "the container label \($0.key)") }
     }
 
-    private func cause(of mount: Mount) -> RootCause? {
-        guard mount.type != .bind else { return cause(ofBind: mount) }
-        if !["", "local"].contains(mount.volumeDriver) || !mount.volumeOptions.pairs.isEmpty {
-            let words =
-                mount.volumeOptions.pairs.isEmpty || !["", "local"].contains(mount.volumeDriver)
-                ? "the volume driver \(mount.volumeDriver)" : "a volume's options"
-            guard let volume = Wildcard(mount, of: "-"), volume.isExact else { return RootCause(removable: words) }
-            return RootCause(
-                words, edit: "make volume \(volume.text) external, for an administrator to create on the nodes",
-                needs: [Allowance(.volume, volume.text)])
-        }
-        guard Wildcard(mount, of: "-")?.start == "" else { return nil }
-        return RootCause("a volume of any name", edit: "begin the volume \(mount.source) with \(stack)_")
+    private func causes(of mount: Mount) -> [RootCause] {
+        guard mount.type != .bind else { return [cause(ofBind: mount)].compactMap(\.self) }
+        let (volume, isLocal) = (Wildcard(mount, of: "-"), ["", "local"].contains(mount.volumeDriver))
+        let naming = RootCause("a volume of any name", edit: "begin the volume \(mount.source) with \(stack)_")
+        let found = volume?.start == "" ? [naming] : []
+        guard !isLocal || !mount.volumeOptions.pairs.isEmpty else { return found }
+        let words = isLocal ? "a volume's options" : "the volume driver \(mount.volumeDriver)"
+        guard let volume, !Placeholders.isTemplate(mount.source) else { return [RootCause(removable: words)] + found }
+        let edit = "make volume \(volume.text) external, for an administrator to create on the nodes"
+        return [RootCause(words, edit: edit, needs: [Allowance(.volume, volume.text)])] + found
     }
 
     private func cause(ofBind mount: Mount) -> RootCause? {
@@ -131,7 +128,7 @@ extension StackBounds {
         guard let path = mount.bindPath else {
             return RootCause(words, edit: "write \(mount.source) without .., colons and placeholders")
         }
-        guard path.isOfSystem, !store.isFree(path) else {
+        guard store.needsRoot(path) else {
             return ["", "private", "rprivate"].contains(mount.propagation)
                 ? nil : RootCause(removable: "the propagation \(mount.propagation)")
         }

@@ -160,7 +160,7 @@ package struct StackBounds {
 
     private func missing(for mount: Mount, of service: String) -> Allowance? {
         if mount.type == .bind {
-            guard let path = mount.bindPath, !path.isOfSystem, !store.isFree(path) else { return nil }
+            guard let path = mount.bindPath, !store.needsRoot(path), !store.isFree(path) else { return nil }
             return has(.bind) { BindPath($0.value)?.allows(path) == true } ? nil : Allowance(.bind, path.text)
         }
         guard let volume = Wildcard(mount, of: service), !volume.start.isEmpty else { return nil }

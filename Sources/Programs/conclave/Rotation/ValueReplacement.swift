@@ -33,9 +33,16 @@ struct ValueReplacement {
         return session.tryEach(secrets) { shown throws(Failure) in try stageValue(of: shown) }
     }
 
-    mutating func noteStaged(_ name: String) {
-        table.append([name, "has a new value that is not rolled out yet"])
-        staged.append(name)
+    /// For a secret that has its new version already.
+    mutating func noteStaged(_ secret: Secret) {
+        guard secret.newest?.number != secret.completed else {
+            left += 1
+            return table.append([
+                secret.name, "an old version is still pinned or valid: conclave secret usage \(secret.name)",
+            ])
+        }
+        table.append([secret.name, "has a new value that is not rolled out yet"])
+        staged.append(secret.name)
     }
 
     private mutating func stageValue(of shown: ShownSecret) throws(Failure) {

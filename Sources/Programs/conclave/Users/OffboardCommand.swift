@@ -42,8 +42,10 @@ enum OffboardCommand {
             list = try listLeftovers(of: name, session.askDaemon)
         }
         let values = list.leftovers.filter { $0.kind == "secret" }
-        for value in values where value.isStaged { replacement.noteStaged(value.name) }
         let secrets = try values.map { value throws(Failure) in try SecretCommands.findSecret(value.name, session) }
+        for (value, shown) in zip(values, secrets) where value.isStaged {
+            replacement.noteStaged(shown.secret ?? Secret())
+        }
         let code = replacement.stageValues(of: zip(values, secrets).filter { !$0.0.isStaged }.map(\.1))
         if !values.isEmpty { session.printText(replacement.table.text) }
         let left = try replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
@@ -110,6 +112,10 @@ enum OffboardCommand {
         for service in Set(all.map(\.service)).subtracting([""]).sorted() {
             _ = try session.askDaemon(.replaceService(ReplaceService { ($0.reference, $0.restart) = (service, true) }))
             session.printNote("Restarting \(service.printable)")
+        }
+        for job in all where job.service.isEmpty {
+            session.printNote(
+                "Waiting for the job's task \(job.name.printable) to end; conclave service rm ends it at once")
         }
         let limit: Duration? = session.parsed.isGiven("timeout") ? nil : .seconds(600)
         let missing = try session.poll(for: limit) { ask throws(Failure) in

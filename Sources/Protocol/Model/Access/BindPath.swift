@@ -51,7 +51,7 @@ package struct BindPath: Equatable {
 
     /// Whether the path is in or above a folder through which a task could take over its host.
     package var isOfSystem: Bool {
-        text != "/etc/localtime:ro" && Self.systemPaths.contains { zip($0, parts).allSatisfy(Self.mayBeSame) }
+        Self.systemPaths.contains { zip($0, parts).allSatisfy(Self.mayBeSame) }
     }
 
     /// Whether any stack may mount the path, as long as it does not write there.
