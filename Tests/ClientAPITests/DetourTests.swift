@@ -32,10 +32,9 @@ import Wire
     @Test(arguments: ["smtp.example.com", "MAIL_db", "tasks.db"])
     func `a name with a dot or another stack's prefix needs an allowance on a shared network`(_ name: String) throws {
         try team.allow("shop", Allowance(.network, "mail_net"))
-        var specs = [Self.spec(on: "mail_net", as: name)] + Array(repeating: Self.spec(on: "mail_net"), count: 3)
+        var specs = [Self.spec(on: "mail_net", as: name)] + Array(repeating: Self.spec(on: "mail_net"), count: 2)
         specs[1].aliases = [name]
         specs[2].task?.program?.hostname = name
-        (specs[3].labels["n"], specs[3].task!.program!.hostname) = (name, #"{{index .Service.Labels "n"}}"#)
         for spec in specs {
             for refusal in [team.refusal(.service(spec)), team.deploy([.service(spec)])] {
                 #expect(refusal?.advice.hasSuffix("conclave stack allow shop --alias \(name.lowercased())") == true)
@@ -64,6 +63,25 @@ import Wire
         try team.must(.update(changed), as: "ann")
         try team.must(.changeAllowances(ChangeAllowances { ($0.stack, $0.addsCurrent) = ("shop", true) }))
         #expect(team.problems(.nameClaimed).isEmpty)
+    }
+
+    @Test func `a deployer's host name from a template is not refused, and stays private`() throws {
+        try team.allow("shop", Allowance(.network, "mail_net"))
+        var spec = Self.spec(on: "mail_net")
+        spec.task?.program?.hostname = "{{.Node.Hostname}}.example.com"
+        try team.must(.service(spec), as: "ann")
+        #expect(try team.store.findService(spec.name).deployersNames == ["{{.node.hostname}}.example.com"])
+        #expect(team.problems(.nameClaimed).isEmpty)
+    }
+
+    @Test func `--root covers a network that is made when a service first names it`() throws {
+        try team.allow("shop", Allowance(.root))
+        #expect(team.deploy([.service(Self.spec(on: "outer"))]) == nil)
+    }
+
+    @Test func `an administrator is told that a name does not put a secret into a stack`() throws {
+        #expect(try team.must(.secret("shop_loose")).warning.contains("--label conclave.stack.namespace=shop"))
+        #expect(try team.must(.secret("bank_loose")).warning.isEmpty)
     }
 
     @Test func `a short name of two stacks gets a warning, and on a local network a refusal`() throws {

@@ -208,6 +208,6 @@ import Wire
         #expect(try team.problems(.driverHeld).isEmpty && team.readers(of: "shop_key")["lou"] == nil)
         team.bench.manager.commit(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.leavers }))
         #expect(try team.problems(.driverHeld).count == 1 && team.readers(of: "shop_key")["lou"] != nil)
-        #expect(team.problems(.accessRemains).isEmpty)
+        #expect(team.problems(.accessRemains).first?.sentence.contains("driver shop_login") == true)
     }
 }

@@ -28,6 +28,12 @@ def deploying(stack, services, **rest):
     return f"conclave stack deploy --prune --wait --timeout 90s -c - {stack} <<'END'\n{text}\nEND"
 
 
+def creating(name, host):
+    """The line that creates a secret from the listener at a host."""
+    options = f"--driver-opt address=http://{host}:5432 --driver-opt path=secret/data/a --driver-opt field=v"
+    return f"conclave secret create --driver vault {options} --seed token=token {name}"
+
+
 def take_names(cluster, ann):
     cluster.must("m1", "conclave network create proxy; conclave stack allow shop --network proxy")
     send = (
@@ -90,7 +96,11 @@ def follow_links(cluster, ann):
     docker = f"export DOCKER_HOST=unix://{cluster.folder}/m1/engine/engine.sock; docker"
     sources = cluster.must("m1", docker + " inspect -f '{{.HostConfig.Mounts}}' $(docker ps -qf name=shop_web)")
     expect("/srv/ann" not in sources, "the engine gets no path that ann could redirect after the check", sources)
-    expect("/binds" not in cluster.must("m1", "cat /proc/mounts"), "the daemon keeps no mount of it")
+    copied = cluster.must("m1", docker + " cp $(docker ps -qf name=shop_web):/0/value - | tar xO")
+    expect(copied == "page", "docker cp reads through it", copied)
+    held = re.search(r"\S+/binds", sources)[0]
+    cluster.run("m1", f"rm -f {held}/*/value")
+    ann.sees("conclave exec shop_web.1 sh -c 'echo more >>/0/value; cat /0/value'", "^page\nmore$")
     ann.must("conclave exec shop_web.1 ln -s /srv/private /2/in/planted")
     for path, reason in zip(closed, ["other than root", "leads to /etc", "a task can change", "would show"]):
         create = f"conclave service create --name shop_x --network shop_default --mount type=bind,src={path},dst=/x"
@@ -110,27 +120,24 @@ def follow_links(cluster, ann):
 
 def reach_by_driver(cluster, ann):
     ann.must(deploying("shop", {"db": service(*LISTENER)}))
+    within(20, "the mounts of removed tasks are gone", lambda: cluster.run("m1", "grep /binds /proc/mounts")[1])
     cluster.must(
         "m1", "conclave secret create token private/value; conclave stack allow shop --driver vault --secret token"
     )
 
-    def create(name, host):
-        options = f"--driver-opt address=http://{host}:5432 --driver-opt path=secret/data/a --driver-opt field=v"
-        return f"conclave secret create --driver vault {options} --seed token=token {name}"
-
     def has_request(task):
         return "HTTP/1" in cluster.run("m1", f"conclave exec {task} cat /tmp/got")[1]
 
-    ann.is_refused(create("shop_x", "mail_db"), "reaches only services of stack shop")
+    ann.is_refused(creating("shop_x", "mail_db"), "reaches only services of stack shop")
     within(30, "mail's db runs", lambda: cluster.run("m1", "conclave exec mail_db.1 true")[0])
     address = cluster.must("m1", "conclave exec mail_db.1 hostname -i").split()[0]
     number = sum(int(part) << 8 * (3 - place) for place, part in enumerate(address.split(".")))
     for host in [address, number]:
-        ann.is_refused(create("shop_x", host), "Failed to connect", f"her driver does not reach {host}")
+        ann.is_refused(creating("shop_x", host), "Failed to connect", f"her driver does not reach {host}")
     expect(not has_request("mail_db.1"), "mail's db has seen no request")
-    cluster.must("m1", f"{create('by_root', address)}; conclave secret rm by_root")
+    cluster.must("m1", f"{creating('by_root', address)}; conclave secret rm by_root")
     expect(has_request("mail_db.1"), "an administrator's driver reaches that address")
-    ann.must(create("shop_x", "db"))
+    ann.must(creating("shop_x", "db"))
     expect(has_request("shop_db.1"), "her driver reaches her own service")
 
     said = cluster.must("m1", "conclave stack disallow shop --secret token")
@@ -200,3 +207,15 @@ def detours():
         ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
         for attempt in [take_names, follow_links, reach_by_driver, inherit_volumes, leave]:
             attempt(cluster, ann)
+
+
+def fenced_port():
+    """A deployer's driver reaches a published port at every address, also when its task is on another node"""
+    need("docker", "nft")
+    with booted(m1="none", w1="docker") as cluster:
+        cluster.must("m1", deploying("mail", {"vault": service(*LISTENER, ports=["5432:5432"])}))
+        cluster.must("m1", "echo token-1 | conclave secret create token -")
+        cluster.must("m1", "conclave stack allow shop --driver vault --secret token")
+        ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
+        for number, host in enumerate(["127.0.0.1", cluster.address("m1"), cluster.address("w1")]):
+            ann.sees(creating(f"shop_{number}", host), r"\w{25}")

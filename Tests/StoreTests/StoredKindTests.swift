@@ -97,6 +97,7 @@ import Wire
         store.putSilently(DeployedChange { ($0.stack, $0.spec) = ("shop", hand.spec("db")) })
         store.putSilently(User { ($0.id, $0.name) = (UserID(high: 1, low: 1), "ann") })
         store.putSilently(StackAllowances { ($0.stack, $0.allowances) = ("shop", [Allowance(.root)]) })
+        store.putSilently(PastUse { ($0.place, $0.owner) = ("shop_data", "shop") })
         let records = try Self.records(of: store)
         #expect(Set(records.map(\.kind)) == Set(SavedKind.allCases))
         var loader = StoreLoader()

@@ -14,6 +14,8 @@ package struct DriverFence {
     package func raising(except open: [Subnet]) -> HostCommand {
         let rules =
             ["meta skuid \(user) meta skgid \(group) goto fenced", "}", "chain fenced {"]
+            // A packet for a published port is wrapped on its way to another node, and keeps its socket.
+            + ["udp dport \(HostNames.ingressPort) accept"]
             + open.map { "ip daddr \($0) accept" }
             + (HostNames.linkPrefixes + [HostNames.localPrefix]).map { "oifname \"\($0)*\" reject" }
         let head = "table \(table) {\nchain output { type filter hook output priority -150;\n"

@@ -59,7 +59,9 @@ extension Leadership {
             return done(
                 self, HookEnd(failure: launch == nil ? "the value could not be opened" : "this manager runs no hooks"))
         }
-        if let absence = run.absence { return done(self, HookEnd(failure: Fault(text: absence), code: .away)) }
+        if let absence = run.absence {
+            return done(self, HookEnd(failure: Fault(text: absence), code: run.isHeld ? nil : .away))
+        }
         runningHooks[run.call.secret] = hooks.runHook(launch) { [weak self] end in
             guard let self else { return }
             runningHooks[run.call.secret] = nil

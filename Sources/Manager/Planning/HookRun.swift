@@ -70,7 +70,7 @@ package struct HookRun: Sendable {
     /// Whether the run makes the first value for a server that can't start without it.
     private var precedesServer: Bool { isServersOwn && call.program == .obtain && secret.versions.isEmpty }
 
-    var isHeld: Bool { hold != nil }
+    package var isHeld: Bool { hold != nil }
     var awaitsServer: Bool { !isHeld && !precedesServer && servers.contains(where: \.isStarting) }
 
     /// Whether a check would log in with a seed that is just being replaced, and that its server may refuse already.

@@ -176,6 +176,7 @@ extension ReplicatedStore {
                 recordPastUses(of: task)
             }
             findAuthorsInAudit()
+            beginEarlierRemovals(at)
         }
         if command.level >= FeatureLevel.networks { numberAllNodes() }
         return Self.successOutcome(cluster.id, at)

@@ -144,7 +144,7 @@ package final class ContainerTask: KeptTask {
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
             forbidSwap()
-            releaseSources()
+            if launch.bindGuard != nil { HeldSource.protect("\(launch.task)-", in: launch.bindsDirectory) }
             runner.binds.noteRunning(launch, isAdopted: isAdopted)
             program?.onExit { [weak self] _ in
                 self?.hasEndedWithEngine = self?.runner.fault != nil
@@ -171,7 +171,7 @@ package final class ContainerTask: KeptTask {
             let explained = layout.explain(startFailure: reason)
             events(.failed(reason: explained == reason ? .refusedStart(reason) : Fault(text: explained)))
         case .reportCleanUp(let failure):
-            releaseSources()
+            if launch.bindGuard != nil { HeldSource.release("\(launch.task)-", in: launch.bindsDirectory) }
             for done in exchange(&cleaned, with: []) {
                 done(failure.map { .failure(SystemError("remove a container", detail: $0)) } ?? .success(()))
             }
@@ -232,10 +232,6 @@ package final class ContainerTask: KeptTask {
                 if case .success = answer { done(sources) } else { done(answer) }
             }
         }
-    }
-
-    private func releaseSources() {
-        if launch.bindGuard != nil { HeldSource.release("\(launch.task)-", in: launch.bindsDirectory) }
     }
 
     private func describe(_ failure: ContainerLifecycle.PreparationFailure) -> SystemError {

@@ -6,8 +6,7 @@ import Text
 /// A file or folder of the host that was opened without following a link.
 ///
 /// An engine takes only paths, and would follow a link that appears after the check. So where somebody other than root
-/// could plant one, the daemon mounts what it has opened in a folder of its own, and gives the engine that path. The
-/// mount is needed only until the container has started.
+/// could plant one, the daemon mounts what it has opened in a folder of its own, and gives the engine that path.
 final class HeldSource: Sendable {
     private let descriptor: Int32
     private let isFolder: Bool
@@ -15,6 +14,9 @@ final class HeldSource: Sendable {
     private static let onlyPath: Int32 = 0o10000000  // O_PATH
     private static let recursiveBind = UInt(4096 | 16384)
     private static let recursivePrivate = UInt(1 << 18 | 16384)
+
+    /// `MS_REMOUNT | MS_BIND`, with `MS_RDONLY`, `MS_NOSUID` and `MS_NODEV`.
+    private static let readOnly = UInt(32 | 4096 | 7)
 
     init(_ path: String) throws(RunnerError) {
         var (current, facts) = (unsafe open("/", Self.onlyPath | O_CLOEXEC), stat())
@@ -45,6 +47,19 @@ final class HeldSource: Sendable {
             unsafe Glibc.mount(nil, point, nil, Self.recursivePrivate, nil) == 0
         else { throw .system("mount \(point)", errno) }
         return point
+    }
+
+    /// Makes the sources of a container that has started read-only here, and drops the mounts below them. Docker still
+    /// needs them for `docker cp`, and nobody who clears the run directory must delete their data.
+    static func protect(_ prefix: String, in folder: String) {
+        guard HostPath.facts(of: folder) != nil, let real = try? HostPath.resolve(folder) else { return }
+        for point in (MountTable.current()?.mounts ?? []).reversed().map(\.point)
+        where point.hasPrefix("\(real)/\(prefix)") {
+            let isSource = !point.utf8.dropFirst(real.utf8.count + 1).contains(UInt8(ascii: "/"))
+            if isSource, unsafe Glibc.mount(nil, point, nil, readOnly, nil) == 0 { continue }
+            _ = unsafe umount2(point, MemoryMount.detach)
+            if isSource { _ = unsafe remove(point) }
+        }
     }
 
     /// Unmounts the sources whose names begin with `prefix`. Only empty mount points are removed, never data.

@@ -19,6 +19,20 @@ extension Caveats {
         return affected.sorted().filter(store.hasDeployers).compactMap(confinementCaveat) + holdCaveats(among: held)
     }
 
+    /// A user's new object joins the stack whose prefix it has, and an administrator's does not.
+    func strayCaveats(of changes: [Change]) -> [String] {
+        changes.compactMap { change in
+            guard change.action == .created, change.stack.isEmpty, [.secret, .config].contains(change.object.kind),
+                store.hasUsers, case let stack = String(change.name.prefix { $0 != "_" }), stack != change.name,
+                store.hasDeployers(stack)
+            else { return nil }
+            let kind = change.object.kind.word
+            return
+                "\(kind) \(change.name) is in no stack, so the deployers of \(stack) can't use it; create it with --label "
+                + "\(StackLabel.namespace)=\(stack), or run: conclave stack allow \(stack) --\(kind) \(change.name)"
+        }
+    }
+
     private func holdCaveats(among secrets: [Secret]) -> [String] {
         let held = secrets.filter { !$0.authors.isEmpty }
         guard !held.isEmpty else { return [] }

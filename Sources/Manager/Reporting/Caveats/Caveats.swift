@@ -11,7 +11,7 @@ package struct Caveats {
     /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
         guard changes.contains(where: { $0.object.kind != .secret }) || !store.programNames.isEmpty else {
-            return ""
+            return strayCaveats(of: changes).prefix(10).joined(separator: "\n")
         }
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
@@ -26,10 +26,12 @@ package struct Caveats {
             }
         }
         var seenLines: Set<String> = []
-        return (confinementCaveats(of: changes) + nameCaveats(of: changes) + lines + jobCaveats(of: changes)).filter {
-            seenLines.insert($0).inserted
-        }
-        .prefix(10).joined(separator: "\n")
+        return
+            (confinementCaveats(of: changes) + nameCaveats(of: changes) + strayCaveats(of: changes) + lines
+            + jobCaveats(of: changes)).filter {
+                seenLines.insert($0).inserted
+            }
+            .prefix(10).joined(separator: "\n")
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {

@@ -52,24 +52,21 @@ extension ProblemFinder {
     }
 
     private var keptLinks: [Problem] {
-        var seen: Set<ServiceID> = []
-        return store.nodes.flatMap { id, node in
-            (node.description?.places?.links ?? []).compactMap { link in
-                guard let service = store.service(link.serviceID),
-                    StackBounds(of: service.stack, in: store).guardsBinds,
-                    store.tasks(of: service.id).contains(where: {
+        let kept = store.nodes.flatMap { id, node in
+            (node.description?.places?.links ?? []).filter { link in
+                StackBounds(of: store.stack(of: link.serviceID), in: store).guardsBinds
+                    && store.tasks(of: link.serviceID).contains {
                         $0.nodeID == id && $0.isActive && $0.mounts(link.source)
-                    }),
-                    seen.insert(service.id).inserted
-                else { return nil }
-                let (source, target) = (
-                    link.source.prefix(bytes: 150).printable, link.target.prefix(bytes: 150).printable
-                )
-                return Problem(
-                    .linkKept, ProblemObject(service),
-                    "on \(store.shownName(node)), \(service.name) keeps \(target) for its mount of \(source), whose link is no longer followed",
-                    try: "if that is the right folder, allow it to the stack and mount it by its own path")
-            }
+                    }
+            }.map { (node: store.shownName(node), link: $0) }
+        }
+        return Dictionary(grouping: kept, by: \.link.serviceID).sorted { $0.key < $1.key }.compactMap { id, rows in
+            guard let service = store.service(id) else { return nil }
+            let mounts = rows.map { "\($0.link.target) for \($0.link.source) on \($0.node)".printable }
+            return Problem(
+                .linkKept, ProblemObject(service),
+                "\(service.name) has mounts through links that are no longer followed, and keeps \(Names.list(mounts))",
+                try: "if that is the right folder, allow it to the stack and mount it by its own path")
         }
     }
 }

@@ -100,7 +100,9 @@ package struct Leaver {
     package let removals: [Removal]
 
     /// Each removal makes it another object, so that an acceptance covers no later one.
-    package var object: ProblemObject { ProblemObject("user", name, id: "\(removals.last?.permit.removal ?? .zero)") }
+    package var object: ProblemObject {
+        ProblemObject("user", name, id: "\(name)/\(removals.last?.permit.removal ?? .zero)")
+    }
 }
 
 extension ReplicatedStore {
@@ -111,6 +113,14 @@ extension ReplicatedStore {
         }
         return Dictionary(grouping: all, by: \.user.name).sorted { $0.key < $1.key }.map { name, removals in
             Leaver(name: name, removals: removals.sorted { $0.permit.removal < $1.permit.removal })
+        }
+    }
+
+    /// Earlier levels did not follow what a removed user had left.
+    mutating func beginEarlierRemovals(_ at: ApplyContext) {
+        for var user in users.values where user.removed != .zero {
+            user.markRemoved(at: user.removed, endingAt: user.removed, by: at.index)
+            putSilently(user)
         }
     }
 

@@ -83,7 +83,12 @@ extension Rights {
             }
             guard case .network(let id) = change.object, change.name != Network.ingressName else { continue }
             // A network that is allowed by its name may be made when a service first names it.
-            if after.networks[id]?.isImplicit == true, isAllowed({ $0.allows(network: change.name) }) { continue }
+            let countsRoot = store.level >= FeatureLevel.leavers
+            if after.networks[id]?.isImplicit == true,
+                isAllowed({ $0.allows(network: change.name) || countsRoot && $0.has(.root) })
+            {
+                continue
+            }
             try require(.deploy, on: change.stack, to: "change network \(change.name)")
             guard after.networks[id]?.isLocal == true else { continue }
             let bounds = StackBounds(of: change.stack, in: after)

@@ -11,7 +11,7 @@ extension Rights {
             return try require(.deploy, on: owner, to: "change \(kind) \(name)")
         }
         guard kind != "network" else {
-            return try require(.deploy, on: labels[StackLabel.namespace] ?? "", to: "deploy network \(name)")
+            return try require(.deploy, on: labels[StackLabel.namespace] ?? "", to: "deploy its stack")
         }
         let stack = try stack(ofNew: kind, name, labels)
         // The leader would compare the piece's value with those of that secret.

@@ -7,9 +7,11 @@ import Text
 
 /// A name that a service answers to on a shared network, and that needs an allowance there.
 package struct NameClaim {
-    package let service: String
     package let network: String
     package let name: String
+    /// The name as it was written, in small letters. For a template, `name` is a sample.
+    let written: String
+    let isOnLocalNetwork: Bool
 
     package var allowance: Allowance { Allowance(.alias, name) }
 }
@@ -27,7 +29,7 @@ extension StackBounds {
         var neighbours = Neighbours(self)
         return store.services(in: stack).flatMap { service in
             claims(of: service.spec ?? ServiceSpec(), &neighbours).filter { claim in
-                !service.deployersNames.contains(claim.name) || store.network(named: claim.network)?.isLocal != false
+                claim.isOnLocalNetwork || !service.deployersNames.contains(claim.written)
             }
         }
     }
@@ -37,7 +39,10 @@ extension StackBounds {
         -> Violation?
     {
         var neighbours = Neighbours(self, declared: declared)
-        let new = claims(of: spec, &neighbours).filter { old?.names(on: $0.network).contains($0.name) != true }
+        // What a template gives is known only for each task, and then stays private.
+        let new = claims(of: spec, &neighbours).filter {
+            old?.names(on: $0.network).contains($0.name) != true && ($0.isOnLocalNetwork || $0.written == $0.name)
+        }
         guard let first = new.first else { return nil }
         return Violation(
             of: "service \(spec.name)", ", unless it gives up those names on the shared network \(first.network),",
@@ -51,7 +56,13 @@ extension StackBounds {
                 mayShare(name: name)
                     ? !isAllowed(name: name) && neighbours.engineNames(on: network).contains(name)
                     : neighbours.isShared(network)
-            }.map { NameClaim(service: spec.name, network: network, name: $0) }
+            }.map { name in
+                let isPlain = name == spec.name.lowercased() || spec.writtenNames.contains(name)
+                return NameClaim(
+                    network: network, name: name,
+                    written: isPlain ? name : spec.task?.program?.hostname.lowercased() ?? "",
+                    isOnLocalNetwork: store.network(named: network)?.isLocal != false)
+            }
         }
     }
 

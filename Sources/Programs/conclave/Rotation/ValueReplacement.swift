@@ -38,7 +38,7 @@ struct ValueReplacement {
         guard secret.newest?.number != secret.completed else {
             left += 1
             return table.append([
-                secret.name, "an old version is still pinned or valid: conclave secret usage \(secret.name)",
+                secret.name, "an old version is pinned, or not retired yet: conclave secret usage \(secret.name)",
             ])
         }
         table.append([secret.name, "has a new value that is not rolled out yet"])

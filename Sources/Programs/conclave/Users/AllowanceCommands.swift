@@ -27,7 +27,8 @@ enum AllowanceCommands {
         .list("port", nil, "port", "Port that may be published, or a range such as 8000-8099"),
         .list(
             "driver", nil, "name",
-            "Name of a driver or hook; it runs on the leader, and can connect to any address but other stacks'"),
+            "Name of a driver or hook; it runs on the leader, and can connect to any address outside other stacks' networks"
+        ),
         .list(
             "subnet", nil, "range",
             "Range from which the stack's networks may choose their subnets, such as 10.20.0.0/16"),

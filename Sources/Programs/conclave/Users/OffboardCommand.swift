@@ -103,6 +103,17 @@ enum OffboardCommand {
         _ = try session.askDaemon(.changeUser(ChangeUser { ($0.name, $0.settles) = (name, true) }))
     }
 
+    private static func warnOfDownNodes(_ session: Session) throws(Failure) {
+        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
+            throw .unexpected
+        }
+        for node in list.nodes.compactMap(\.node) where node.status?.state == .down {
+            session.printWarning(
+                "node \(node.name.printable) is down, so old tasks may still run there until it returns; they get no new values"
+            )
+        }
+    }
+
     /// No value is made before the last of those tasks has been told to stop, after which it gets none.
     private static func restartTasks(of name: String, _ session: Session) throws(Failure) {
         func tasks(_ ask: Session.Asking) throws(Failure) -> [Leftover] {
@@ -122,7 +133,7 @@ enum OffboardCommand {
             let left = try tasks(ask)
             return left.isEmpty ? nil : left.prefix(10).map(\.name).joined(separator: ", ")
         }
-        guard let missing else { return }
+        guard let missing else { return all.isEmpty ? () : try warnOfDownNodes(session) }
         throw Failure(
             .timedOut, "no value was staged yet", why: "these tasks still run: \(missing)",
             try: "conclave service ps shows why; a job must end or be removed. Then repeat this command")
