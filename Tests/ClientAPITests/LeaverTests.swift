@@ -184,6 +184,27 @@ import Wire
         try team.must(settle)
     }
 
+    @Test func `a lease that waits to be retired at her server keeps no seed flowing`() throws {
+        try addLogin()
+        let secret = try team.store.findSecret("shop_login")
+        var result = RotationResult {
+            ($0.secretID, $0.turn, $0.sizes) = (secret.id, secret.rotation?.turn ?? .zero, [8])
+        }
+        result.obtained = Obtained {
+            ($0.driver, $0.handle, $0.seedNames) = (secret.spec?.driver, "lease", ["password": "token"])
+        }
+        team.bench.manager.commit(.rotationResult(result), sealed: Bytes(utf8: "envelope"))
+        var moved = ReplaceSecret { $0.reference = "shop_login" }
+        moved.driver = Driver { ($0.name, $0.options) = ("postgres", ["host": "web"]) }
+        moved.rotation = RotationSpec { $0.seeds = ["password": "shop_key"] }
+        try team.must(.replaceSecret(moved), as: "ann")
+        try team.disallow("shop", Allowance(.secret, "token"))
+        #expect(team.problems(.driverHeld).first?.sentence.contains("not allowed --secret token") == true)
+        try accept(.driverHeld)
+        #expect(
+            team.store.rotationRules.seedNames(of: try team.store.findSecret("shop_login"), version: 1).pairs.isEmpty)
+    }
+
     @Test func `a deployer's driver reaches its own stack and allowed networks, and no other service`() throws {
         try addLogin(host: "web")
         try team.must(.deleteSecret(DeleteObject { $0.reference = "shop_login" }))

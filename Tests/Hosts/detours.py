@@ -74,6 +74,29 @@ def take_names(cluster, ann):
     within(20, "an allowed name is shared", lambda: not resolved("smtp.example.com"))
 
 
+def take_local_name(cluster, ann):
+    """On a local network the engine answers, so whoever comes first has the name."""
+    cluster.must("m1", "conclave network create --driver bridge lan; conclave stack allow shop --network lan")
+    lan = {"lan": {"external": True}}
+    ann.must(deploying("shop", {"cache": service(*LISTENER, networks=["lan"])}, networks=lan))
+    late = {"cache": service(*LISTENER), "app": service(networks=["default", "lan"])}
+    cluster.must("m1", deploying("late", late, networks=lan))
+    send = (
+        "conclave exec late_app.1 sh -c 'echo mine | nc -w 2 cache 5432'; conclave exec late_cache.1 grep mine /tmp/got"
+    )
+    within(
+        20, "a stack that comes second to a local network reaches its own service", lambda: cluster.run("m1", send)[0]
+    )
+    expect("mine" not in ann.run("conclave exec shop_cache.1 cat /tmp/got")[1], "and not the first one's")
+    cluster.await_problem("name-claimed", "cache on lan")
+    ann.is_refused(
+        deploying("shop", {"app": service(networks=["lan"])}, networks=lan),
+        "--alias app",
+        "a deployer may not come second",
+    )
+    cluster.must("m1", "conclave stack rm late")
+
+
 def follow_links(cluster, ann):
     cluster.must(
         "m1",
@@ -205,7 +228,7 @@ def detours():
     with booted(m1="docker") as cluster:
         cluster.must("m1", f"install -d -m 700 private; printf {VALUE} >private/value")
         ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
-        for attempt in [take_names, follow_links, reach_by_driver, inherit_volumes, leave]:
+        for attempt in [take_names, take_local_name, follow_links, reach_by_driver, inherit_volumes, leave]:
             attempt(cluster, ann)
 
 

@@ -109,6 +109,9 @@ struct AssignmentPlan {
                 (filled.aliases, filled.links) = (spec?.aliases ?? [], spec?.links ?? [])
                 (filled.places, filled.bindGuard) = (store.expectedPlaces(of: task), store.bindGuard(of: filled))
             }
+            if case let pinned = store.pinnedNames(of: filled), !pinned.isEmpty {
+                filled.spec?.program?.hosts += pinned
+            }
             addFiles(of: task)
             add(filled)
         } catch {
