@@ -47,6 +47,8 @@ package struct Readers {
     private var allowed: [Bytes: [(stack: String, Allowance)]] = [:]
 
     package static let mostRows = 8192
+    /// The end of a way that is open for as long as a former user's code runs.
+    private let latestTime = Timestamp(rawValue: .max)
 
     package init(_ store: ReplicatedStore, at time: Timestamp) { self.init(store, at: time, ignoring: nil) }
 
@@ -72,46 +74,18 @@ package struct Readers {
         Self.list(store.secrets.compactMap { reader(user, of: $0.value, ways(to: $0.value)) })
     }
 
-    /// The secrets in use that a user could know by these removals, and can't read now.
-    package func leftovers(of removals: [Removal], atMost limit: Int) -> [Leftover] {
-        guard let present = removals.last?.user else { return [] }
-        var (former, found) = (present, [Leftover]())
-        (former.permits, former.endedPermits) = ([], removals.map(\.permit))
-        let isReached = reachTest(for: former.endedPermits)
-        let end = former.endedPermits.map { $0.isOpen ? latestTime : max($0.expires, $0.closed) }.max() ?? .zero
-        for (_, secret) in store.secrets where found.count < limit {
-            guard secret.versions.first.map({ $0.created <= end }) == true, isReached(secret),
-                past(ValueReader(), of: secret, until: end)?.isInUse == true, case let ways = ways(to: secret),
-                let row = reader(former, of: secret, ways), row.isInUse,
-                Self.reach(of: reader(present, of: secret, ways)) < (row.path.contains("logs of") ? 1 : 2)
-            else { continue }
-            let isStaged = secret.newest.map { !row.versions.hasSuffix("v\($0.number)") }
-            found.append(
-                Leftover {
-                    ($0.kind, $0.name, $0.detail, $0.isStaged) = ("secret", secret.name, row.versions, isStaged == true)
-                })
-        }
-        return found
+    /// The versions of a secret that a user could know by permits that were removed; `nil`: none of them is in use, or the
+    /// user can read as much now.
+    func leftover(of secret: Secret, knownBy former: User, who present: User) -> ValueReader? {
+        let ways = ways(to: secret)
+        guard let row = reader(former, of: secret, ways), row.isInUse else { return nil }
+        return Self.reach(of: reader(present, of: secret, ways)) < (row.path.contains("logs of") ? 1 : 2) ? row : nil
     }
 
-    private var latestTime: Timestamp { Timestamp(rawValue: .max) }
-
-    /// A quick test that passes every secret to which these permits may have a way.
-    private func reachTest(for permits: [Permit]) -> (Secret) -> Bool {
-        let stacks = Set(permits.flatMap { [$0.stack] + shared.ever.group(of: $0.stack) })
-        guard stacks.allSatisfy(Names.isHost), !roots.contains(where: { stacks.contains($0.stack) }) else {
-            return { _ in true }
-        }
-        var ids = Set(allowed.filter { $0.value.contains { stacks.contains($0.stack) } }.keys)
-        ids.formUnion(
-            stacks.flatMap(store.services(in:)).flatMap {
-                ($0.spec?.task).secretIDs + ($0.previousSpec?.task).secretIDs
-            }.map(\.bytes))
-        ids.formUnion(store.pastUses.lazy.filter { stacks.contains($0.value.owner) }.map(\.value.secretID.bytes))
-        return { [store] secret in
-            stacks.contains(secret.stack) || ids.contains(secret.id.bytes) || secret.hasPrograms || !secret.head.isEmpty
-                || !store.rotationRules.seededSecrets(of: secret).isEmpty
-        }
+    /// The owners whose secrets a permit may reach; `nil`: all.
+    func owners(reachedBy permit: Permit) -> [String]? {
+        let owners = [permit.stack] + shared.ever.group(of: permit.stack)
+        return permit.stack.isEmpty || roots.contains { owners.contains($0.stack) } ? nil : owners
     }
 
     /// What users can read by the permits and allowances of the entry with this time, and could not before.

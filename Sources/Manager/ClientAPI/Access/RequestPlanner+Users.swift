@@ -46,12 +46,13 @@ extension RequestPlanner {
     }
 
     func listReaders(_ list: ListReaders, at time: Timestamp) throws(Failure) -> ReaderList {
-        let readers = Readers(store, at: time)
         guard list.leaver.isEmpty else {
-            let all = try store.findLeaver(list.leaver).leftovers(atMost: Readers.mostRows, readers)
+            let all = LeftoverFinder(store, at: time).leftovers(
+                of: try store.findLeaver(list.leaver), atMost: Readers.mostRows)
             let shown = Array(all.prefix(Readers.mostRows)).prefix(fitting: Page.bytes)
             return ReaderList { ($0.leftovers, $0.omitted) = (shown, UInt64(all.count - shown.count)) }
         }
+        let readers = Readers(store, at: time)
         guard list.user.isEmpty else {
             let removed = store.users.values.filter { $0.name == list.user }.max { $0.removed < $1.removed }
             if let user = store.user(named: list.user) ?? removed { return readers.secrets(of: user) }

@@ -42,9 +42,9 @@ extension ProblemFinder {
 
     private var leaverProblems: [Problem] {
         guard case let leavers = store.leavers, !leavers.isEmpty else { return [] }
-        let readers = Readers(store, at: time)
+        let finder = LeftoverFinder(store, at: time)
         return leavers.compactMap { leaver in
-            guard case let all = leaver.leftovers(atMost: 50, readers), !all.isEmpty else { return nil }
+            guard case let all = finder.leftovers(of: leaver, atMost: 50), !all.isEmpty else { return nil }
             return Problem(
                 .accessRemains, leaver.object, since: leaver.removals.last?.permit.expires ?? .zero,
                 Fault(text: all.sentence(about: leaver.name, bytes: 400)), try: "conclave user offboard \(leaver.name)")

@@ -1,0 +1,63 @@
+import Model
+import Store
+import Wire
+
+/// Finds what former users could know or change, and is neither replaced nor accepted.
+package struct LeftoverFinder {
+    private let store: ReplicatedStore
+    private let readers: Readers
+    /// All secrets to which each stack may have a way, so that a leaver costs only as much as those of their stacks.
+    private var candidates: [String: Set<SecretID>] = [:]
+
+    package init(_ store: ReplicatedStore, at time: Timestamp) {
+        (self.store, readers) = (store, Readers(store, at: time))
+        for (id, secret) in store.secrets { candidates[secret.stack, default: []].insert(id) }
+        for (_, use) in store.pastUses { candidates[use.owner, default: []].insert(use.secretID) }
+        for (_, service) in store.services {
+            candidates[SharedData.owner(of: service), default: []].formUnion((service.spec?.task).secretIDs)
+        }
+        for (stack, row) in store.allowances {
+            for allowance in row.allowances + row.ended where allowance.kind == .secret {
+                if let secret = store.secret(named: allowance.value) {
+                    candidates[stack, default: []].insert(secret.id)
+                }
+            }
+        }
+        for head in store.secretsWithPrograms {
+            let sent = [head] + store.members(of: head) + head.rotationSpec.seedNames.compactMap(store.secret(named:))
+            for stack in head.boundServices.map(\.stack) { candidates[stack, default: []].formUnion(sent.map(\.id)) }
+        }
+    }
+
+    /// In the order in which they must be dealt with: specs, drivers and configs, then tasks, then secrets. Each of the three
+    /// lists ends at about `limit`.
+    package func leftovers(of leaver: Leaver, atMost limit: Int) -> [Leftover] {
+        let parts = [
+            leaver.removals.flatMap { $0.changes(atMost: limit) }, leaver.removals.flatMap { $0.tasks(atMost: limit) },
+            secrets(knownBy: leaver.removals, atMost: limit),
+        ]
+        var seen: Set<[String]> = []
+        return parts.flatMap { $0.sorted { ($1.kind, $0.name) < ($0.kind, $1.name) } }.filter {
+            seen.insert([$0.kind, $0.name]).inserted
+        }
+    }
+
+    private func secrets(knownBy removals: [Removal], atMost limit: Int) -> [Leftover] {
+        guard let present = removals.last?.user else { return [] }
+        var (former, found) = (present, [Leftover]())
+        (former.permits, former.endedPermits) = ([], removals.map(\.permit))
+        let owners = Set(former.endedPermits.flatMap { readers.owners(reachedBy: $0) ?? Array(candidates.keys) })
+        for id in Set(owners.flatMap { candidates[$0] ?? [] }).sorted() where found.count < limit {
+            guard let secret = store.secret(id), let oldest = secret.versions.first?.created,
+                former.endedPermits.contains(where: { $0.isOpen || oldest <= max($0.expires, $0.closed) }),
+                let row = readers.leftover(of: secret, knownBy: former, who: present)
+            else { continue }
+            let isStaged = secret.newest.map { !row.versions.hasSuffix("v\($0.number)") } == true
+            found.append(
+                Leftover {
+                    ($0.kind, $0.name, $0.detail, $0.isStaged) = ("secret", secret.name, row.versions, isStaged)
+                })
+        }
+        return found
+    }
+}
