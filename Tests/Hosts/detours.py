@@ -233,7 +233,7 @@ def detours():
 
 
 def fenced_port():
-    """A deployer's driver reaches a published port at every address, also when its task is on another node"""
+    """A deployer's driver reaches a published port whose task is on another node; offboarding names that node when it is down"""
     need("docker", "nft")
     with booted(m1="none", w1="docker") as cluster:
         cluster.must("m1", deploying("mail", {"vault": service(*LISTENER, ports=["5432:5432"])}))
@@ -242,3 +242,7 @@ def fenced_port():
         ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
         for number, host in enumerate(["127.0.0.1", cluster.address("m1"), cluster.address("w1")]):
             ann.sees(creating(f"shop_{number}", host), r"\w{25}")
+        cluster.control("kill", "w1")
+        cluster.await_problem("node-down", "w1")
+        said = cluster.run("m1", "conclave user rm ann; conclave user offboard --dry-run ann")[1]
+        expect("node w1 is down, so old tasks may still run" in said, "offboarding names a node that is down", said)

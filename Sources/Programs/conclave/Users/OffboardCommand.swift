@@ -30,6 +30,7 @@ enum OffboardCommand {
         let (name, isDry) = (session.parsed.arguments[0], session.parsed.has("dry-run"))
         var replacement = try ValueReplacement(because: "user \(name) has lost access", session)
         var list = try listLeftovers(of: name, session.askDaemon)
+        try warnOfDownNodes(session)
         guard !list.leftovers.isEmpty else {
             session.printNote("Nothing is left to do for \(name.printable)")
             return 0
@@ -133,7 +134,7 @@ enum OffboardCommand {
             let left = try tasks(ask)
             return left.isEmpty ? nil : left.prefix(10).map(\.name).joined(separator: ", ")
         }
-        guard let missing else { return all.isEmpty ? () : try warnOfDownNodes(session) }
+        guard let missing else { return }
         throw Failure(
             .timedOut, "no value was staged yet", why: "these tasks still run: \(missing)",
             try: "conclave service ps shows why; a job must end or be removed. Then repeat this command")
