@@ -132,6 +132,15 @@ import Wire
         #expect(try team.readers(of: "mail_key")["ann"].map { $0.isPast && $0.versions == "v1" } == true)
     }
 
+    @Test func `a removed service's last value is remembered, also when no user is left`() throws {
+        let task = try team.startTask(of: "shop_web")
+        for name in ["ann", "olga", "vic", "lou"] { try team.removeUser(name) }
+        try team.replaceValue(of: "shop_key")
+        try team.must(.deleteService(DeleteObject { $0.reference = "shop_web" }))
+        team.endTask(task)
+        #expect(try team.readers(of: "shop_key")["ann"]?.versions == "v1–v2")
+    }
+
     @Test func `the deployers of a service that a driver has called are remembered for its seed`() throws {
         try team.addUser("max", Permit(.deploy, on: "mail"))
         try addLogin(as: nil, host: "mail_web")

@@ -149,6 +149,8 @@ extension ReplicatedStore {
     mutating func removeService(_ command: RemoveService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
         if at.level >= FeatureLevel.places { leaveHomes(of: service) }
+        // Its tasks get no new values from now on, and may not know their stack when they end.
+        for task in tasks(of: service.id) where !task.hasEnded { recordPastUses(of: task) }
         removeObject(service, at)
         forgetDeployedChange(of: service.id.description, in: service.meta)
         forgetPrunedServices(ofEmpty: service.stack)
