@@ -69,5 +69,13 @@ import Wire
             [answer("smtp.example.com"), answer("pop.example.com")] == (stack == "mail" ? [[4], [14]] : [nil, nil]))
     }
 
+    @Test mutating func `a task whose stack was removed gets no neighbour's short name while it stops`() {
+        addService(4, of: "shop", on: 1, ["shop_db", "db"])
+        addService(5, of: "mail", on: 2, ["mail_cache", "cache"])
+        scene.tasks[0].serviceName = "mail_app"
+        scene.view.takeRows([NetworkRow(removing: .service(scene.tasks[0].serviceID))], beginsSession: false)
+        #expect([answer("db"), answer("tasks.db"), answer("shop_db"), answer("cache")] == [nil, nil, [4], [5]])
+    }
+
     @Test func `a stack that meets no other costs no further zone`() { #expect(scene.plan.names.zones.count == 2) }
 }

@@ -99,6 +99,10 @@ struct Zones {
             if let first = service.flatMap({ ownPlaces[$0.stack] }) {
                 searched = searched.compactMap { first[$0] } + searched
             }
+            for (index, place) in searched.enumerated() where service == nil && hasOthers(place, than: own.task) {
+                zones.append(Self.withoutShortNames(zones[place]))
+                searched[index] = zones.count - 1
+            }
             if let links = service?.links, !links.isEmpty {
                 zones.append(Self.zone(of: links, searching: searched.map { zones[$0] }))
                 searched.insert(zones.count - 1, at: 0)
@@ -117,6 +121,21 @@ struct Zones {
                     forwards: !network.isInternal, servers: []))
         }
         return NameTable(zones: zones, clients: clients)
+    }
+
+    /// Whether a network has services of another stack than that of a task whose service is gone.
+    private func hasOthers(_ place: Int, than task: NetworkedTask) -> Bool {
+        services.values.contains { other in
+            !other.stack.isEmpty && !task.serviceName.hasPrefix(other.stack + "_")
+                && other.networks.contains { places[$0.networkID] == place }
+        }
+    }
+
+    /// While a removed stack's tasks stop, the short names that it had must not fall to a neighbour.
+    private static func withoutShortNames(_ zone: NameTable.Zone) -> NameTable.Zone {
+        var zone = zone
+        zone.records = zone.records.filter { $0.key.trimmingPrefix("tasks.").contains(where: "._".contains) }
+        return zone
     }
 
     /// A service's host name is its stack's also while no task has it.

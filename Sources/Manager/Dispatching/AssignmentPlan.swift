@@ -58,8 +58,12 @@ struct AssignmentPlan {
         sealKey = session.sealKey
         self.store = store
         keepsPlaces = session.claims.description?.value.places != nil
-        let live = store.taskIDs(on: node).compactMap(store.sharedTask).filter { !$0.value.hasEnded }
-        for row in live where !row.value.networks.isEmpty { networks.formUnion(row.value.addresses.map(\.networkID)) }
+        let all = store.taskIDs(on: node).compactMap(store.sharedTask)
+        let live = all.filter { !$0.value.hasEnded }
+        // An orphaned task may still run, and without its own stack's names it would get a neighbour's.
+        for row in all where !row.value.networks.isEmpty && (!row.value.hasEnded || row.value.state == .orphaned) {
+            networks.formUnion(row.value.addresses.map(\.networkID))
+        }
         func isThere(_ task: TaskID) -> Bool { session.sent.tasks[task] != nil || observed[task]?.state != nil }
         let memory = store.sharedNode(node)?.value.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
