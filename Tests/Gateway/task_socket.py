@@ -1,6 +1,5 @@
 """A task's own Docker socket: its life cycle, its confinement, and the engine behind it."""
 
-import json
 import shlex
 import unittest
 
@@ -158,15 +157,14 @@ class TaskSocket(unittest.TestCase):
             self.hosts.rig("daemon", "w1")
         self.await_error("proxy", "non-zero exit (137)")
 
-    def test_an_engine_in_a_swarm_and_the_level_engine_keep_the_real_socket(self):
+    def test_beside_a_swarm_only_the_level_engine_keeps_the_real_socket(self):
         engine = self.hosts.engine("m1")
         engine.call("POST", "/swarm/init", {"ListenAddr": "127.0.0.1:2377", "AdvertiseAddr": "127.0.0.1"})
         self.addCleanup(engine.call, "POST", "/swarm/leave?force=1")
-        for host, options, state in [("m1", SOCKET, "active"), ("w1", f"{SOCKET} --docker-api engine", "inactive")]:
-            self.create(host, host, options)
-            self.running(host)
-            swarm = json.loads(self.inside(host, "docker info --format '{{json .Swarm}}'"))
-            self.assertEqual((swarm["LocalNodeState"], self.shell(host, f"ls {GATEWAYS}")), (state, ""))
+        self.create("agent", "m1", f"{SOCKET} --docker-api engine")
+        self.running("agent")
+        self.assertEqual((self.inside("agent", "docker service ls -q"), self.shell("m1", f"ls {GATEWAYS}")), ("", ""))
+        self.start("proxy", "m1", SOCKET)
 
     def test_without_a_gateway_discover_fails_and_a_mount_is_the_real_socket(self):
         program = self.shell("w1", "command -v conclave-gateway")

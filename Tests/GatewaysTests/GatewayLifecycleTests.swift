@@ -9,7 +9,7 @@ struct GatewayLifecycleTests {
 
     /// The effects of the last event.
     private func effects(_ events: GatewayLifecycle.Event...) -> [GatewayLifecycle.Effect] {
-        var lifecycle = GatewayLifecycle()
+        var lifecycle = GatewayLifecycle(keepsSwarm: true)
         return events.map { lifecycle.step($0) }.last ?? []
     }
 
@@ -20,14 +20,26 @@ struct GatewayLifecycleTests {
         #expect(effects(.adopted(isLost: false), .task(started)) == [.tieKeeper(pid: 7), .report(started)])
     }
 
-    @Test func `an engine in a swarm keeps its own socket`() {
+    @Test func `a new service gets its gateway whether or not the engine is in a swarm`() {
+        var lifecycle = GatewayLifecycle(keepsSwarm: false)
+        #expect(lifecycle.step(both) == [.startKeeper(engine: "/e")])
+        #expect(lifecycle.step(.keeperReady) == [.mountGateway])
+    }
+
+    @Test func `an older service keeps the socket of an engine in a swarm, with a warning`() {
         #expect(effects(both) == [.askEngine("/e")])
-        #expect(effects(both, .engineAnswered(isInSwarm: true)) == [.mountEngine("/e")])
+        #expect(
+            effects(both, .engineAnswered(isInSwarm: true)) == [
+                .noteBlindness(GatewayLifecycle.swarmReason), .mountEngine("/e"),
+            ])
         #expect(effects(both, .engineAnswered(isInSwarm: false)) == [.startKeeper(engine: "/e")])
     }
 
     @Test func `only a task that may have the engine gets it when the gateway fails`() {
-        #expect(effects(both, .engineAnswered(isInSwarm: false), .keeperFailed("why")).last == .mountEngine("/e"))
+        #expect(
+            effects(both, .engineAnswered(isInSwarm: false), .keeperFailed("why")).suffix(2) == [
+                .noteBlindness("why"), .mountEngine("/e"),
+            ])
         let refusal = "the task's Docker socket can't be served: why"
         #expect(effects(.chosen(.cluster), .keeperFailed("why")) == [.removeKeeper, .refuse(refusal)])
     }
@@ -48,7 +60,7 @@ struct GatewayLifecycleTests {
     func `a cleanup at any moment ends the preparation once, and nothing follows it`(moment: Int) {
         var events = [both, .engineAnswered(isInSwarm: false), .keeperReady, .keeperLost]
         events.insert(.cleanUp, at: moment)
-        var lifecycle = GatewayLifecycle()
+        var lifecycle = GatewayLifecycle(keepsSwarm: true)
         let steps = events.map { lifecycle.step($0) }
         let ends = steps.joined().filter { $0 == .mountGateway || $0 == .refuse("the task has ended") }
         #expect(ends.count == 1)

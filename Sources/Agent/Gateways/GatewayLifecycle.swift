@@ -2,8 +2,8 @@ import Model
 
 /// The life of one task's gateway. Its *keeper* is the process that holds the task's socket.
 ///
-///     new ──chosen──▶ asking ──no swarm──▶ starting ──ready──▶ serving ──keeper lost──▶ lost
-///      └─────────────────┴─────────────────────┴──▶ absent: refused, or the engine's own socket
+///     new ──chosen──▶ [asking ──no swarm──▶] starting ──ready──▶ serving ──keeper lost──▶ lost
+///      └──────────────────┴─────────────────────┴──▶ absent: refused, or the engine's own socket
 ///     new ──adopted──▶ serving | lost
 ///
 /// A mounted socket can't get a new listener. So a task whose keeper is lost is stopped, and counts as failed.
@@ -28,7 +28,8 @@ package struct GatewayLifecycle {
         case mountGateway
         case mountEngine(String)
         case refuse(String)
-        case warn(String)
+        /// The task should have had a gateway, and gets the engine's socket for this reason.
+        case noteBlindness(String)
         /// Has the keeper end with this process, also when no daemon runs.
         case tieKeeper(pid: Int32)
         case removeKeeper
@@ -44,27 +45,32 @@ package struct GatewayLifecycle {
 
     package static let lossReason = "the task's Docker socket stopped working: its gateway was killed, or kept crashing"
 
+    package static let swarmReason = "the engine is in a swarm, and the service was created before 0.10.0"
+
+    private let keepsSwarm: Bool
     private var state = State.new
     private var taskRuns = false
 
-    package init() {}
+    /// - Parameter keepsSwarm: as in `TaskLaunch`.
+    package init(keepsSwarm: Bool) { self.keepsSwarm = keepsSwarm }
 
     package mutating func step(_ event: Event) -> [Effect] {
         switch (state, event) {
         case (.new, .chosen(.cluster)): return enter(.starting(engine: nil), .startKeeper(engine: nil))
-        case (.new, .chosen(.clusterAndEngine(let path))): return enter(.asking(engine: path), .askEngine(path))
-        case (.new, .chosen(.engine(let path))), (.asking(let path), .engineAnswered(isInSwarm: true)):
-            return enter(.absent, .mountEngine(path))
+        case (.new, .chosen(.clusterAndEngine(let path))) where keepsSwarm:
+            return enter(.asking(engine: path), .askEngine(path))
+        case (.new, .chosen(.engine(let path))): return enter(.absent, .mountEngine(path))
+        case (.asking(let path), .engineAnswered(isInSwarm: true)):
+            return enter(.absent, .noteBlindness(Self.swarmReason), .mountEngine(path))
         case (.new, .chosen(.refused(let reason))): return enter(.absent, .refuse(reason))
         case (.new, .adopted(let isLost)): return enter(isLost ? .lost : .serving)
-        case (.asking(let path), .engineAnswered(isInSwarm: false)):
+        case (.new, .chosen(.clusterAndEngine(let path))), (.asking(let path), .engineAnswered(isInSwarm: false)):
             return enter(.starting(engine: path), .startKeeper(engine: path))
         case (.starting, .keeperReady): return enter(.serving, .mountGateway)
         case (.starting(engine: nil), .keeperFailed(let reason)):
             return enter(.absent, .removeKeeper, .refuse("the task's Docker socket can't be served: \(reason)"))
         case (.starting(let path?), .keeperFailed(let reason)):
-            let warning = "its Docker socket is the engine's own, which does not show the cluster: \(reason)"
-            return enter(.absent, .removeKeeper, .warn(warning), .mountEngine(path))
+            return enter(.absent, .removeKeeper, .noteBlindness(reason), .mountEngine(path))
         case (.serving, .keeperLost): return taskRuns ? enter(.lost, .stopTask) : enter(.lost)
         case (_, .task(let event)): return followTask(event)
         case (.new, .cleanUp), (.asking, .cleanUp), (.starting, .cleanUp):

@@ -5,7 +5,7 @@ import Wire
 package enum SocketChoice: Equatable, Sendable {
     /// A gateway without an engine. The task does not start without it.
     case cluster
-    /// A gateway before the engine at this path; the engine's own socket if it is in a swarm, or the gateway fails.
+    /// A gateway before the engine at this path; `GatewayLifecycle` may fall back to the engine's own socket.
     case clusterAndEngine(String)
     /// The engine's own socket.
     case engine(String)

@@ -16,7 +16,7 @@ extension AgentDriver {
     func describeNode() {
         let (known, now) = (description.recordedFaults, environment.time.wallClock)
         let hindrances = runners.compactMap(\.fault) + [diskFault].compactMap(\.self) + (networks?.faults ?? [])
-        let faults = hindrances + runners.compactMap(\.volumesFault) + fillingDisks
+        let faults = hindrances + runners.compactMap(\.volumesFault) + fillingDisks + runners.flatMap(\.socketFaults)
         description.recordedFaults = faults.map { fault in
             var fault = fault.bounded
             fault.since = known.first { $0.reason == fault.reason && $0.subject == fault.subject }?.since ?? now

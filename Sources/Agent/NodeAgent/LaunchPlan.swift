@@ -39,7 +39,7 @@ struct LaunchPlan: Sendable {
         var launch = TaskLaunch()
         launch.task = task.id
         launch.service = task.serviceID
-        launch.name = task.name
+        (launch.name, launch.serviceName) = (task.name, task.serviceName)
         launch.spec = task.spec ?? TaskSpec()
         if let image = task.image { launch.spec.container?.image = image }
         launch.spec.addDockerLabels(of: task)
@@ -68,6 +68,7 @@ struct LaunchPlan: Sendable {
             launch.keeping = keeping
         }
         launch.usesEngineLogs = task.firstLevel >= FeatureLevel.engineLogs && launch.spec.logging == nil
+        launch.keepsSwarm = task.firstLevel < FeatureLevel.besideSwarm
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs
         launch.stateDirectory = options.folder(of: task.id)

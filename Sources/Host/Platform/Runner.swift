@@ -7,6 +7,7 @@ package struct TaskLaunch: Equatable, Sendable {
     package var service = ServiceID.none
     /// `web.1`, for names that people see.
     package var name = ""
+    package var serviceName = ""
     /// The spec as the user wrote it; the fields below are already resolved for this node.
     package var spec = TaskSpec()
     /// For a program on the host: the program first, then its arguments.
@@ -46,6 +47,8 @@ package struct TaskLaunch: Equatable, Sendable {
     package var bindsDirectory = ""
     /// The socket of the task's gateway: the only path in those directories that a mount may show.
     package var gatewaySocket: String?
+    /// Whether the task gets no gateway while its engine is in a swarm: its service is older, and may serve that swarm.
+    package var keepsSwarm = false
     package init() {}
 
     /// The operation of the error with which `proveTask` fails for a network.
@@ -155,6 +158,8 @@ package protocol Runner: AnyObject {
     var volumes: NodeVolumes? { get }
     /// Why `volumes` is out of date although the engine answers; `nil`: it is not.
     var volumesFault: Fault? { get }
+    /// The proxies that have the engine's own socket, although they should have a gateway; one for each service.
+    var socketFaults: [Fault] { get }
     /// `nil`: the runner has no images.
     var images: (any ImageKeeper)? { get }
     /// The unnamed volumes that outlive their containers.
@@ -224,6 +229,7 @@ extension Runner {
     package var volumes: NodeVolumes? { nil }
 
     package var volumesFault: Fault? { nil }
+    package var socketFaults: [Fault] { [] }
     package var images: (any ImageKeeper)? { nil }
     package var showsStaged: Bool { false }
 

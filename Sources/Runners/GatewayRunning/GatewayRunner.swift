@@ -34,6 +34,9 @@ package final class GatewayRunner: Runner {
     let finder: EngineFinder
     private let base: any Runner
     private var tasks: [TaskID: GatewayTask] = [:]
+    /// The service's name for each task of a proxy that should have had a gateway, and has none.
+    private var blindProxies: [TaskID: String] = [:]
+    private var changed: () -> Void = {}
 
     package init(around base: any Runner, host: any Host, options: Options, finder: EngineFinder) {
         self.base = base
@@ -49,6 +52,7 @@ package final class GatewayRunner: Runner {
             _ = keeper.adoptKeeper()
             keeper.removeKeeper()
         }
+        self.changed = changed
         base.startRunner(keeping: tasks, changed: changed)
     }
 
@@ -75,14 +79,40 @@ package final class GatewayRunner: Runner {
 
     package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let task = GatewayTask(launch, runner: self)
-        guard task.adoptSocket() else { return base.adoptTask(launch, events: events) }
+        guard task.adoptSocket() else {
+            noteBlindness(of: launch)
+            return base.adoptTask(launch, events: events)
+        }
         tasks[launch.task] = task
         base.adoptTask(launch, events: task.interceptEvents(events))
     }
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         tasks.removeValue(forKey: task)?.removeSocket()
+        if blindProxies.removeValue(forKey: task) != nil { host.time.atEndOfTurn(changed) }
         base.cleanUp(task, done: done)
+    }
+}
+
+// MARK: - Proxies without a gateway
+
+extension GatewayRunner {
+    package var socketFaults: [Fault] {
+        Set(blindProxies.values).sorted().map { name in
+            var fault = Fault(
+                .proxyBlind,
+                text: "service \(name) has the engine's own socket, which shows Docker Swarm's services or none, "
+                    + "instead of this cluster's")
+            fault.subject = name
+            return fault
+        }
+    }
+
+    /// Only a known proxy is reported: other programs mount the socket for the engine's sake.
+    func noteBlindness(of launch: TaskLaunch) {
+        guard launch.spec.usesGateway, launch.spec.hasProxyImage else { return }
+        blindProxies[launch.task] = launch.serviceName
+        host.time.atEndOfTurn(changed)
     }
 }
 

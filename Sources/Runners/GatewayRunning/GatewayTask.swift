@@ -15,7 +15,7 @@ final class GatewayTask {
     private let keeper: GatewayKeeper
     private let launch: TaskLaunch
     private unowned let runner: GatewayRunner
-    private var lifecycle = GatewayLifecycle()
+    private var lifecycle: GatewayLifecycle
     /// The socket that is mounted, once it is chosen.
     private var source: String?
     private var prepared: ((Result<TaskLaunch, SystemError>) -> Void)?
@@ -24,6 +24,7 @@ final class GatewayTask {
     init(_ launch: TaskLaunch, runner: GatewayRunner) {
         self.launch = launch
         self.runner = runner
+        lifecycle = GatewayLifecycle(keepsSwarm: launch.keepsSwarm)
         keeper = GatewayKeeper(of: launch.task, service: launch.service, options: runner.options, host: runner.host)
     }
 
@@ -33,7 +34,7 @@ final class GatewayTask {
         runner.finder.whenKnown { [weak self, spec = launch.spec] in self?.inspectVolumes(of: spec) }
     }
 
-    /// `false`: the task has no gateway, as when an earlier release has started it.
+    /// `false`: the task has no gateway, and so the engine's own socket if it has any.
     func adoptSocket() -> Bool {
         guard keeper.adoptKeeper() else { return false }
         stepCore(.adopted(isLost: keeper.isLost))
@@ -77,16 +78,20 @@ final class GatewayTask {
         case .refuse(let reason):
             let done = prepared.take()
             runner.host.time.atEndOfTurn { done?(.failure(SystemError("start a task", detail: reason))) }
-        case .warn(let line): runner.options.warn("task \(launch.name): \(line)")
+        case .noteBlindness(let reason):
+            warn("its Docker socket is the engine's own, which does not show the cluster: \(reason)")
+            runner.noteBlindness(of: launch)
         case .tieKeeper(let pid): if runner.programRuns(launch.task) { keeper.tieKeeper(to: pid) }
         case .removeKeeper: keeper.removeKeeper()
         case .stopTask:
-            if let line = keeper.lastError { carryOut(.warn(line)) }
+            if let line = keeper.lastError { warn(line) }
             let program = launch.spec.program ?? ProgramSpec()
             runner.stopTask(launch.task, grace: .milliseconds(program.graceMilliseconds))
         case .report(let event): events(event)
         }
     }
+
+    private func warn(_ line: String) { runner.options.warn("task \(launch.name): \(line)") }
 
     private func watchKeeper() { keeper.onLoss { [weak self] in self?.stepCore(.keeperLost) } }
 

@@ -26,8 +26,6 @@ extension StackBounds {
     ]
     /// Each of these leads out of a container.
     private static let escapingCapabilities: Set = ["ALL", "DAC_READ_SEARCH", "SYS_ADMIN", "SYS_MODULE", "SYS_RAWIO"]
-    /// Words in the images of programs that only read Docker's API.
-    private static let proxies = ["traefik", "caddy", "prometheus", "socket-proxy"]
 
     /// All that could make a task of this spec root on its node.
     func rootCauses(of task: TaskSpec) -> [RootCause] {
@@ -60,10 +58,7 @@ extension StackBounds {
     }
 
     private func socketCause(of task: TaskSpec) -> RootCause {
-        let image = ImageName(task.container?.image ?? "").repository.split(separator: "/").last ?? ""
-        guard task.dockerAPI == .unspecified, Self.proxies.contains(where: { image.contains($0) }) else {
-            return RootCause(RootCause.socket)
-        }
+        guard task.dockerAPI == .unspecified, task.hasProxyImage else { return RootCause(RootCause.socket) }
         return RootCause(
             RootCause.socket, edit: "set x-conclave-docker-api: discover",
             needs: has(.discover) ? [] : [Allowance(.discover)])

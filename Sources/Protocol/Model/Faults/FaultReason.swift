@@ -66,6 +66,8 @@ public struct FaultReason: WireEnum {
     public static let diskNearlyFull = FaultReason(rawValue: 45)
     /// The node's container engine answers, but does not list its volumes.
     public static let volumesUnlisted = FaultReason(rawValue: 46)
+    /// A proxy of the service in `subject` has the engine's own socket instead of a gateway.
+    public static let proxyBlind = FaultReason(rawValue: 47)
     public static let names: [(Int32, String)] = [
         (0, "FAULT_REASON_UNSPECIFIED"),
         (1, "FAULT_REASON_UNHEALTHY"),
@@ -98,6 +100,7 @@ public struct FaultReason: WireEnum {
         (44, "FAULT_REASON_DISK_FILLING"),
         (45, "FAULT_REASON_DISK_NEARLY_FULL"),
         (46, "FAULT_REASON_VOLUMES_UNLISTED"),
+        (47, "FAULT_REASON_PROXY_BLIND"),
     ]
 }
 

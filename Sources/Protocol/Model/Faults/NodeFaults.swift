@@ -47,6 +47,8 @@ extension Fault {
             case .packetLoss: (.packetLoss, "conclave network check")
             case .diskFilling, .diskNearlyFull: (.diskFilling, "make room on that disk")
             case .volumesUnlisted: (.volumesUnlisted, "restart Docker or Podman on that host")
+            case .proxyBlind:
+                (.proxyBlind, "conclave service update --force --docker-api discover \(isName ? subject : "SERVICE")")
             case .bridgeClosed: (.networkPathBroken, drain)
             case .engineRulesLost: (.engineRulesLost, journal)
             case .notIsolated: (.networkNotIsolated, isName ? "conclave service update --force \(subject)" : drain)

@@ -48,4 +48,10 @@ extension TaskSpec {
 
     /// Whether the task has a gateway of its own, and so may discover the cluster.
     package var usesGateway: Bool { dockerAPI == .discover || dockerAPI == .unspecified && !engineSocketMounts.isEmpty }
+
+    /// Whether the image is known to use Docker's API only to find services.
+    package var hasProxyImage: Bool {
+        let name = ImageName(container?.image ?? "").repository.split(separator: "/").last ?? ""
+        return ["traefik", "caddy", "prometheus", "socket-proxy"].contains { name.contains($0) }
+    }
 }

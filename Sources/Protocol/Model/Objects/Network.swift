@@ -127,6 +127,10 @@ public struct NodeNetwork: Message {
     public var problems: [String] = []
     /// The host's own IPv4 addresses, without those of its engine.
     public var addresses: [String] = []
+    /// Those of `engineNetworks` that belong to a Docker Swarm.
+    public var swarmNetworks: [String] = []
+    /// Those of `swarmNetworks` that any container may join.
+    public var attachableNetworks: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -141,6 +145,8 @@ public struct NodeNetwork: Message {
         try coder.strings(6, "engine_networks", &engineNetworks)
         try coder.strings(7, "problems", &problems)
         try coder.strings(8, "addresses", &addresses)
+        try coder.strings(9, "swarm_networks", &swarmNetworks)
+        try coder.strings(10, "attachable_networks", &attachableNetworks)
         try coder.unknown(&unknown)
     }
 }

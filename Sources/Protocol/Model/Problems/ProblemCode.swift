@@ -93,6 +93,11 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A network is a separate bridge on each node, although it could span the nodes.
     /// - Remedy: Run `conclave network move`.
     case networkLocal = "network-local"
+    /// A proxy such as Traefik has its engine's own socket, so it sees Docker Swarm's services or none, instead of the
+    /// cluster's.
+    /// - Remedy: [Give it a gateway](../Users/Services/TaskSocket.md), or set `--docker-api engine` if it is meant to
+    ///   see Swarm.
+    case proxyBlind = "proxy-blind"
     /// A service runs fewer tasks than it should, for example because a task [waits for its
     /// volume](../Users/Services/Volumes.md), or no node suits a job's task.
     /// - Remedy: Read each task's error in `conclave service ps --no-trunc`.
@@ -269,7 +274,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
             .credentialRevived, .notificationFailed, .accessRemains, .driverHeld, .nameClaimed, .linkKept,
-            .unclassified:
+            .proxyBlind, .unclassified:
             .warning
         }
     }
