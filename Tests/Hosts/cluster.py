@@ -171,7 +171,7 @@ class Cluster:
 
 
 @contextmanager
-def booted(before="", programs=None, **hosts):
+def booted(before="", programs=None, flags=(), **hosts):
     """A cluster of these hosts, each with its engine. The line `before` runs on each host before its daemon starts."""
     parent = Path(tempfile.mkdtemp(prefix="conclave-hosts.", dir="/var/tmp"))
     parent.chmod(0o755)
@@ -183,7 +183,7 @@ def booted(before="", programs=None, **hosts):
             cluster.use_programs(programs)
         if before:
             cluster.on_all(before)
-        cluster.control("form")
+        cluster.control("form", *flags)
         yield cluster
     except Failure:
         for host in hosts:

@@ -66,13 +66,17 @@ extension RuleSet {
               ip daddr \(own) udp dport \(PathProbe.echoPort) \(echo)
               udp dport \(HostNames.ingressProbePort) ct mark set ip daddr map @exits
              }
+             chain \(GuestQueries.redirecting) { }
+             chain \(GuestQueries.masking) { }
              chain output { type nat hook output priority -110;
+              udp dport 53 meta skuid 0 ip daddr != @networks jump \(GuestQueries.redirecting)
               \(virtual)
               ip daddr \(own) th dport \(HostNames.responderPort) return
               \(port)
              }
              # A task must answer through this host, and can't answer the host's loopback or another network.
              chain postrouting { type nat hook postrouting priority 90;
+              oifname "lo" ct status dnat ip daddr \(own) jump \(GuestQueries.masking)
               ip saddr \(plan.pool.prober) oifname @ours snat ip to \(plan.address)
               oifname @links fib saddr type local snat ip to ip daddr map @gateways
               ct status dnat oifname . ip saddr @sources snat ip to ip daddr map @gateways

@@ -1,13 +1,14 @@
 import Model
 import NameService
 
-/// The node's nftables table. Its rules are fixed; a plan gives the elements of its sets and maps.
+/// The node's nftables table. Its rules are fixed, but for `GuestQueries`; a plan gives the elements of its sets and maps.
 ///
 /// The table is loaded whole, in one transaction, so nothing stale can stay. It is made of numbers and of `HostNames`.
 package struct RuleSet {
     let plan: NetworkPlan
     private let ports: [NetworkPlan.Published]
     private let upstreams: Set<IPv4Address>
+    private let hosting: Set<NetworkID>
     let driverUser: UInt32
     let forwarding: Forwarding
     var tunnel: String { "\"\(HostNames.tunnel(of: plan.node))\"" }
@@ -24,14 +25,17 @@ package struct RuleSet {
     /// - Parameters:
     ///   - held: the ports that no host program has.
     ///   - upstreams: the host's resolvers, which an engine gives to containers that are not tasks.
+    ///   - hosting: as for `GuestQueries`.
     ///   - driverUser: the user as which drivers and hooks run.
     package init(
-        _ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = [], driverUser: UInt32 = 0,
+        _ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = [], hosting: Set<NetworkID> = [],
+        driverUser: UInt32 = 0,
         forwarding: Forwarding = Forwarding()
     ) {
         self.forwarding = forwarding
         self.driverUser = driverUser
         self.upstreams = upstreams
+        self.hosting = hosting
         self.plan = plan
         ports = plan.ports.filter { held.contains($0.port) }
     }
@@ -54,7 +58,7 @@ package struct RuleSet {
     /// The input of `nft -f`.
     package var text: String {
         Self.removal + "table \(HostNames.table) {\n" + Self.declarations + chains + "}\n"
-            + elements.map { Self.additions($1, to: $0) }.joined()
+            + elements.map { Self.additions($1, to: $0) }.joined() + GuestQueries(plan, hosting: hosting).text
     }
 
     private static func additions(_ elements: [String], to name: String) -> String {

@@ -13,6 +13,8 @@ package struct EngineNetwork: Equatable {
     /// The name that we have given a local network's bridge; `nil`: the engine has chosen one.
     package var bridge: String?
     package var isInternal = false
+    package var isOfSwarm = false
+    package var isAttachable = false
     /// Whether Docker 28 or later lets other links reach its containers.
     package var isUnprotected = false
 
@@ -25,6 +27,8 @@ package struct EngineNetwork: Equatable {
         clusterID = answer["Labels"]?[EngineLabel.clusterNetwork]?.string ?? ""
         bridge = answer["Labels"]?[EngineLabel.bridge]?.string
         isInternal = answer["Internal"]?.bool == true
+        isOfSwarm = answer["Scope"]?.string == "swarm"
+        isAttachable = answer["Attachable"]?.bool == true
         isUnprotected = answer["Options"]?["com.docker.network.bridge.gateway_mode_ipv4"]?.string == "nat-unprotected"
     }
 }

@@ -29,7 +29,10 @@ package final class LinuxNetworks: TaskNetworks {
 
     let paths: PathProber
     let engineRules: EngineRulesWatch
-    private let engineEvents = EngineNetworkEvents()
+    let guests: GuestWatch
+    /// A name that an engine uses becomes a local network. If the managers learnt of a removal only from the periodic
+    /// list, a stack that is deployed right after `docker compose down` would get one.
+    private let engineEvents = EngineEvents(types: ["network"], actions: ["create", "destroy"])
     private let support: NetworkSupport
     private(set) var passFaults: [Fault] = []
     /// Since when the steps for the tasks' links have failed in every pass.
@@ -83,6 +86,7 @@ package final class LinuxNetworks: TaskNetworks {
         prober = NetworkHelper("probes", in: folder, version: version, host: host)
         paths = PathProber(host: host, folder: "\(folder)/shared", port: description.port)
         engineRules = EngineRulesWatch(host: host)
+        guests = GuestWatch(host: host)
         if description.unavailable.isEmpty { Self.observe(host, into: &description) }
     }
 
@@ -124,6 +128,7 @@ package final class LinuxNetworks: TaskNetworks {
         writtenPorts = SmallFile.bytes("\(sharedFolder)/ports").flatMap { try? PortRequest(parsing: $0) }
         ports.isIdle = { [weak self] in self?.relaysConnections == false }
         paths.changed = { [weak self] in self?.describeFaults() }
+        guests.changed = { [weak self] in self?.requestPass() }
         paths.proberHangs = { [prober] in prober.replaceProcess() }
         paths.responderHangs = { [names] in names.replaceProcess() }
         engineRules.changed = { [weak self] in
@@ -201,13 +206,18 @@ package final class LinuxNetworks: TaskNetworks {
 
     package func shutDown() {
         isShut = true
+        stopFollowingEngine()
+    }
+
+    private func stopFollowingEngine() {
         engineEvents.stopFollowing()
+        guests.stopFollowing()
     }
 
     // MARK: - Passes
 
     private func tick() {
-        guard !isShut else { return engineEvents.stopFollowing() }
+        guard !isShut else { return stopFollowingEngine() }
         describe { Self.observe(host, into: &$0) }
         forgetCheckIfOver()
         listEngineNetworks()
@@ -218,15 +228,30 @@ package final class LinuxNetworks: TaskNetworks {
     private func listEngineNetworks() {
         containers.listNetworks { [weak self] networks in
             guard let self, !isShut else { return }
-            let names = networks.filter { !$0.isOurs }.map(\.name)
-            let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
-            // A node's description is bounded.
-            describe { $0.engineNetworks = Array(Set(usable).sorted().prefix(96)) }
+            describe { Self.describe(networks.filter { !$0.isOurs }, in: &$0) }
             if let engine = containers.engine {
                 engineEvents.followEvents(of: engine) { [weak self] in self?.listEngineNetworks() }
+                guests.followNetworks(networks, of: engine)
             }
             engineRules.hasBridgedTask = containers.usesDefaultBridge
             engineRules.lookIfDue(networks, isPodman: containers.engine?.isPodman == true)
+        }
+    }
+
+    /// A node's description is bounded, and so is each of these lists.
+    private static func describe(_ foreign: [EngineNetwork], in description: inout NodeNetwork) {
+        let usable = foreign.map(\.name).filter {
+            $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0)
+        }
+        description.engineNetworks = Array(Set(usable).sorted().prefix(96))
+        (description.swarmNetworks, description.attachableNetworks) = ([], [])
+        var room = StoreLimits.descriptionBytes / 8
+        for name in description.engineNetworks {
+            guard let network = foreign.first(where: { $0.name == name && $0.isOfSwarm }) else { continue }
+            room -= name.utf8.count
+            guard room >= 0 else { break }
+            description.swarmNetworks.append(name)
+            if network.isAttachable { description.attachableNetworks.append(name) }
         }
     }
 
@@ -273,6 +298,7 @@ package final class LinuxNetworks: TaskNetworks {
         let (waiting, checks, isLeaving) = (exchange(&waiting, with: []), exchange(&checks, with: []), left != nil)
         let awaitingRows = exchange(&awaitingRows, with: [])
         makePlan { [self] plan in
+            guests.followPlan(plan)
             if plan.isNeeded { neededAt = host.time.now }
             let isUnused = plan.isEmpty && (isLeaving || !isMade || host.time.now > neededAt + Self.linger)
             let pass = NetworkPass(plan, for: self) { [self] in

@@ -51,9 +51,10 @@ final class NetworkPass {
         let (plan, held, user) = (plan, networks.heldPorts, networks.driverUser)
         let forwarding = Forwarding(plan, state, &networks.reconciler.record, isPodman: isPodman)
         networks.saveRecord()
-        host.work.job {
+        host.work.job { [hosting = networks.guests.hosting] in
             let rules = RuleSet(
-                plan, held: held, upstreams: Self.hostResolvers, driverUser: user, forwarding: forwarding)
+                plan, held: held, upstreams: Self.hostResolvers, hosting: hosting, driverUser: user,
+                forwarding: forwarding)
             return (rules.text, rules.zoning)
         } done: { [self] text, zoning in
             makeLinks(networks.reconciler.table(text, zoning: zoning, state), forwarding, state)

@@ -90,6 +90,7 @@ struct StackDeployment {
     mutating func deployStack() throws(Failure) -> [RolloutID] {
         try folders.confirmSources(of: definition, over: before)
         try checkSources()
+        try swarmNetworks().awaitRemoval()
         try keepExternalSecrets()
         let drivers = try StackDrivers(stack, definition, session)
         let rollouts = try deployDrivers(drivers) + [publishStack(after: drivers)]
@@ -100,6 +101,13 @@ struct StackDeployment {
         }
         changes?.removals.forEach(session.printWarning)
         return rollouts.filter { $0 != .none }
+    }
+
+    private func swarmNetworks() throws(Failure) -> SwarmNetworks {
+        let used = Set(before.services.flatMap { $0.spec?.task?.networkNames ?? [] })
+        let named = definition.networks.map(\.name) + definition.services.flatMap { $0.task?.networkNames ?? [] }
+        let new = Set(named).subtracting(used)
+        return SwarmNetworks(of: stack, naming: new.isEmpty ? [] : new.subtracting(try networks.knownNames()), session)
     }
 
     private mutating func reportChanges(_ after: StackObjects) {
@@ -183,6 +191,7 @@ struct StackDeployment {
     mutating func previewStack() throws(Failure) -> Int32 {
         try folders.confirmSources(of: definition, over: before)
         try checkSources()
+        try swarmNetworks().refuseAny()
         try uploadStack()
         changes?.removals.forEach(session.printWarning)
         return try upload.previewPieces(fields: changes?.fields ?? [:])

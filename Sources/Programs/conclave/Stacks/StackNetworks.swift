@@ -43,6 +43,11 @@ struct StackNetworks {
         }
     }
 
+    /// The names of the cluster's networks, stored or not.
+    func knownNames() throws(Failure) -> Set<String> {
+        areStored ? Set(try list(ListObjects()).compactMap(\.network?.name)) : []
+    }
+
     static func differences(of held: Network, from wanted: NetworkSpec) -> [String] {
         let (isInternal, isAttachable) = (held.spec?.isInternal == true, held.spec?.isAttachable == true)
         let parts: [(Bool, String)] = [

@@ -17,6 +17,8 @@ package final class Engine {
     /// The API version of every request.
     let version: APIVersion
     package let isPodman: Bool
+    /// Whether it asks the host's resolvers for a container from the host's own namespace, as Docker does from 28 on.
+    package var resolvesFromHost: Bool { !isPodman && version >= APIVersion(1, 48) }
     var product: String { isPodman ? "Podman" : "Docker" }
     /// Such as `28.5.2`.
     private(set) var release = ""
