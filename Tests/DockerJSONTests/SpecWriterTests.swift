@@ -10,6 +10,14 @@ import Wire
         #expect(fullSpec.dockerJSON == (try JSON.read(inspectText)))
     }
 
+    @Test func `an address is written without leading zeros, which Docker 29 refuses`() {
+        var spec = fullSpec
+        spec.task?.program?.dns?.servers = ["010.000.0.0002"]
+        spec.task?.program?.hosts = ["010.0.0.1 db", "fd00::01 six", "host-gateway host"]
+        #expect(SpecWriter.api().serviceJSON(spec).text.contains(#""Nameservers":["10.0.0.2"]"#))
+        #expect(spec.task?.program?.engineHostsJSON == ["db:10.0.0.1", "six:fd00::01", "host:host-gateway"])
+    }
+
     @Test func `the API shows every option that Swarm has`() throws {
         #expect(SpecWriter.api().serviceJSON(fullSpec) == (try JSON.read(apiText)))
     }

@@ -37,6 +37,12 @@ class Commands(Case):
         self.assertEqual(self.docker(f"exec {container} ls /run/secrets"), "my-secret")
         return self.docker(f"exec {container} cat /run/secrets/my-secret")
 
+    def test_an_address_with_leading_zeros_breaks_no_list(self):
+        self.hosts.on("m1", "conclave service create -d --name zeros --replicas 0 --dns 010.0.0.1 centos")
+        self.addCleanup(self.docker, "service rm zeros")
+        self.assertIn("zeros", self.docker("service ls"))
+        self.assertIn('"10.0.0.1"', self.docker("service inspect zeros"))
+
     def test_the_walk_of_the_article(self):
         client = "secret-stack_client-service"
         self.assert_rows("node ls", rf"{ID} \* m1 Ready Active Leader \S+", rf"{ID} w1 Ready Active \S+")

@@ -134,7 +134,8 @@ struct TaskContainer {
             "RestartPolicy": ["Name": "", "MaximumRetryCount": 0],
             "LogConfig": ["Type": .string(logging.name), "Config": logging.options.dockerJSON],
             "CapAdd": program.capabilitiesAdded.dockerJSON, "CapDrop": program.capabilitiesDropped.dockerJSON,
-            "GroupAdd": program.groups.dockerJSON, "ExtraHosts": program.engineHostsJSON, "Dns": dns.servers.dockerJSON,
+            "GroupAdd": program.groups.dockerJSON, "ExtraHosts": program.engineHostsJSON,
+            "Dns": dns.normalisedServers.dockerJSON,
             "Memory": JSON(limits.memoryBytes), "NanoCpus": JSON(limits.cpuNano), "PidsLimit": JSON(limits.pids),
             "Ulimits": .array(program.ulimits.map(\.dockerJSON)), "Isolation": "default",
         ]

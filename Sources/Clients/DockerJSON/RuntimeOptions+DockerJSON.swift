@@ -21,7 +21,7 @@ extension ProgramSpec {
         .array(
             hosts.flatMap { line -> [JSON] in
                 let words = line.split(separator: " ")
-                return words.dropFirst().map { .string("\($0):\(words[0])") }
+                return words.dropFirst().map { .string("\($0):\(IPv4Address.normalised(words[0]))") }
             })
     }
 }

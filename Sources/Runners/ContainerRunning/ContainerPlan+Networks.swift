@@ -89,7 +89,7 @@ extension ContainerPlan {
             if !isForPodman { dns?.options.removeAll { $0.hasPrefix("ndots:") } }
         }
         guard let dns else { return }
-        host["Dns"] = dns.servers.dockerJSON
+        host["Dns"] = dns.normalisedServers.dockerJSON
         if !dns.search.isEmpty { host["DnsSearch"] = dns.search.dockerJSON }
         if !dns.options.isEmpty { host["DnsOptions"] = dns.options.dockerJSON }
     }

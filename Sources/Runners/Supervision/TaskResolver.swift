@@ -20,7 +20,7 @@ package enum TaskResolver {
         func setting(_ key: String, _ own: [String]?) -> [String] {
             own?.isEmpty == false ? own ?? [] : lines.filter { $0.first == key }.flatMap { $0.dropFirst() }
         }
-        let servers = server(of: launch).map { ["\($0)"] } ?? setting("nameserver", given?.servers)
+        let servers = server(of: launch).map { ["\($0)"] } ?? setting("nameserver", given?.normalisedServers)
         let search = setting("search", given?.search).filter { $0 != "." }
         var options = setting("options", given?.options)
         if server(of: launch) != nil, given?.options.contains(where: { $0.hasPrefix("ndots:") }) != true {

@@ -110,7 +110,7 @@ extension SpecWriter {
         let isAlwaysShown = dialect == .api && (insertsDefaults || !isFromStackFile)
         guard let dns = isAlwaysShown ? given ?? DNSConfig() : given else { return }
         members.add("DNSConfig", whenEmpty: .shown) {
-            $0.add("Nameservers", dns.servers)
+            $0.add("Nameservers", dns.normalisedServers)
             $0.add("Search", dns.search)
             $0.add("Options", dns.options)
         }

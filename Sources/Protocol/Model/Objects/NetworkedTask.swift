@@ -34,7 +34,7 @@ package struct NetworkedTask: Equatable, Sendable {
         let closed = task.networks.compactMap(\.network).filter { $0.spec?.isInternal == true }.map(\.name)
         hasLocalNetwork = !local.isEmpty
         hasOpenLocalNetwork = local.contains { !closed.contains($0) }
-        nameServers = task.spec?.program?.dns?.servers ?? []
+        nameServers = task.spec?.program?.dns?.normalisedServers ?? []
         self.stage = stage
     }
 }
