@@ -4,6 +4,7 @@ import Model
 import Platform
 import TestSupport
 import Testing
+import Text
 
 @testable import ContainerRunning
 @testable import HostNetworking
