@@ -218,7 +218,7 @@ class Commands(Case):
         self.assertTrue(self.hosts.engine("w1").get(f"/containers/{container}/json")["State"]["Running"])
         for name, field in [("far", "Endpoint"), (self.far[6:], "DesiredState"), ("w1", "Description")]:
             self.assertIn(field, json.loads(self.docker(f"inspect {name}"))[0])
-        self.assertIn("No such object: nosuch", self.docker("inspect nosuch", code=1))
+        self.assertIn("no such object: nosuch", self.docker("inspect nosuch", code=1).lower())
 
     def test_logs(self):
         process = self.start_docker(f"logs {self.far}", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
