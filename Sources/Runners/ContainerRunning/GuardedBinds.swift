@@ -53,11 +53,12 @@ final class GuardedBinds {
         host.work.diskJob {
             Result { () throws(RunnerError) in
                 try Set(rules.sources).sorted().map { source throws(RunnerError) in
+                    let target = kept.first { $0.source == source && Self.isBinding($0, rules) }?.target
                     do throws(RunnerError) {
-                        return try Self.check(
-                            source, rules, kept: kept.first { $0.source == source }?.target, closed: closed)
+                        return try Self.check(source, rules, kept: target, closed: closed)
                     } catch {
-                        throw .refused("\(source) can't be mounted: \(error)")
+                        let subject = target.map { "\(source) keeps its earlier target \($0), which" } ?? source
+                        throw .refused("\(subject) can't be mounted: \(error)")
                     }
                 }
             }
@@ -79,15 +80,20 @@ final class GuardedBinds {
         return paths
     }
 
+    /// Whether a mount keeps its recorded target. Only root may lead it elsewhere, and only if the link was root's.
+    private static func isBinding(_ link: KeptLink, _ rules: BindGuard) -> Bool {
+        guard let path = try? follow(link.source, writable: rules.writable) else { return true }
+        guard path != link.target else { return false }
+        let isLinkGone = path == BindPath(link.source)?.path
+        return link.isRefused || isLinkGone && !HostPath.isFixed(path, writable: rules.writable)
+    }
+
     /// - Parameter closed: the paths that no mount may show.
     private static func check(_ source: String, _ rules: BindGuard, kept: String?, closed: [String]) throws(RunnerError)
         -> Source
     {
-        let (path, isKept): (String, Bool)
-        do throws(RunnerError) { (path, isKept) = (try follow(source, writable: rules.writable), false) } catch {
-            guard let kept else { throw error }
-            (path, isKept) = (kept, true)
-        }
+        let path = if let kept { kept } else { try follow(source, writable: rules.writable) }
+        let isKept = kept != nil
         for other in closed.map({ NameResolution.resolved($0) ?? $0 })
         where MountTable.relativePath(of: other, below: path) != nil
             || MountTable.relativePath(of: path, below: other) != nil
