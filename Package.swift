@@ -72,7 +72,8 @@ let targets: [Target] = [
     module("Sources/Base/Certificates", "Bytes", "Cryptography", "Text"),
 
     module("Sources/Protocol/Wire", "Bytes"),
-    module("Sources/Protocol/DriverContract"),
+    module("Sources/Protocol/DomainNames"),
+    module("Sources/Protocol/DriverContract", "DomainNames"),
     module("Sources/Protocol/Model", "Bytes", "Wire"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
     module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Model", "Wire"),
@@ -85,8 +86,8 @@ let targets: [Target] = [
         "Sources/Manager/Storage", "Bytes", "Compression", "Cryptography", "Model", "Raft", "RaftLog", "Sealing",
         "Store", "Wire"),
     module(
-        "Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "DriverContract", "Model", "Schedules",
-        "Text", "Wire"),
+        "Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "DomainNames", "DriverContract", "Model",
+        "Schedules", "Text", "Wire"),
     module("Sources/Manager/Reporting", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/ManagerState", "Model", "Store", "Wire"),
     module("Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
@@ -109,13 +110,15 @@ let targets: [Target] = [
         "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
-    module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "Model", "Platform", "Wire", "Worker"),
+    module(
+        "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Model", "Platform", "Wire",
+        "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text", "Wire"),
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
     module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/Gateways", "Model", "Wire"),
-    module("Sources/Agent/NameService", "Bytes"),
-    module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
+    module("Sources/Agent/NameService", "Bytes", "DomainNames"),
+    module("Sources/Agent/Networking", "Bytes", "DomainNames", "Model", "NameService", "Text", "Wire"),
 
     module("Sources/Runners/HostAccess", "Bytes", "Platform", "Text"),
     module(
@@ -178,7 +181,7 @@ let targets: [Target] = [
         "Supervision", "Text"),
     program(
         "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DockerJSON",
-        "DriverContract", "Model", "Registries",
+        "DomainNames", "DriverContract", "Model", "Registries",
         "Text",
         "WebTokens"),
     program(
@@ -285,6 +288,7 @@ let targets: [Target] = [
     tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
     tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Text", "Wire"),
+    tests("DomainNames", "DomainNames"),
     tests("NameService", "Bytes", "NameService"),
     tests(
         "NodeAgent", "Bytes", "HostAccess", "Linux", "Model", "Node", "NodeAgent", "Platform", "ProcessRunning",

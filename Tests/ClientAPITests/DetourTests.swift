@@ -45,6 +45,17 @@ import Wire
         try team.must(.service(specs[0]), as: "ann")
     }
 
+    @Test func `not even an administrator gives a service the domain name of another`() throws {
+        let name = "DB.mail.conclave.internal"
+        var specs = [Self.spec(on: "shop_net", as: name)] + Array(repeating: Self.spec(on: "shop_net"), count: 2)
+        specs[1].aliases = [name]
+        specs[2].task?.program?.hostname = name
+        for spec in specs {
+            #expect(team.refusal(.service(spec), as: nil)?.advice.hasPrefix("use new.shop.conclave.internal") == true)
+        }
+        try team.must(.service(Self.spec(on: "shop_net", as: "new.shop.conclave.internal")))
+    }
+
     @Test func `an administrator's name stays as a problem, and a deployer's stays private, once a network is shared`()
         throws
     {

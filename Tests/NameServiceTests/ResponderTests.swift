@@ -69,6 +69,17 @@ struct ResponderTests {
         #expect(decide(question(name)) == .forward(try Query(question(name), isOverTCP: false), servers: ["::1"]))
     }
 
+    @Test func `only a record answers in the services' domain, and no other server is asked`() throws {
+        let zone = NameTable.Zone(name: "internal", records: ["db.conclave": [1], "web.conclave.internal": [2]])
+        let responder = Responder(NameTable(zones: [zone], clients: [.init(address: 7, zones: [0])]))
+        var chance = SplitMix(seed: 0)
+        let replies = ["WEB.conclave.internal", "db.conclave.internal"].compactMap { name -> Reply? in
+            let decision = responder.decide(question(name), from: 7, isOverTCP: false, using: &chance)
+            return if case .reply(let bytes) = decision { Reply(bytes: bytes) } else { nil }
+        }
+        #expect(replies.map(\.code) == [0, 3] && replies.first?.answers == [[0, 0, 0, 2]])
+    }
+
     @Test func `an isolated task learns only its own names, and a stranger none`() throws {
         for name in ["example.test", "both", "web.front", "1.0.0.10.in-addr.arpa"] {
             #expect(try ask(question(name), from: 0x0103).code == 3)

@@ -77,5 +77,18 @@ import Wire
         #expect([answer("db"), answer("tasks.db"), answer("shop_db"), answer("cache")] == [nil, nil, [4], [5]])
     }
 
+    @Test(arguments: ["mail", "shop"])
+    mutating func `a domain name leads to its service, whatever names another one has`(_ stack: String) {
+        let taken = ["db.bank.conclave.internal", "bank.conclave.internal", "gone.conclave.internal"]
+        addService(3, of: "bank", on: 1, ["Bank_db"])
+        addService(4, of: stack, on: 1, ["\(stack)_db"] + taken) { $0.hostname = taken[0] }
+        addService(5, of: "bank", on: 1, ["bank_tasks"])
+        var row = Scene.row(14, of: 4, on: 2, .ready)
+        row.task!.names = ["task14"] + taken
+        scene.view.takeRows([row], beginsSession: false)
+        #expect(taken.map(answer) == [[3], nil, nil])
+        #expect(answer("tasks.bank.conclave.internal") == [5] && answer("db.\(stack).conclave.internal") == [4])
+    }
+
     @Test func `a stack that meets no other costs no further zone`() { #expect(scene.plan.names.zones.count == 2) }
 }

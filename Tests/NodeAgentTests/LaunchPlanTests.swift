@@ -21,6 +21,16 @@ struct LaunchPlanTests {
         #expect(try plan.user(of: task, in: LinuxFiles()).uid == 500_003)
     }
 
+    @Test mutating func `an engine gets a service's own domain name, and no other service's`() throws {
+        let other = "api.shop.conclave.internal"
+        task.spec?.networks = [NetworkAttachment { ($0.network, $0.aliases) = ("local", [other, "www"]) }]
+        task.spec?.program?.hostname = other
+        task.aliases = [other]
+        let launch = try plan.launch(of: task, as: UserTable.User(uid: 0, gid: 0), folders: nil)
+        #expect(launch.spec.networks.map(\.aliases) == [["www", "web", "web.conclave.internal"]])
+        #expect(launch.hostname == task.id.short)
+    }
+
     @Test mutating func `a running task is warned of an account with its ID, and of a group that is not allowed`() {
         #expect(plan.warnings(about: task, runningAs: 1_900_000_003, in: LinuxFiles()).isEmpty)
         #expect(plan.warnings(about: task, runningAs: 1, in: LinuxFiles()).first?.contains("/etc/passwd") == true)

@@ -1,4 +1,5 @@
 import Bytes
+import DomainNames
 
 /// Decides what becomes of a task's query: an answer from the `NameTable`, a refusal, or a question to other servers.
 package struct Responder: Sendable {
@@ -64,7 +65,8 @@ package struct Responder: Sendable {
                 return .reply(query.reply(.noError, answers: isAsked ? [name].compactMap(Self.data(ofName:)) : []))
             }
         }
-        return client.forwards ? .forward(query, servers: client.servers) : .reply(query.reply(.noSuchName))
+        let isForwarded = client.forwards && !ServiceDomain.contains(query.name)
+        return isForwarded ? .forward(query, servers: client.servers) : .reply(query.reply(.noSuchName))
     }
 
     private func client(at source: UInt32) -> NameTable.Client? {
@@ -75,7 +77,9 @@ package struct Responder: Sendable {
     }
 
     private static func addresses(of name: String, in zone: NameTable.Zone) -> [UInt32]? {
-        zone.records[name] ?? part(of: name, before: zone.name).flatMap { zone.records[$0] }
+        // On a network named `internal`, the alias `api.shop.conclave` must not become a service's domain name.
+        guard !ServiceDomain.contains(name) else { return zone.records[name] }
+        return zone.records[name] ?? part(of: name, before: zone.name).flatMap { zone.records[$0] }
     }
 
     private static func address(reversedIn name: String) -> UInt32? {

@@ -1,3 +1,4 @@
+import DomainNames
 import Model
 import NameService
 
@@ -5,7 +6,7 @@ import NameService
 ///
 /// A task that meets other stacks searches its own stack's names on all its networks first, and then everybody's.
 struct Zones {
-    /// The names of one network, or those of one stack there.
+    /// The names of one network, or those of one stack there. No alias or host name gets into the services' domain.
     private struct Names {
         var zone: NameTable.Zone
         /// The names of services so far.
@@ -14,11 +15,13 @@ struct Zones {
         init(of network: String) { zone = NameTable.Zone(name: network) }
 
         mutating func addTask(_ names: Set<String>, at address: UInt32) {
-            for name in names { zone.records[name, default: []].append(address) }
+            for name in names where !ServiceDomain.contains(name) { zone.records[name, default: []].append(address) }
         }
 
-        mutating func addService(_ names: Set<String>, at virtual: UInt32, tasks: [UInt32]) {
-            for name in names {
+        mutating func addService(_ service: String, as names: Set<String>, at virtual: UInt32, tasks: [UInt32]) {
+            // It has no form with `tasks.`, which is the name of another service.
+            zone.records[ServiceDomain.name(of: service)] = virtual == 0 ? tasks : [virtual]
+            for name in names where !ServiceDomain.contains(name) {
                 zone.records["tasks.\(name)", default: []] += tasks
                 if tasks.isEmpty, !ofServices.contains(name), zone.records[name] != nil { continue }
                 // Several services may share an alias.
@@ -81,8 +84,9 @@ struct Zones {
     mutating func addService(_ service: ServiceEndpoint, on joined: ServiceNames, tasks: [UInt32]) {
         guard let place = places[joined.networkID] else { return }
         let names = Set(joined.names.map { $0.lowercased() })
-        shared[place].addService(names.subtracting(service.privateNames), at: joined.virtualAddress, tasks: tasks)
-        own[service.stack]?[place]?.addService(names, at: joined.virtualAddress, tasks: tasks)
+        shared[place].addService(
+            service.name, as: names.subtracting(service.privateNames), at: joined.virtualAddress, tasks: tasks)
+        own[service.stack]?[place]?.addService(service.name, as: names, at: joined.virtualAddress, tasks: tasks)
     }
 
     func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached]) -> NameTable {
@@ -141,7 +145,7 @@ struct Zones {
     /// A service's host name is its stack's also while no task has it.
     private var ownZones: [String: [Int: Names]] {
         var own = own
-        for service in services.values where !service.hostname.isEmpty {
+        for service in services.values where !service.hostname.isEmpty && !ServiceDomain.contains(service.hostname) {
             for place in service.networks.compactMap({ places[$0.networkID] }) {
                 own[service.stack]?[place]?.zone.records[service.hostname.lowercased(), default: []] += []
             }

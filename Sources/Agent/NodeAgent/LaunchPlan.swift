@@ -1,4 +1,5 @@
 import DockerJSON
+import DomainNames
 import Model
 import Platform
 import Worker
@@ -43,11 +44,13 @@ struct LaunchPlan: Sendable {
         launch.spec = task.spec ?? TaskSpec()
         if let image = task.image { launch.spec.container?.image = image }
         launch.spec.addDockerLabels(of: task)
-        // On a local network, the engine answers the service's names.
+        // On a local network, the engine answers the service's names. It also answers a container's host name, which a
+        // template may have made into another service's name.
+        let isWithheld = { (name: String) in ServiceDomain.withholds(name, from: task.serviceName) }
+        let names = [task.serviceName, ServiceDomain.name(of: task.serviceName)] + task.aliases
         for (place, joined) in launch.spec.networks.enumerated() where !Network.builtInNames.contains(joined.network) {
-            launch.spec.networks[place].aliases += ([task.serviceName] + task.aliases).filter {
-                !joined.aliases.contains($0)
-            }
+            launch.spec.networks[place].aliases += names.filter { !joined.aliases.contains($0) }
+            launch.spec.networks[place].aliases.removeAll(where: isWithheld)
             launch.spec.networks[place].links = task.links
         }
         launch.arguments = program.command + program.arguments
@@ -55,7 +58,7 @@ struct LaunchPlan: Sendable {
         launch.gid = user.gid
         launch.groups = user.groups
         launch.directory = program.directory.isEmpty ? nil : program.directory
-        launch.hostname = program.hostname.isEmpty ? task.id.short : program.hostname
+        launch.hostname = program.hostname.isEmpty || isWithheld(program.hostname) ? task.id.short : program.hostname
         launch.environment = environment(program, hostname: launch.hostname)
         launch.limits = limits(task)
         launch.networks = task.networks

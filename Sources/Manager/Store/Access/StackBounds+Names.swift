@@ -112,7 +112,7 @@ extension ServiceSpec {
     }
 
     /// The aliases and the host name as they were written, in small letters.
-    fileprivate var writtenNames: [String] {
+    var writtenNames: [String] {
         (aliases + (task?.networks ?? []).flatMap(\.aliases) + [task?.program?.hostname ?? ""]).map { $0.lowercased() }
     }
 }

@@ -20,6 +20,8 @@ extension ReplicatedStore {
             throw Failure(.invalid, "variables, and verify beside a restart, need level \(FeatureLevel.consumers)")
         }
         _ = try Placeholders(tryOut: spec, level: at.level).filled(program)
+        let oldNames = service(named: spec.name)?.spec?.writtenNames ?? []
+        try Names.checkUnreserved(spec.writtenNames, beside: oldNames, of: spec.name, at)
         let isContainer = task.container != nil
         var targets: [Targets.Use] = []
         for place in program.secrets.indices {
