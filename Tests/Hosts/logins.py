@@ -8,7 +8,7 @@ import shlex
 import subprocess
 import time
 
-from cluster import booted, expect, need, within
+from cluster import DETACHED, TOP, booted, expect, need, within
 from people import Person, add_user, expect_record
 
 ISSUER = "http://127.0.0.1:8700"
@@ -126,6 +126,39 @@ def tokens():
         expect_record(cluster, "m1", "hub", "secret.update")
         logged = (cluster.folder / "m1/log").read_text() + cluster.must("m1", "conclave audit")
         expect(token.split(".")[2] not in logged, "no token is in the log or the audit trail")
+
+
+def token_proxy():
+    """The leader asks an issuer through the daemon's proxy, but not one on loopback, and keeps the proxy's password"""
+    need("openssl", "curl", "socat")
+    with booted(m1="none") as cluster:
+        remote, key = "https://issuer.test", SigningKey(cluster.folder, "first")
+        trust = "--role deploy --stack shop --ref refs/heads/main --gitlab 43 --issuer"
+        job = Person(cluster, "job", CONCLAVE_CLUSTER=add_user(cluster, "far", f"{trust} {remote}"))
+        add_user(cluster, "near", f"{trust} {ISSUER}")
+        audience = "conclave:" + re.search(r"Cluster: +(\w+)", cluster.must("m1", "conclave status"))[1]
+
+        def log_in(user, issuer):
+            now = int(time.time())
+            claims = {"iss": issuer, "aud": audience, "nbf": now, "exp": now + 900, "jti": secrets.token_hex(8)}
+            return f"CONCLAVE_ID_TOKEN={key.token(claims | GITLAB)} conclave login --oidc {user}"
+
+        def use_proxy(url):
+            rig = f"{TOP}/Tools/rig daemon {cluster.folder} m1"
+            subprocess.run(
+                ["env", f"https_proxy={url}", f"http_proxy={url}", "no_proxy=", "NO_PROXY=", *rig.split()], check=True
+            )
+
+        cluster.must("m1", f"setsid socat TCP-LISTEN:3128,fork 'SYSTEM:head -n 1 >>proxy.log' {DETACHED}")
+        use_proxy("http://127.0.0.1:3128")
+        job.is_refused(log_in("far", remote), "can't fetch")
+        seen = cluster.must("m1", "cat proxy.log")
+        expect(seen.startswith("CONNECT issuer.test:443"), "the leader asks the proxy for the issuer", seen)
+        start_issuer(cluster, "m1")
+        publish(cluster, "m1", "keys", {"keys": [key.public()]})
+        job.must(log_in("near", ISSUER))
+        use_proxy("wrong://ann:hidden@127.0.0.1:3128")
+        job.is_refused(log_in("far", remote), "can't use the URL in", "a proxy's URL is not shown")
 
 
 def renewal():

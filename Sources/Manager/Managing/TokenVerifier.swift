@@ -70,7 +70,7 @@ final class TokenVerifier {
                 + (mayFetch ? ["\(TokenContract.mayFetch)=yes"] : []),
             value: job.token)
         let (claims, list) = ("output/claims", "output/\(TokenContract.keys)")
-        (launch.isOfDriver, launch.collected) = (true, [claims, list])
+        (launch.isOfDriver, launch.usesProxy, launch.collected) = (true, true, [claims, list])
         if let known { launch.files = [("values/\(TokenContract.keys)", known.list)] }
         running += 1
         _ = job.hooks.runHook(launch) { [self] end in

@@ -57,15 +57,24 @@ struct TokenVerification {
     }
 
     private func fetch(_ address: String) throws(Failure) -> JSON {
-        let result = try ClientProgram(.curl).runClient([
-            "--disable", "--silent", "--show-error", "--fail", "--globoff", "--max-time",
-            "\(ClientProgram.connectSeconds)",
-            "--max-filesize", "\(Self.documentBytes)", "--url", address,
-        ])
+        // Only an address on loopback has no TLS. A proxy would reach its own host there, and could forge the keys.
+        let direct = address.hasPrefix("https://") ? [] : ["--noproxy", "*"]
+        let result = try ClientProgram(.curl).runClient(
+            [
+                "--disable", "--silent", "--show-error", "--fail", "--globoff", "--max-time",
+                "\(ClientProgram.connectSeconds)",
+                "--max-filesize", "\(Self.documentBytes)", "--url", address,
+            ] + direct)
         guard result.exitCode == 0 else {
+            // curl quotes a proxy's URL that it can't use, with the password, and whoever sent the token reads this.
+            let why = result.errors.lines.first ?? ""
             throw Failure(
-                "the leader can't fetch \(address)", why: result.errors.lines.first ?? "",
-                try: "let the managers reach that address, and trust its certificate")
+                "the leader can't fetch \(address)",
+                why: why.contains("Unsupported proxy")
+                    ? "curl can't use the URL in conclaved's variable https_proxy" : why,
+                try:
+                    "let the managers reach that address, and trust its certificate; behind a proxy, give conclaved the variable https_proxy"
+            )
         }
         guard let json = try? JSON.read(result.output, limits: JSONLimits(bytes: Self.documentBytes)) else {
             throw Failure("\(address) did not return JSON")

@@ -21,6 +21,6 @@ package enum NotifyContract {
     package static let formatLabel = "conclave.notify.format"
     package static let hookLabel = "conclave.notify.hook"
 
-    /// The daemon's variables that lead notifications, and questions to registries, through an HTTP proxy.
+    /// The daemon's variables that lead notifications, and requests to registries and OIDC issuers, through an HTTP proxy.
     package static let proxyVariables = ["https_proxy", "HTTPS_PROXY", "http_proxy", "no_proxy", "NO_PROXY"]
 }
