@@ -51,17 +51,18 @@ new root "${signs[@]}"; new good "${below[@]}" "${signs[@]}"; new leaf "${below[
 new narrow "${below[@]}" "${signs[@]}" -addext 'nameConstraints=critical,permitted;DNS:example.org'
 openssl req -new -key good.key -subj /CN=ended -addext basicConstraints=critical,CA:TRUE "${signs[@]}" |
     openssl x509 -req -copy_extensions copy -CA root.crt -CAkey root.key -days -1 -out ended.crt
-for name in good leaf narrow ended; do cat root.crt $name.crt | sed 's/$/\\r/' >$name.pem; done
+new weak "${below[@]}" "${signs[@]}" -sha1
+openssl req -x509 -newkey rsa:1024 -nodes -subj /CN=short -keyout short.key -out short.crt "${below[@]}" "${signs[@]}"
+for name in good leaf narrow ended weak short; do cat root.crt $name.crt | sed 's/$/\\r/' >$name.pem; done
 openssl pkey -in good.key -aes256 -passout pass:word -out locked.key
 """
 
 
 def expect_accepted(cluster, service):
+    name = service.removeprefix("shop_") + ".shop.conclave.internal"
     copy = f"for file in tls.key tls.crt ca.crt; do conclave exec {service}.1 cat /run/secrets/$file >$file; done"
     verify = f"openssl verify -x509_strict -auth_level 2 -verify_hostname {service} -CAfile ca.crt -untrusted tls.crt tls.crt"
-    shown = cluster.must(
-        "m1", f"{copy}; {verify}; /usr/bin/python3 -c {shlex.quote(PYTHON)} {service}; ./strict {service}"
-    )
+    shown = cluster.must("m1", f"{copy}; {verify}; /usr/bin/python3 -c {shlex.quote(PYTHON)} {name}; ./strict {name}")
     expect(shown.endswith(f"/shop/{service}"), f"OpenSSL, Python and Go accept the certificate of {service}", shown)
 
 
@@ -79,6 +80,7 @@ def authority():
         )
         refused("conclave stack deploy -c shop.yml shop", "conclave authority create")
         refused("conclave authority create --cert leaf.pem --key leaf.key", "not an authority's")
+        refused("conclave authority create --cert narrow.pem --key narrow.key", "name constraints allow")
         expect(cluster.must("m1", "conclave secret ls -q") == "", "a failed creation leaves no secret")
         cluster.must("m1", "conclave authority create")
         refused("sed 's/key_type: rsa/uid: app/' shop.yml | conclave stack deploy -c - shop", "was not deployed")
@@ -87,6 +89,8 @@ def authority():
         for service in ["shop_web", "shop_old"]:
             expect_accepted(cluster, service)
         refused("sed 's/web.example.com/a..b/' shop.yml | conclave stack deploy -c - shop", "is not a host name")
+        for name in ["old.shop.conclave.internal", '"*.shop.conclave.internal"']:
+            refused(f"sed 's/web.example.com/{name}/' shop.yml | conclave stack deploy -c - shop", "are reserved")
         for line in [
             "service create --name thief --secret conclave-authority --process true",
             "secret create --driver vault --seed token=conclave-authority thief",
@@ -118,6 +122,8 @@ def authority():
             ("good.crt --key good.key", "does not end in a root"),
             ("good.pem --key locked.key", "passphrase"),
             ("narrow.pem --key narrow.key", "does not allow"),
+            ("weak.pem --key weak.key", "digest algorithm too weak"),
+            ("short.pem --key short.key", "key too weak"),
         ]:
             refused(f"conclave authority rotate --cert {files}", reason)
         expect(ann.must("conclave authority bundle") == before, "the root stays")
@@ -139,6 +145,32 @@ def authority():
         within(20, "a certificate is renewed by itself", lambda: cluster.must("m1", version) == last)
         code, found = cluster.run("m1", f"grep -rlF -e 'PRIVATE KEY' -e $(sed -n 2p good.key) {cluster.folder}/m1")
         expect(code and "state" not in found, "no key is on the disk", found)
+
+
+def authority_doubts():
+    """A chain that only some clients refuse gets a warning; constraints that leave out a domain name stop no certificate"""
+    need("openssl")
+    with booted(m1="none") as cluster:
+        chains = """
+            new plain; new lax -CA plain.crt -CAkey plain.key "${signs[@]}"; cat plain.crt >>lax.crt
+            new rare "${below[@]}" "${signs[@]}" -pkeyopt ec_paramgen_curve:secp256k1; cat root.crt >>rare.crt
+            new listing "${below[@]}" "${signs[@]}" -addext 'nameConstraints=permitted;DNS:shop_web,permitted;DNS:shop_db,permitted;DNS:web.shop.conclave.internal'
+            cat root.crt >>listing.crt
+        """
+        cluster.must("m1", FIRM + chains)
+        for verb, name, doubt in [("create", "lax", "Python from 3.13"), ("rotate", "rare", "such as Go")]:
+            said = cluster.must("m1", f"conclave authority {verb} --cert {name}.crt --key {name}.key")
+            expect(doubt in said, f"authority {verb} warns of the chain {name}", said)
+
+        def certify(name):
+            options = f"--driver conclave-certificate --driver-opt service={name} --with certificate={name}.crt"
+            return cluster.must("m1", f"conclave secret create {options} {name}.key")
+
+        certify("shop_web")
+        said = cluster.must("m1", "conclave authority rotate --cert listing.crt --key listing.key")
+        expect("refuse" not in said and not cluster.problems(), "a sound chain gets no warning", said)
+        said = certify("shop_db")
+        expect("lacks db.shop.conclave.internal" in said, "a certificate is issued without a forbidden name", said)
 
 
 def authority_node_down():

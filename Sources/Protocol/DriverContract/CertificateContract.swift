@@ -1,3 +1,5 @@
+import DomainNames
+
 /// The names and formats that the leader, the store and the shipped certificate drivers share.
 package enum CertificateContract {
     /// The name of the authority's secret, and of the driver that makes its versions.
@@ -23,8 +25,8 @@ package enum CertificateContract {
 
     /// The names of a service's certificate, as OpenSSL writes them.
     package static func alternativeNames(service: String, names list: String, identity: String) -> [String] {
-        var all = ["DNS:\(service.lowercased())"]
-        for name in names(in: list) where !all.contains("DNS:\(name)") {
+        var all = ["DNS:\(service.lowercased())", "DNS:\(ServiceDomain.name(of: service))"]
+        for name in names(in: list) where !all.contains("DNS:\(name)") && !ServiceDomain.contains(name) {
             all.append((isHostName(name) ? "DNS:" : "IP:") + name)
         }
         return all + ["URI:\(identity)"]

@@ -401,10 +401,16 @@ extension StackKeyGroup {
         introduction: """
             `x-certificate` gives a service the files `tls.key`, `tls.crt` and `ca.crt` from the [cluster's \
             certificate authority](../Users/Secrets/ServiceCertificates.md). Its value is `true`, or has these \
-            keys. Unless the service has `x-on-change`, a renewal restarts its tasks.
+            keys. Unless the service has `x-on-change`, a renewal restarts its tasks. \
+            The certificate has the service's full name and its domain name. For `my_shop_api`, that is \
+            `api.shop.my.conclave.internal`. If an underscore stands beside another or beside a hyphen, the parts are \
+            padded to make valid labels: `shop__api` gets `xapix.xx.xshopx.x--x.conclave.internal`.
             """,
         keys: [
-            Key("names", .extension, "Further host names or IP addresses, such as `[db, db.example.com]`."),
+            Key(
+                "names", .extension,
+                "Further host names or IP addresses, such as `[db, db.example.com]`, but none below `conclave.internal`."
+            ),
             Key("key_type", .extension, "`ec` for P-256, which is the default, or `rsa`."),
             Key(
                 "lifetime", .extension,

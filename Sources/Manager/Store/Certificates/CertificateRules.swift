@@ -24,7 +24,7 @@ enum CertificateRules {
         }
         if let state = secret.authority { return try checkKeys(secret, state, change) }
         guard role != .root else { throw ownCommands(for: secret) }
-        if secret.isCertificate { try checkCertificate(secret, store) }
+        if secret.isCertificate { try checkCertificate(secret, store, at) }
     }
 
     private static func checkKeys(_ secret: Secret, _ state: AuthorityState, _ change: VersionChange?) throws(Failure) {
@@ -43,13 +43,17 @@ enum CertificateRules {
         }
     }
 
-    private static func checkCertificate(_ secret: Secret, _ store: ReplicatedStore) throws(Failure) {
+    private static func checkCertificate(_ secret: Secret, _ store: ReplicatedStore, _ at: ApplyContext) throws(Failure)
+    {
         guard store.authority != nil else { throw .noAuthority }
         let (options, service) = (secret.programOptions, secret.certifiedService)
         guard Names.isHost(service), !service.contains("."), CertificateContract.isHostName(service) else {
             throw Failure(.invalid, "secret \(secret.name) names no service", try: "--driver-opt service=NAME")
         }
-        for name in CertificateContract.names(in: options["names"] ?? "") { try checkName(name) }
+        let names = CertificateContract.names(in: options["names"] ?? "")
+        for name in names { try checkName(name) }
+        let old = CertificateContract.names(in: store.secrets[secret.id]?.programOptions["names"] ?? "")
+        try Names.checkUnreserved(names, beside: old, of: service, at)
         if let text = options["lifetime"],
             (try? Moments.read(duration: text)).map({ lifetimeSeconds.contains($0 / 1_000_000_000) }) != true
         {

@@ -23,8 +23,8 @@ extension ReplicatedStore {
         indexes.secrets.byProgram[role.rawValue]
     }
 
-    /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; a placeholder
-    /// if there are none. Names that an administrator has added come first, since they differ most.
+    /// The names in the certificates, as far as a variable and OpenSSL's check of constraints hold them; those of a
+    /// sample service if there are none. Names that an administrator has added come first, since they differ most.
     package var certifiedNames: [String] {
         let (id, all) = (cluster?.id ?? .none, certificates)
         let lists = all.map {
@@ -33,7 +33,9 @@ extension ReplicatedStore {
         }
         var seen: Set<String> = []
         let names = lists.sorted { $0.count > $1.count }.joined().filter { seen.insert($0).inserted }
-        return all.isEmpty ? ["URI:spiffe://\(id)/stack/stack_service"] : Array(names.prefix(300))
+        guard all.isEmpty else { return Array(names.prefix(300)) }
+        return CertificateContract.alternativeNames(
+            service: "stack_service", names: "", identity: "spiffe://\(id)/stack/stack_service")
     }
 
     /// The certificates for which the present stage waits.

@@ -27,10 +27,13 @@ struct AuthorityDriver: Driver {
             run["intermediate"].isEmpty
             ? try makeRoot(openssl) : try Issuer(importing: try Files.readBytes(at: run["intermediate"]), openssl)
         try issuer.checkNotExpired()
-        _ = try issuer.issue(
+        let sample = try issuer.issue(
             for: try openssl.makeKey("ec", rsaBits: 0), isRSA: false, as: "services",
             names: DriverRun.variable(CertificateContract.namesInUse).split(separator: " ").map(String.init),
             until: OpenSSL.now + 3600, openssl)
+        if let doubt = try issuer.checkForClients(sample.chain, openssl) {
+            try run.report(.warning, "\(doubt); if you have such clients, rotate to a chain without that fault")
+        }
         try run.report(.roots, issuer.root)
         try run.report(.expires, "\(issuer.end)")
         return issuer.text

@@ -1,3 +1,4 @@
+import DomainNames
 import DriverContract
 import Text
 
@@ -33,13 +34,35 @@ struct CertificateDriver: Driver {
         let names = CertificateContract.alternativeNames(
             service: run["service"], names: run["names"], identity: DriverRun.variable(CertificateContract.identity))
         let (key, end) = (try openssl.makeKey(run["key-type"], rsaBits: 2048), min(OpenSSL.now + seconds, issuer.end))
-        let issued = try issuer.issue(
-            for: key, isRSA: run["key-type"] == "rsa", as: run["service"], names: names, until: end, openssl)
+        let issued = try issue(for: key, names: names, until: end, by: issuer, openssl)
         try run.writeFields(["certificate": issued.chain, "bundle": DriverRun.variable(CertificateContract.bundle)])
         try run.report(.handle, "serial \(issued.serial)")
         try run.report(.expires, "\(end)")
         // Not based on `end`: shortly before the authority's own chain expires, a renewal would gain nothing.
         try run.report(.refresh, "+\(seconds * 2 / 3)")
         return key
+    }
+
+    /// An intermediate whose constraints list the services' full names may not allow their domain names. Its certificates
+    /// must still be renewed.
+    private func issue(for key: String, names: [String], until end: Int64, by issuer: Issuer, _ openssl: OpenSSL)
+        throws(Failure) -> (chain: String, serial: String)
+    {
+        func sign(_ names: [String]) throws(Failure) -> (chain: String, serial: String) {
+            try issuer.issue(
+                for: key, isRSA: run["key-type"] == "rsa", as: run["service"], names: names, until: end, openssl)
+        }
+        do throws(Failure) {
+            return try sign(names)
+        } catch {
+            guard Issuer.isOfConstraints(error.why) else { throw error }
+            let name = ServiceDomain.name(of: run["service"])
+            let issued = try sign(names.filter { $0 != "DNS:\(name)" })
+            try run.report(
+                .warning,
+                "the certificate lacks \(name); rotate the authority to an intermediate that allows \(ServiceDomain.suffix)"
+            )
+            return issued
+        }
     }
 }

@@ -1,3 +1,4 @@
+import DomainNames
 import Text
 
 /// One version of the certificate authority.
@@ -5,6 +6,11 @@ struct Issuer {
     let key: String
     /// The key's own certificate first, and the root last; they may be one.
     let chain: [String]
+
+    /// The keys that every TLS client can verify with, as `openssl x509 -text` shows them.
+    private static let commonKeys = [
+        "Key Algorithm: rsaEncryption", "Key Algorithm: ED25519", "CURVE: P-256", "CURVE: P-384", "CURVE: P-521",
+    ]
 
     /// The form in which the authority's secret holds it.
     var text: String { key + chain.joined() }
@@ -25,15 +31,47 @@ struct Issuer {
         ]
         let (certificate, serial) = try openssl.certify(key, as: name, until: end, extensions: extensions, by: self)
         for purpose in ["sslserver", "sslclient"] {
-            _ = try openssl.run(
-                "verify", "-purpose", purpose, "-trusted", try openssl.file("root", root), "-untrusted",
-                try openssl.file("chain", chain.joined()), input: certificate,
-                else: "the authority's chain does not allow a certificate for \(name)",
-                try:
-                    "check the leader's clock; or import an intermediate for servers and clients, whose constraints allow the services' names"
-            )
+            guard let objection = try objection(to: certificate, ["-purpose", purpose], openssl) else { continue }
+            throw Failure(
+                "the authority's chain does not allow a certificate for \(name)", why: objection,
+                try: Self.isOfConstraints(objection)
+                    ? "import an intermediate whose name constraints allow STACK_SERVICE, \(ServiceDomain.suffix), spiffe://CLUSTER_ID and any further names; it can exclude your other domains instead"
+                    : "check the leader's clock; or import an intermediate for servers and clients")
         }
         return (certificate + chain.dropLast().joined(), serial)
+    }
+
+    /// Checks a certificate that this version has signed, as today's TLS clients would.
+    ///
+    /// - Throws: if the chain is too weak for OpenSSL's level 2, which Python and most distributions require.
+    /// - Returns: why some clients would refuse the chain; `nil`: none is known to.
+    func checkForClients(_ certificate: String, _ openssl: OpenSSL) throws(Failure) -> String? {
+        if let objection = try objection(to: certificate, ["-auth_level", "2"], openssl) {
+            throw Failure(
+                "the chain is too weak for today's TLS clients", why: objection,
+                try: "ask for a chain without SHA-1 signatures, whose RSA keys have at least 2048 bits")
+        }
+        if let objection = try objection(to: certificate, ["-x509_strict"], openssl) {
+            return "strict clients, such as Python from 3.13 on, refuse this chain (\(objection))"
+        }
+        for link in chain {
+            let text = try openssl.run("x509", "-noout", "-text", input: link, else: "a certificate can't be read")
+            guard !Self.commonKeys.contains(where: { text.contains($0) }) else { continue }
+            return
+                "clients such as Go refuse this chain, since one of its keys is not RSA, P-256, P-384, P-521 or Ed25519"
+        }
+        return nil
+    }
+
+    /// Whether OpenSSL objects to a name that the chain's constraints do not allow.
+    static func isOfConstraints(_ objection: String) -> Bool { objection.hasSuffix("subtree violation") }
+
+    /// What `openssl verify` has against a certificate under this chain; `nil`: nothing.
+    private func objection(to certificate: String, _ options: [String], _ openssl: OpenSSL) throws(Failure) -> String? {
+        let files = [
+            "-trusted", try openssl.file("root", root), "-untrusted", try openssl.file("chain", chain.joined()),
+        ]
+        return try openssl.verify(certificate, options + files)
     }
 }
 

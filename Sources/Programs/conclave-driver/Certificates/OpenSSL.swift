@@ -21,10 +21,20 @@ struct OpenSSL {
     {
         let result = try program.runClient(words, input: input)
         guard result.exitCode == 0 else {
-            let lines = (result.errors + result.output).lines
-            throw Failure(failure, why: lines.first { $0.contains("depth lookup") } ?? lines.first ?? "", try: advice)
+            throw Failure(failure, why: (result.errors + result.output).lines.first ?? "", try: advice)
         }
         return result.output
+    }
+
+    /// Runs `openssl verify`, and returns its first objection with the certificate's subject; `nil`: it has none.
+    func verify(_ certificate: String, _ options: [String]) throws(Failure) -> String? {
+        let result = try program.runClient(["verify"] + options, input: certificate)
+        guard result.exitCode != 0 else { return nil }
+        let lines = (result.errors + result.output).lines
+        guard let place = lines.firstIndex(where: { $0.contains("depth lookup: ") }), place > 0 else {
+            return lines.first ?? ""
+        }
+        return "\(lines[place - 1]):\(lines[place].drop { $0 != ":" }.dropFirst())"
     }
 
     /// The path of a new file with this text.
