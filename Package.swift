@@ -181,9 +181,7 @@ let targets: [Target] = [
         "Supervision", "Text"),
     program(
         "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DockerJSON",
-        "DomainNames", "DriverContract", "Model", "Registries",
-        "Text",
-        "WebTokens"),
+        "DomainNames", "DriverContract", "HostChecks", "Model", "Registries", "Text", "WebTokens"),
     program(
         "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",
         "Linux", "Model", "Platform", "Registries", "Text", "Wire"),

@@ -4,7 +4,7 @@ import http.server
 import json
 import threading
 
-from support import AWAY, AWKWARD, Case
+from support import AWAY, AWKWARD, Case, stand_in
 
 VALUE = json.dumps({"data": {"data": {"word": "hunter2"}, "metadata": {}}})
 
@@ -64,6 +64,35 @@ class Inputs(Case):
         self.server.answer = (200, json.dumps({"auth": {"client_token": "a\nverbose"}}), 0)
         self.refused("not one line", role_id="id", auth_mount="/apps/", seeds={"token": None, "secret-id": "hunter2"})
         self.assertEqual(list(dict(self.server.requests)), ["/v1/auth/apps/login"])
+
+    def test_a_client_of_an_unsuitable_version_is_named_and_no_other(self):
+        database = {"host": "127.0.0.1", "database": "shop"}
+        acme = {"names": "a.test", "provider": "exec", "email": "a@a.test", "accept_terms": "true"}
+        settings = {"postgres": database | {"role": "app"}, "redis": {"host": "127.0.0.1"}, "acme": acme}
+        settings |= {"vault": self.options, "mysql": database}
+        cases = [
+            ("postgres", "psql", "psql (PostgreSQL) 9.6.24", "9.6.24"),
+            ("postgres", "psql", "psql (PostgreSQL) 19beta1 (Debian 19~beta1-1.pgdg12+1)", None),
+            ("redis", "redis-cli", "redis-cli 5.0.14", "5.0.14"),
+            ("redis", "redis-cli", "valkey-cli 9.1.2", None),
+            ("mysql", "mysql", "/opt/8.0/mysql  Ver 14.14 Distrib 5.6.51, for Linux (x86_64)", "5.6.51"),
+            ("mysql", "mysql", "/opt/1.0/mysql from 11.8.3-MariaDB, client 15.2 for debian-linux-gnu", None),
+            ("vault", "curl", "curl 7.29.0 (x86_64-redhat-linux-gnu) libcurl/7.29.0", "7.29.0"),
+            ("acme", "lego", "lego version 3.9.0 linux/amd64", "3.9.0"),
+            ("acme", "lego", "lego version v6.0.0+dev-release linux/amd64", "6.0.0"),
+            ("acme", "lego", "lego version dev linux/amd64", None),
+            ("acme", "openssl", "OpenSSL 1.0.2k-fips  26 Jan 2017", "1.0.2"),
+        ]
+        for self.driver, name, answer, unsuitable in cases:
+            self.options = settings[self.driver]
+            self.fields = {"acme": "certificate", "vault": ""}.get(self.driver, "username")
+            self.seeds = {"acme": {"account": 32 * "17"}, "vault": {"token": AWKWARD}}.get(self.driver, {})
+            variables = stand_in(name, f'#!/bin/sh\ncase "$*" in *version) echo "{answer}" ;; *) exit 1 ;; esac')
+            if name == "openssl":
+                variables["PATH"] = stand_in("lego", "#!/bin/sh")["PATH"].split(":")[0] + ":" + variables["PATH"]
+            errors = self.step("obtain", variables=variables).errors
+            self.assertEqual("can't work with" in errors, bool(unsuitable), errors)
+            self.assertEqual(f"can't work with {name} {unsuitable}\n" in errors, bool(unsuitable), errors)
 
     def test_bad_settings_are_refused_before_any_request(self):
         self.refused("--driver-opt address=… --driver-opt path=…", address=None, path=None)

@@ -58,13 +58,22 @@ def clients():
     """A folder of the real clients, behind scripts that write down their arguments."""
     folder = Path("/run/clients")
     folder.mkdir()
-    # Debian's own psql is a Perl script that takes longer than the work.
-    places = [os.environ.get("MYSQL", "/none"), *map(str, Path("/usr/lib/postgresql").glob("*/bin")), "/usr/bin"]
-    for name in ["curl", "psql", "mariadb", "mysql", "redis-cli"]:
-        program = shutil.which(name, path=":".join(places))
+    for name in ["curl", "lego", "mariadb", "mysql", "openssl", "psql", "redis-cli", "valkey-cli"]:
+        program = shutil.which(name)
+        if not program or name in os.environ.get("HIDDEN", "").split():
+            continue
         (folder / name).write_text(f'#!/bin/sh\nprintf "%s\\n" "$@" >>"$HOME/arguments"\nexec {program} "$@"\n')
         (folder / name).chmod(0o755)
     return folder
+
+
+def stand_in(name, script):
+    """The variables with which the driver finds this script in place of a client."""
+    program = Path(tempfile.mkdtemp(dir="/run")) / name
+    program.write_text(script)
+    for each in [program.parent, program]:
+        each.chmod(0o755)
+    return {"PATH": f"{program.parent}:{clients()}"}
 
 
 class Case(unittest.TestCase):
@@ -90,7 +99,7 @@ class Case(unittest.TestCase):
         environment = folders | {f"CONCLAVE_OPT_{name.upper()}": str(value) for name, value in options.items()}
         environment |= {
             "PATH": clients(),
-            "CONCLAVE_OPTIONS": " ".join(options).replace("_", "-"),
+            "CONCLAVE_OPTIONS": " ".join(name if name.isupper() else name.replace("_", "-") for name in options),
             "CONCLAVE_FIELDS": self.fields if fields is None else fields,
             "CONCLAVE_HANDLE": getattr(version, "handle", ""),
             "CONCLAVE_HANDLES": "\n".join(f"{n} {getattr(each, 'handle', '')}" for n, each in enumerate(valid)),
@@ -115,6 +124,7 @@ class Case(unittest.TestCase):
         result = self.step(step, version, **changes)
         self.assertIn(words, result.errors)
         self.assertEqual((result.code, result.value), (code, ""))
+        return result
 
     def rotate(self, **changes):
         version = self.must(**changes)

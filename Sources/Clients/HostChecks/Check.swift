@@ -52,11 +52,11 @@ package struct Checks {
     }
 
     /// The first numbers with dots between them; empty: there are none.
-    static func version(in line: String) -> Substring {
+    package static func version(in line: String) -> Substring {
         line.split { !$0.isNumber && $0 != "." }.first { $0.contains(".") } ?? ""
     }
 
-    static func isVersion(_ version: Substring, below least: [Int]) -> Bool {
+    package static func isVersion(_ version: Substring, below least: [Int]) -> Bool {
         version.split(separator: ".").compactMap { Int($0) }.lexicographicallyPrecedes(least)
     }
 

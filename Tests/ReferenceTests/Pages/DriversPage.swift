@@ -39,8 +39,9 @@ enum DriversPage {
 
     private static func requirement(of driver: ShippedDriver) -> String {
         guard let client = DriverTraits.of(driver.name).client else { return "" }
-        let programs = client.programs.map(\.code).joined(separator: " or ")
-        return "Every manager needs the program \(programs) (Debian's package \(client.name.code))."
+        let programs = client.programs.map { "\($0.code) (\(ClientVersion.ranges[$0]?.text ?? "any version"))" }
+        let choice = programs.joined(separator: " or ")
+        return "Every manager needs the program \(choice). Debian's package is \(client.name.code)."
     }
 
     private static func row(_ setting: Setting) -> [String] {

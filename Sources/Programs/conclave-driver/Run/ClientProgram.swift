@@ -15,6 +15,7 @@ struct ClientProgram {
     static let connectSeconds = 10
 
     private let path: String
+    private(set) var version = ClientVersion(answer: "")
 
     /// Finds the client of a driver.
     init(of driver: String) throws(Failure) {
@@ -22,12 +23,16 @@ struct ClientProgram {
         try self.init(client)
     }
 
+    /// Finds a client, and refuses a version with which the drivers can't work.
     init(_ client: ClientPackage) throws(Failure) {
         guard let path = client.paths(in: DriverRun.variable("PATH")).first(where: { unsafe access($0, X_OK) == 0 })
         else {
             throw Failure("\(client.programs[0]) is not installed", try: "on every manager: apt install \(client.name)")
         }
         self.path = path
+        let name = String(path.split(separator: "/").last ?? "")
+        version = ClientVersion(answer: try runClient(ClientVersion.question(for: name)).output)
+        try version.checkSupported(of: name, at: path)
     }
 
     func runClient(_ arguments: [String], variables: [String] = [], input: String = "") throws(Failure) -> Result {
