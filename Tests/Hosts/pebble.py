@@ -51,8 +51,8 @@ def main():
     # The image of nginx has neither the official one's user nor its folders.
     paths = " ".join(f"{kind}_temp_path /tmp;" for kind in ["client_body", "fastcgi", "proxy", "scgi", "uwsgi"])
     edits = {
-        "provider: hetzner": "provider: httpreq, " + json.dumps(options)[1:-1],
-        "HETZNER_API_KEY": "HTTPREQ_PASSWORD",
+        "provider: digitalocean": "provider: httpreq, " + json.dumps(options)[1:-1],
+        "DO_AUTH_TOKEN": "HTTPREQ_PASSWORD",
         "events {}": "daemon off; user app; pid /run/nginx.pid; &",
         "http {": f"& access_log off; {paths}",
     }

@@ -19,6 +19,8 @@ struct ShippedDriversTests {
     @Test(arguments: ["postgres", "mariadb", "redis_server"])
     func `a rotator makes and removes logins`(cases: String) throws { try expectCases(cases) }
 
+    @Test func `lego 4 and a stand-in for lego 5 order with one account`() throws { try expectCases("acme") }
+
     @Test(.enabled(if: FetchedProgram.vault != nil, "Vault comes by micromamba"))
     func `Vault gives values, logins and certificates`() throws { try expectCases("vault") }
 

@@ -38,33 +38,24 @@ struct ACMEDriver: Driver {
     private static let restAfterSuccess: Int64 = 36 * 3600
 
     private let run: DriverRun
-    private let folder = DriverRun.temporaryPath("lego")
 
     init(_ run: DriverRun) { self.run = run }
 
     func obtain() throws(Failure) -> String {
         try run.checkFields(offered: ["certificate"], needed: "certificate")
-        let (lego, words) = (try ClientProgram(of: run.driver), try arguments())
-        try storeAccountKey()
-        let trusted = try run.authorityPath().map { ["LEGO_CA_CERTIFICATES=\($0)"] } ?? []
-        let result = try lego.runClient(words, variables: run.variables + trusted)
-        guard result.exitCode == 0 else { throw try failure(in: result.output + result.errors) }
-        func read(_ ending: String) throws(Failure) -> String {
-            let name = try Files.names(in: "\(folder)/certificates").first {
-                $0.hasSuffix(ending) && !$0.hasSuffix(".issuer.crt")
-            }
-            let text = String(
-                decoding: try Files.readBytes(at: "\(folder)/certificates/\(name ?? ending)"), as: UTF8.self)
-            return OpenSSL.blocks(in: text).joined()
+        let (lego, names) = (try Lego(run), try checkSettings())
+        if let cause = try lego.orderCertificate(for: names, accountKey: accountKey()) {
+            throw try failure(cause, hasReachedAuthority: lego.hasAccount || cause.contains("acme: error"))
         }
-        let chain = try read(".crt")
+        let chain = try lego.readResult(".crt")
         let (end, now) = (OpenSSL.end(of: chain), OpenSSL.now)
         try run.writeFields(["certificate": chain])
         try run.report(.rest, "\(max(0, min(Self.restAfterSuccess, (end - now) / 4)))")
-        return try read(".key")
+        return try lego.readResult(".key")
     }
 
-    private func arguments() throws(Failure) -> [String] {
+    /// Returns the names.
+    private func checkSettings() throws(Failure) -> [String] {
         let names = CertificateContract.names(in: run["names"])
         if let wrong = (names.isEmpty ? [""] : names).first(where: {
             !CertificateContract.isHostName($0) || !$0.contains(".") || $0.contains("_")
@@ -79,19 +70,11 @@ struct ACMEDriver: Driver {
         guard run["provider"] != "manual" else {
             throw Failure("the provider manual needs a person", try: "lego dnshelp lists others")
         }
-        let options = [
-            "path=\(folder)", "server=\(run["server"])", "email=\(run["email"])", "accept-tos",
-            "dns=\(run["provider"])",
-            "key-type=\(run["key-type"] == "rsa" ? "rsa2048" : "ec256")",
-        ]
-        let lists =
-            names.map { "domains=\($0)" }
-            + CertificateContract.names(in: run["resolvers"]).map { "dns.resolvers=\($0)" }
-        return (options + lists + (run.isOn("await-propagation") ? [] : ["dns.disable-cp"])).map { "--\($0)" } + ["run"]
+        return names
     }
 
-    /// Puts the key where lego looks for it.
-    private func storeAccountKey() throws(Failure) {
+    /// The seed as a key in PEM.
+    private func accountKey() throws(Failure) -> String {
         let (openssl, given) = (try OpenSSL(), String(decoding: try Files.readBytes(at: run["account"]), as: UTF8.self))
         let advice = "conclave secret create --generate hex:32 NAME, and --seed account=NAME"
         var words = (path: run["account"], form: "PEM")
@@ -101,39 +84,25 @@ struct ACMEDriver: Driver {
             words = (DriverRun.temporaryPath("account"), "DER")
             try Files.writeBytes([0x30, 0x31, 0x02, 0x01, 0x01, 0x04, 0x20] + number + curve, at: words.path)
         }
-        let key = try openssl.run(
+        return try openssl.run(
             "pkey", "-traditional", "-passin", "pass:", "-inform", words.form, "-in", words.path,
             else: "the seed account is neither 64 hexadecimal digits nor a key in PEM", try: advice)
-        let host = run["server"].dropFirst("https://".count).prefix { $0 != "/" }.replacing(":", with: "_")
-        var path = folder
-        for part in ["", "/accounts", "/\(host)", "/\(run["email"])", "/keys"] {
-            path += part
-            try Files.makeFolder(path)
-        }
-        try Files.writeText(key, at: "\(path)/\(run["email"]).key")
     }
 
     /// Quotes the start of lego's last error, which may be followed by a server's whole page.
-    /// If the authority was contacted, the leader is asked to wait before it retries.
-    private func failure(in log: String) throws(Failure) -> Failure {
-        guard !log.contains("unrecognized DNS provider") else {
+    /// If the authority was reached, the leader is asked to wait before it retries.
+    private func failure(_ cause: String, hasReachedAuthority: Bool) throws(Failure) -> Failure {
+        guard !cause.contains("unrecognized DNS provider") else {
             return Failure(
                 "the installed lego has no provider \(run.quotable("provider") ?? "of that name")",
                 why: "Debian's build lacks some that its help lists",
-                try: "check the spelling, or put an official build of lego into /usr/local/bin on every manager")
+                try: "check the spelling, or put an official build of lego 4 or 5 into /usr/local/bin on every manager")
         }
-        if log.contains("acme: Registering account") {
+        if hasReachedAuthority {
             let failures = min(Int64(DriverRun.variable("CONCLAVE_FAILURES")) ?? 0, 10)
             try run.report(
                 .rest, "\(min(Self.restAfterFailure.lowerBound << failures, Self.restAfterFailure.upperBound))")
         }
-        let isEntry = { (line: Substring) in line.prefix(4).allSatisfy(\.isNumber) && line.dropFirst(4).hasPrefix("/") }
-        let lines = log.split(whereSeparator: \.isNewline)
-        let start = lines.lastIndex { isEntry($0) && !$0.contains("[INFO]") } ?? max(0, lines.count - 1)
-        let words = String(lines[start...].joined(separator: " ").drop { $0.isNumber || "/: ".contains($0) })
-            .replacing("Could not obtain certificates:", with: "")
-            .replacing("error: one or more domains had a problem:", with: "")
-        let why = words.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-        return Failure("lego got no certificate", why: String(why.prefix(400)))
+        return Failure("lego got no certificate", why: String(cause.prefix(400)))
     }
 }
