@@ -1,9 +1,22 @@
 """The rotator for MariaDB and MySQL."""
 
 import os
+import shutil
 from pathlib import Path
 
-from support import ADMIN_PASSWORD, AWAY, AWKWARD, Case, Rotator, authority, client_certificate, run, start, wait_for
+from support import (
+    ADMIN_PASSWORD,
+    AWAY,
+    AWKWARD,
+    Case,
+    Rotator,
+    authority,
+    client_certificate,
+    run,
+    stand_in,
+    start,
+    wait_for,
+)
 
 MYSQL = os.environ.get("MYSQL")
 
@@ -27,16 +40,17 @@ def accepts(version, script="SELECT 1"):
 def setUpModule():
     authority()
     authority("client")
-    common = ["--no-defaults", "--datadir=/run/my", "--user=root"]
+    server = Path(shutil.which("mysqld" if MYSQL else "mariadbd")).resolve()
+    common = ["--no-defaults", f"--basedir={server.parents[1]}", "--datadir=/run/my"]
     if MYSQL:
-        run(f"{MYSQL}/mysqld", *common, "--initialize-insecure")
+        run(server, *common, "--user=root", "--initialize-insecure")
     else:
         common.append("--innodb-log-file-size=8M")
-        run("mariadb-install-db", *common[:2], common[3], "--skip-test-db", "--skip-name-resolve")
+        run("mariadb-install-db", *common, "--skip-test-db", "--skip-name-resolve")
     options = "--socket=/run/my.sock --skip-name-resolve --general-log --general-log-file=/run/statements.log"
     options += " --ssl-cert=/run/server.crt --ssl-key=/run/server.key" + (" --log-raw --mysqlx=0" if MYSQL else "")
-    options += " --ssl-ca=/run/client.crt"
-    start("my.log", f"{MYSQL}/mysqld" if MYSQL else "mariadbd", *common, *options.split(), "--skip-log-bin")
+    options += " --ssl-ca=/run/client.crt --secure-file-priv=/run/my"
+    start("my.log", server, *common, "--user=root", *options.split(), "--skip-log-bin")
     wait_for(lambda: accepts(None))
     password = ADMIN_PASSWORD.replace("\\", "\\\\").replace("'", "''")
     sql(f"""CREATE DATABASE my_shop; CREATE DATABASE myxshop;
@@ -98,10 +112,36 @@ class MariaDB(Rotator, Case):
     def test_what_is_missing_is_named(self):
         self.refused("GRANT CREATE USER, PROCESS, CONNECTION", admin="weak")
         self.refused("sees no database absent", database="absent")
-        self.refused("can't be reached", code=AWAY, seeds={"ca": authority()}, tls=None)
+        # MariaDB's client checks no name at 127.0.0.1.
+        self.refused("can't be reached", code=AWAY, seeds={"ca": authority()}, tls=None, host="127.0.0.2")
         self.refused("try-login=false", "prepare", self.must(), user_host="10.%")
         sql("CREATE DATABASE shown; GRANT SELECT ON shown.* TO admin")
         self.refused("WITH GRANT OPTION", "prepare", self.must(database="shown"), database="shown")
+
+    def test_an_administrator_who_may_not_close_connections_is_told_how_to_do_without(self):
+        sql("CREATE USER hosted; GRANT CREATE USER, PROCESS ON *.* TO hosted")
+        sql("GRANT SELECT, INSERT ON my_shop.* TO hosted WITH GRANT OPTION")
+        self.options["admin"], self.seeds = "hosted", {}
+        self.refused("--driver-opt end-connections=false")
+        self.options["end_connections"] = "false"
+        self.refused("--driver-opt privileges", "prepare", self.must())
+        version = self.rotate(privileges="SELECT,INSERT")
+        self.must("retire", version)
+        self.assertFalse(accepts(version))
+
+    def test_without_a_setting_the_connection_is_encrypted_and_the_server_is_not_verified(self):
+        # By default, MariaDB's client verifies from 11.4 on, except at 127.0.0.1 or without a password.
+        sql("CREATE USER private IDENTIFIED BY 'Tr0ub4dor' REQUIRE SSL; GRANT ALL ON *.* TO private WITH GRANT OPTION")
+        self.options["admin"], self.seeds = "private", {"password": "Tr0ub4dor"}
+        self.refused("refused the administrator's login", host="127.0.0.2")
+        self.assertTrue(accepts(self.rotate(host="127.0.0.2", tls=None)))
+
+    def test_a_client_without_the_plugin_for_a_login_is_named(self):
+        script = """#!/bin/sh
+            [ "$2" != --version ] || echo "mysql  Ver 9.1.0 for Linux on x86_64"
+            echo "ERROR 2059 (HY000): Authentication plugin 'mysql_native_password' cannot be loaded" >&2; exit 1"""
+        self.driver = "mysql"
+        self.refused("of version 9.1.0, can't log in", variables=stand_in("mysql", script))
 
     def test_a_read_only_server_gets_no_user(self):
         self.options["admin"] = "mighty"

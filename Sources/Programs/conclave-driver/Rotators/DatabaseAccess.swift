@@ -3,7 +3,7 @@ import DriverContract
 /// How a rotator reaches its server, and as whom.
 struct DatabaseAccess {
     enum TLS {
-        /// The client program's own default.
+        /// Encrypted if the client and the server both do that by default, and never verified.
         case standard
         case off
         /// The server's certificate must come from this authority. All clients but redis-cli check its name too.

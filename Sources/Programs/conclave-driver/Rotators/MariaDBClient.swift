@@ -8,6 +8,8 @@ struct MariaDBClient {
 
     /// Too many connections, in all and of one user; the server shuts down.
     private static let busyErrors = [1040, 1203, 1226, 1053]
+    /// The client lacks the plugin for the account's way to log in.
+    private static let pluginError = 2059
 
     init(_ access: DatabaseAccess, prefersMySQL: Bool) throws(Failure) {
         product = prefersMySQL ? "MySQL" : "MariaDB"
@@ -19,10 +21,11 @@ struct MariaDBClient {
         options += [
             "connect-timeout=\(ClientProgram.connectSeconds)", "default-character-set=utf8mb4", "local-infile=0",
         ]
-        let isMariaDB = try program.runClient(["--no-defaults", "--version"]).output.contains("MariaDB")
+        let isMariaDB = program.version.isMariaDB
         switch access.tls {
-        case .standard: break
-        case .off: options += isMariaDB ? ["skip-ssl"] : ["ssl-mode=DISABLED", "get-server-public-key"]
+        // MariaDB's client verifies by default from 11.4 on. Without TLS, MySQL's needs the key to send a password.
+        case .standard: options.append(isMariaDB ? "ssl-verify-server-cert=0" : "loose-get-server-public-key")
+        case .off: options += isMariaDB ? ["skip-ssl"] : ["ssl-mode=DISABLED", "loose-get-server-public-key"]
         case .verified(let authority):
             options += [
                 "ssl-ca=\(authority.doubleQuoted)", isMariaDB ? "ssl-verify-server-cert" : "ssl-mode=VERIFY_IDENTITY",
@@ -58,6 +61,11 @@ struct MariaDBClient {
             throw Failure("the client of \(product) failed", why: result.errors)
         }
         if error.contains(" at line ") { throw Failure("\(product) refused a statement", why: error) }
+        guard number(error) != Self.pluginError else {
+            throw Failure(
+                "the installed client, of version \(program.version.number), can't log in to \(product)", why: error,
+                try: "install the server's own client, with its plugins, on every manager")
+        }
         guard number(error) / 1000 != 2, !Self.busyErrors.contains(number(error)) else {
             throw access.unreachable(product, why: error)
         }

@@ -76,13 +76,18 @@ struct MariaDBRotator: UserRotator {
                 row[..<$0.lowerBound].trimmingPrefix("GRANT").split(separator: ",")
             } ?? []
         }.map { String($0.trimmingPrefix(" ")) }
-        let kill = rows.first?.contains("MariaDB") == true ? "CONNECTION ADMIN" : "CONNECTION_ADMIN"
-        let missing = (["CREATE USER"] + (run.isOn("end-connections") ? ["PROCESS", kill] : []))
-            .filter { !held.contains($0) && !held.contains("ALL PRIVILEGES") }.joined(separator: ", ")
+        let isMariaDB = rows.first?.contains("MariaDB") == true
+        // In MySQL, SUPER closes connections too.
+        let kill = isMariaDB ? ["CONNECTION ADMIN"] : held.contains("SUPER") ? [] : ["CONNECTION_ADMIN"]
+        let missing = (["CREATE USER"] + (run.isOn("end-connections") ? ["PROCESS"] + kill : []))
+            .filter { !held.contains($0) && !held.contains("ALL PRIVILEGES") }
         guard missing.isEmpty else {
+            // At a hosted database, nobody may be able to grant these.
+            let mayCreate = !missing.contains("CREATE USER")
             throw Failure(
-                "the administrator may not create users and close their connections",
-                try: "GRANT \(missing) ON *.* TO \(MariaDBClient.identifier(run["admin"]))")
+                "the administrator may not \(mayCreate ? "close other users'" : "create users and close their") connections",
+                try: "GRANT \(missing.joined(separator: ", ")) ON *.* TO \(MariaDBClient.identifier(run["admin"]))"
+                    + (mayCreate ? "; or leave old connections open with --driver-opt end-connections=false" : ""))
         }
         guard rows.contains("found") else {
             throw Failure("the administrator sees no database \(run["database"])", try: "create it, or \(grantAdvice)")
@@ -125,7 +130,9 @@ struct MariaDBRotator: UserRotator {
         // In a grant, `a_b` also means the database `axb`, unless MySQL has partial revokes.
         let pattern = server.contains("partial_revokes\tON") ? run["database"] : run["database"].escaping("_", "%")
         do { try client.runScript("GRANT \(privileges) ON \(MariaDBClient.identifier(pattern)).* TO \(user);") } catch {
-            throw Failure("the new user did not get its privileges", why: error.why, try: grantAdvice)
+            throw Failure(
+                "the new user did not get its privileges", why: error.why,
+                try: "\(grantAdvice); or list those that it holds in --driver-opt privileges")
         }
     }
 
