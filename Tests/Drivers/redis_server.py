@@ -112,6 +112,22 @@ class Redis(Rotator, Case):
             self.refused(words, host=host)
             self.assertEqual(file.read_text(), text)
 
+    def test_only_a_module_that_is_loaded_from_outside_the_file_prevents_a_rewrite(self):
+        source = """int RedisModule_OnLoad(int (**context)(const char *, void *)) {
+            void (*name)(void *, const char *, int, int);
+            (*context)("RedisModule_SetModuleAttribs", &name);
+            name(context, "extra", 1, 1);
+            return 0;
+        }"""
+        run("cc", "-shared", "-fPIC", "-xc", "-o", "extra.so", "-", input=source)
+        users = "user admin on\nuser app on\n"
+        Path("outside.conf").write_text(users)
+        Path("inside.conf").write_text(users + "loadmodule /run/extra.so\n")
+        serve("127.0.2.1", "/run/outside.conf", "--loadmodule", "/run/extra.so")
+        serve("127.0.2.2", "/run/inside.conf")
+        self.refused("modules that its file does not load", host="127.0.2.1")
+        self.assertTrue(accepts(self.rotate(host="127.0.2.2"), "127.0.2.2"))
+
     def test_a_file_that_the_driver_cannot_read_is_rewritten_only_with_consent(self):
         file = Path("/run/closed.conf")
         file.touch(0o600)

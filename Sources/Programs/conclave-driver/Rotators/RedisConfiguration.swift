@@ -27,6 +27,17 @@ struct RedisConfiguration {
 
     private func values(of name: String) -> [String] { directives.filter { $0[0] == name }.map { $0[1] } }
 
+    /// Counts the modules that came from a file. A built-in one has no path, or in Valkey its name as its path.
+    ///
+    /// - Parameter words: for each module `name`, its name, `ver`, and from Redis 7 on `path` and its path.
+    private static func countLoadedModules(in words: [String]) -> Int {
+        words.indices.count { start in
+            let module = Array(words[start...].prefix(5))
+            guard module[0].hasSuffix("name") else { return false }
+            return !(module.count == 5 && module[3].hasSuffix("path") && ["", module[1]].contains(module[4]))
+        }
+    }
+
     /// Describes a setting that the server did not get from this file; `nil`: there is none. No password is quoted.
     func foreignPart(of server: RedisClient) throws(Failure) -> String? {
         func words(_ command: String...) throws(Failure) -> [String] {
@@ -38,8 +49,9 @@ struct RedisConfiguration {
         }) {
             return "its file does not define the user \(user)"
         }
-        let modules = try words("MODULE", "LIST").count { $0.hasSuffix("name") }
-        if modules > values(of: "loadmodule").count { return "it has modules that its file does not load" }
+        if Self.countLoadedModules(in: try words("MODULE", "LIST")) > values(of: "loadmodule").count {
+            return "it has modules that its file does not load"
+        }
         for name in Self.passwords {
             let answer = try words("CONFIG", "GET", name)
             guard answer.count > 1, !answer[1].isEmpty else { continue }
