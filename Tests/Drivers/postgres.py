@@ -1,5 +1,6 @@
 """The rotator for PostgreSQL."""
 
+import shutil
 import threading
 from pathlib import Path
 
@@ -18,7 +19,7 @@ from support import (
     wait_for,
 )
 
-PROGRAMS = max(Path("/usr/lib/postgresql").glob("*/bin"))
+PROGRAMS = Path(shutil.which("postgres")).resolve().parent
 PSQL = [PROGRAMS / "psql", "-XqAtw", "--set=ON_ERROR_STOP=1"]
 
 
@@ -198,6 +199,31 @@ class Postgres(Rotator, Case):
         sql("ALTER ROLE postgres PASSWORD :'text'", text=ADMIN_PASSWORD)
         mighty = self.rotate(role="reader", admin="postgres")
         self.assertEqual((sql("SHOW log_min_duration_statement", mighty), hasattr(mighty, "warning")), ("5ms", False))
+
+    def test_a_login_gets_the_connection_limit_of_its_role_and_passes_its_check_at_that_limit(self):
+        sql("CREATE ROLE limited CONNECTION LIMIT 1 ADMIN admin; CREATE ROLE shut CONNECTION LIMIT 0 ADMIN admin")
+        version = self.rotate(role="limited")
+        start("query.log", *PSQL, "-c", "SELECT pg_sleep(999)", env=login(version))
+        wait_for(lambda: sql("SELECT 1 FROM pg_stat_activity WHERE usename = :'text'", text=version.username))
+        self.assertFalse(accepts(version))
+        self.must("check", version, role="limited")
+        self.must("retire", version, role="limited")
+        self.assertTrue(accepts(self.rotate(role="shut")))
+
+    def test_a_login_may_replicate_if_its_role_may_or_the_rotation_warns(self):
+        def replicates(version):
+            words = [*PSQL, "-d", "replication=database", "-c", "IDENTIFY_SYSTEM"]
+            return run(*words, env=login(version), check=False).returncode == 0
+
+        script = """CREATE ROLE feed REPLICATION ADMIN admin; ALTER ROLE postgres PASSWORD :'text';
+            CREATE ROLE feeder LOGIN CREATEROLE REPLICATION PASSWORD :'text'; GRANT feed TO feeder WITH ADMIN OPTION"""
+        sql(script, text=ADMIN_PASSWORD)
+        self.assertFalse(replicates(self.rotate(admin="postgres")))
+        is_recent = int(sql("SHOW server_version_num")) >= 160000
+        for admin, may in [("admin", False), ("feeder", is_recent), ("postgres", True)]:
+            version = self.rotate(role="feed", admin=admin)
+            self.assertEqual((replicates(version), "REPLICATION" in getattr(version, "warning", "")), (may, not may))
+            self.must("retire", version, role="feed", admin=admin)
 
     def test_a_server_may_demand_a_client_certificate(self):
         sql("CREATE DATABASE guarded OWNER app")

@@ -6,8 +6,8 @@ struct PostgresClient {
 
     /// The errors of a server or a pooler that temporarily accepts no logins at all.
     private static let absences = [
-        "the database system is", "too many clients", "connection slots", "no more connections",
-        "server login has been failing",
+        "the database system is", "too many clients", "too many connections", "connection slots",
+        "no more connections", "server login has been failing",
         "cannot connect to server", "client_login_timeout", "query_wait_timeout",
     ]
 

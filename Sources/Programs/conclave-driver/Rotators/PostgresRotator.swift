@@ -94,12 +94,24 @@ struct PostgresRotator: UserRotator {
         """
     }
 
+    /// The role's attributes that count at a login, before the session switches to the role, and whether they can be
+    /// copied. No limit applies to a superuser, and a limit of 0 only closes the role's own login.
+    private var roleAttributes: String {
+        """
+        (SELECT CASE WHEN app.rolsuper OR app.rolconnlimit = 0 THEN -1 ELSE app.rolconnlimit END AS connections,
+            app.rolreplication AS replicates,
+            me.rolsuper OR me.rolreplication AND current_setting('server_version_num')::int >= 160000 AS may
+        FROM pg_roles app, pg_roles me WHERE app.rolname = \(roleText) AND me.rolname = current_user) attributes
+        """
+    }
+
     /// Warns about settings that the new login will lack, and about replicas that will get it late.
     private func reportDoubts() throws(Failure) {
         let doubts = try client.runScript(
             """
             SELECT 'logins lack the role''s ' || string_agg(DISTINCT name, ', ') || ', which only a superuser can copy'
-            FROM \(roleSettings) WHERE NOT may HAVING count(*) > 0;
+            FROM (SELECT name FROM \(roleSettings) WHERE NOT may
+                UNION SELECT 'REPLICATION' FROM \(roleAttributes) WHERE replicates AND NOT may) lacking HAVING count(*) > 0;
             SELECT 'a replica lags by over \(Self.replicaSeconds) s; if services read from it, name it in try-hosts'
             FROM pg_stat_replication WHERE replay_lag > '\(Self.replicaSeconds) s' AND \(run["try-hosts"].isEmpty) LIMIT 1;
             SELECT format('rotations can''t wait for the replicas; GRANT pg_read_all_stats TO %I, or name them in try-hosts', current_user)
@@ -123,6 +135,8 @@ struct PostgresRotator: UserRotator {
             """
             SELECT 'CREATE ROLE \(name)' WHERE to_regrole('\(name)') IS NULL \\gexec
             ALTER ROLE \(name) LOGIN VALID UNTIL 'infinity';
+            SELECT 'ALTER ROLE \(name) CONNECTION LIMIT ' || connections || CASE WHEN replicates AND may THEN ' REPLICATION' ELSE '' END
+            FROM \(roleAttributes) \\gexec
             GRANT \(role) TO \(name);
             ALTER ROLE \(name) SET role = \(roleText);
             \\password \(name)
@@ -146,6 +160,8 @@ struct PostgresRotator: UserRotator {
 
     func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure) {
         do { try PostgresClient(server, database: run["database"]).tryLogin(login) } catch {
+            // The server counts a role's connections only after it has accepted the password.
+            guard !error.why.contains("too many connections for role") else { return }
             guard error.exit != .away else { throw error }
             throw Failure(
                 error.what, why: error.why,
