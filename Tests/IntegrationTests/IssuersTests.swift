@@ -84,7 +84,10 @@ struct IssuersTests {
             1,
             #"""
             set -e; mkdir -p tpm /etc/conclave; touch /etc/conclave/conclaved.conf
-            swtpm socket --tpm2 --tpmstate dir=$PWD/tpm --server type=tcp,port=2321 --ctrl type=tcp,port=2322 --flags startup-clear --daemon
+            start() { swtpm socket --tpm2 --tpmstate dir=$PWD/tpm --server type=tcp,port=2321 --ctrl type=tcp,port=2322 --flags startup-clear --pid file=$PWD/tpm.pid --daemon; }
+            # Like many real ones, this TPM has no bank for SHA-1.
+            start; tpm2_pcrallocate -Q -T swtpm:port=2321 sha1:none+sha256:all
+            kill $(cat tpm.pid); while [ -e tpm.pid ]; do sleep 0.1; done; start
             printf '#!/bin/sh\nexport TPM2TOOLS_TCTI=swtpm:port=2321; tpm2_flushcontext -t; exec /usr/bin/clevis "$@"' >/usr/local/bin/clevis
             printf '#!/bin/sh\nkill -HUP $(pidof -s conclaved)' >/usr/local/bin/systemctl
             chmod +x /usr/local/bin/clevis /usr/local/bin/systemctl
