@@ -42,7 +42,7 @@ struct ContainersTests {
         let isTold = try eventually(within: 30) {
             let shown = try tasks(cluster, "app")
             return shown.contains("Rejected") && shown.contains("image \(image) can't be fetched: ")
-                && shown.contains("unauthorized")
+                && shown.lowercased().contains("unauthorized")
         }
         let shown = try tasks(cluster, "app")
         #expect(isTold, "\(shown)")

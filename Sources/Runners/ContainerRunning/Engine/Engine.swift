@@ -178,7 +178,8 @@ extension Engine {
         case .createContainer where isPodman && release.hasPrefix("4."):
             creations.append((request.http, done))
             if creations.count == 1 { sendNextCreation() }
-        case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
+        case .inspectImage: inspectImage(request.http, done: done)
+        case .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
             .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes, .listRunning, .listImages,
             .listAllContainers:
             requestJSON(request.http, done: done)
