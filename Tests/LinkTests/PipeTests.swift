@@ -135,7 +135,8 @@ import Wire
         ]
         let bulk: [FrameType] = [
             .snapshotOffer, .snapshotChunk, .execStart, .execInput, .execOutput, .execExit, .logsStart,
-            .logsSource, .logsChunk, .logsEnd, .getUsage, .taskUsage, .checkPaths, .pathReport,
+            .logsSource, .logsChunk, .logsEnd, .getUsage, .taskUsage, .checkPaths, .pathReport, .surveyEngine,
+            .engineSurvey,
         ]
         let both: [FrameType] = [.dialBulk, .goodbye, .pong, .failure, FrameType.unknown]
         for (lane, taken, refused) in [(FrameType.Lane.control, control, bulk), (.bulk, bulk, control)] {

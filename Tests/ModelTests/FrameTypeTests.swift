@@ -23,7 +23,7 @@ struct FrameTypeTests {
         let expected: FrameType.Lane? =
             switch type.rawValue {
             case 1, 7...9, 11...12, 16, 32...46, 64...65: .control
-            case 17...19, 48...62: .bulk
+            case 17...19, 48...62, 66...67: .bulk
             default: nil
             }
         #expect(type.lane == expected)
@@ -31,7 +31,9 @@ struct FrameTypeTests {
 
     @Test func `only the first frame of a conversation opens a stream`() {
         #expect(
-            types(where: \.isOpening) == [.request, .execStart, .logsStart, .getUsage, .checkPaths, .snapshotOffer])
+            types(where: \.isOpening) == [
+                .request, .execStart, .logsStart, .getUsage, .checkPaths, .surveyEngine, .snapshotOffer,
+            ])
     }
 
     @Test func `only chunks of data count against credit`() {

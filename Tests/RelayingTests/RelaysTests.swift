@@ -48,6 +48,13 @@ import Wire
         #expect(reports.map(\.failure?.message) == ["it is down"] && bench.hasEnded(asker) && bench.isCoreEmpty)
     }
 
+    @Test func `a survey is refused for a node of an earlier release, which would never answer`() throws {
+        let node = try #require(bench.manager.sessions.keys.first)
+        let asker = bench.open(.survey(SurveyEngine { $0.nodeID = node }))
+        let surveys: [EngineSurvey] = bench.bodies(.engineSurvey, on: asker)
+        #expect(surveys.map(\.failure?.code) == [.unimplemented] && bench.hasEnded(asker) && bench.isCoreEmpty)
+    }
+
     @Test func `a task on a node without a session is reported as unavailable, not as stopped`() {
         bench.report(bench.tasks[0], .assigned)
         #expect(bench.exit(on: bench.open(.program()))?.failure?.code == .conflict)

@@ -44,7 +44,7 @@ extension AgentDriver {
         endExec(frame.stream)
         endLogs(frame.stream)
         endUsage(frame.stream)
-        endPathCheck(frame.stream)
+        endQuestion(frame.stream)
     }
 
     /// The frame's message; `nil`: the link is gone, or is dropped now because the message is invalid.
@@ -80,9 +80,7 @@ extension AgentDriver {
             sendLastFrame(.taskUsage, stream: stream, TaskUsage { $0.failure = failure })
         }
         usages = [:]
-        for stream in exchange(&pathChecks, with: [:]).keys.sorted() {
-            sendLastFrame(.pathReport, stream: stream, PathReport(failure: failure))
-        }
+        refuseQuestions(failure)
         streamTimer?.cancel()
         streamTimer = nil
     }

@@ -67,8 +67,8 @@ package final class AgentDriver {
     var logs: [UInt32: OpenLogs] = [:]
     /// The tasks whose resource usage is being measured, by the asker's stream.
     var usages: [UInt32: TaskID] = [:]
-    /// The streams that wait for a `PathReport`, each with a token of its request.
-    var pathChecks: [UInt32: UInt64] = [:]
+    /// The streams that wait for a `PathReport` or an `EngineSurvey`.
+    var questions: [UInt32: OpenQuestion] = [:]
     var streamTimer: (any Platform.Timer)?
 
     // Tasks.

@@ -4,15 +4,17 @@ package struct SocketLine: Sendable {
 
     package let port: UInt16
     package let state: UInt8
+    /// The number in the link `socket:[N]` of a process that has the socket open.
+    package let inode: Substring
     private let address: Substring
 
     package static func all(in table: String) -> [SocketLine] {
         table.split(separator: "\n").compactMap { line in
-            let words = line.split(separator: " ", maxSplits: 4)
+            let words = line.split(separator: " ", maxSplits: 10)
             guard words.count > 3, case let local = words[1].split(separator: ":"), local.count == 2,
                 let port = UInt16(local[1], radix: 16), let state = UInt8(words[3], radix: 16)
             else { return nil }
-            return SocketLine(port: port, state: state, address: local[0])
+            return SocketLine(port: port, state: state, inode: words.count > 9 ? words[9] : "", address: local[0])
         }
     }
 

@@ -67,11 +67,12 @@ struct FrameRouter {
         case .checkPaths:
             if daemon?.checkOwnPaths(frame, from: channelEnd) == true { return }
             routeOpening(.paths, frame, from: channelEnd) { $0.receiveCheckPaths(frame) }
+        case .surveyEngine: routeOpening(.survey, frame, from: channelEnd) { $0.receiveSurveyEngine(frame) }
         case .execInput: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecInput(frame) }
         case .execResize: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecResize(frame) }
         case .execSignal: routeInput(.exec, frame, from: channelEnd) { $0.receiveExecSignal(frame) }
         case .logsEnd: routeInput(.logs, frame, from: channelEnd) { $0.endLogs(frame.stream) }
-        case .execOutput, .execExit, .logsSource, .logsChunk, .taskUsage, .pathReport:
+        case .execOutput, .execExit, .logsSource, .logsChunk, .taskUsage, .pathReport, .engineSurvey:
             routeStream(frame, from: channelEnd) { _ in frame.wipeSecret() }
         case .failure:
             manager?.receiveStreamFailure(frame, from: channelEnd)

@@ -182,6 +182,8 @@ package protocol Runner: AnyObject {
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
     /// Asks the engine afresh; `nil`: there is none, or it does not answer. May answer inside the call.
     func listPlaces(done: @escaping (EnginePlaces?) -> Void)
+    /// Reports on all running containers of the engine, and examines those with these IDs. May answer inside the call.
+    func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void)
     /// Whether `tag` now names another image than `image` on this node. May answer inside the call.
     func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void)
     /// Joins the standard streams of a prepared task, before its start. `ended` says that all output has come.
@@ -241,6 +243,10 @@ extension Runner {
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) { done(false) }
     package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? { nil }
     package func notePeers(of task: TaskID, _ hasPeers: Bool) {}
+
+    package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
+        done(EngineSurvey(failure: Failure(.unavailable, "it has no container engine")))
+    }
 
     package func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void

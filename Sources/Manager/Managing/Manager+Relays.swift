@@ -17,8 +17,10 @@ extension Manager {
             opening = opening.asked(by: actor(of: channelEnd.origin(for: opening.caller)))
         }
         do throws(Failure) {
-            if opening.kind == .paths, let rights = try Rights.of(channelEnd.origin.user, in: store, at: wallClock) {
-                throw rights.needsAdmin(to: "check the paths between the nodes")
+            if let action = opening.kind.administratorsAction,
+                let rights = try Rights.of(channelEnd.origin.user, in: store, at: wallClock)
+            {
+                throw rights.needsAdmin(to: action)
             }
         } catch {
             return channelEnd.sendMessage(opening.kind.refusal(error, stream: stream))

@@ -3,7 +3,8 @@ import Model
 import Store
 import Wire
 
-/// The streams of `exec`, logs, resource usage and path checks that pass through one manager: client ↔ its manager ↔ leader ↔ worker.
+/// The streams of `exec`, logs, resource usage, path checks and engine surveys that pass through one manager:
+/// client ↔ its manager ↔ leader ↔ worker.
 ///
 /// The *asker* is the stream on the client's side; a *leg* is a stream that this manager opened on the task's side.
 /// Messages pass unchanged, and a sender gets credit when the other side has room. A lost channel ends its streams, and
@@ -197,6 +198,9 @@ extension Relays {
         case .paths(var check):
             session = try check.route(view)
             pending[asker]?.opening = .paths(check)
+        case .survey(var request):
+            session = try request.route(view)
+            pending[asker]?.opening = .survey(request)
         }
         let dial = dialLeg(for: asker, beside: session)
         pending[asker]?.wait = .connection(dial, isToLeader: false)

@@ -4,7 +4,7 @@ import Wire
 
 /// The purpose of a stream between an asker and a task or its node, which decides what may travel on it and how it ends.
 package enum StreamKind: Sendable {
-    case exec, logs, usage, paths
+    case exec, logs, usage, paths, survey
 
     /// What the stream's asker must be allowed.
     package var permission: Permission {
@@ -14,14 +14,27 @@ package enum StreamKind: Sendable {
         case .usage: Permission(.read, .usage)
         // The nodes set up their links for it.
         case .paths: Permission(.update, .network)
+        case .survey: Permission(.read, .node)
+        }
+    }
+
+    /// What a user needs to be an administrator for; `nil`: the rights on the task's stack decide.
+    package var administratorsAction: String? {
+        switch self {
+        case .exec, .logs, .usage: nil
+        case .paths: "check the paths between the nodes"
+        case .survey: "see what a node's container engine runs"
         }
     }
 
     /// The noun for the stream's other end.
-    var target: String { self == .paths ? "node" : "task" }
+    var target: String { self == .paths || self == .survey ? "node" : "task" }
 
     /// - Throws: `unimplemented` if the leader may be of a version that would never answer.
     func checkLevel(_ level: UInt32) throws(Failure) {
+        if self == .survey, level < FeatureLevel.surveys {
+            throw Failure(.unimplemented, "no engine can be surveyed before all managers run 0.10.0")
+        }
         guard self == .paths, level < FeatureLevel.paths else { return }
         throw Failure(
             .unimplemented, "the paths can't be checked before all managers run 0.9.0",
@@ -33,7 +46,7 @@ package enum StreamKind: Sendable {
         switch self {
         case .exec: type == .execInput || type == .execResize || type == .execSignal
         case .logs: type == .logsEnd
-        case .usage, .paths: false
+        case .usage, .paths, .survey: false
         }
     }
 
@@ -44,7 +57,7 @@ package enum StreamKind: Sendable {
         switch self {
         case .exec: type == .execOutput || isFinal(type)
         case .logs: type == .logsChunk || isFinal(type) || isMerged && type == .logsSource
-        case .usage, .paths: isFinal(type)
+        case .usage, .paths, .survey: isFinal(type)
         }
     }
 
@@ -55,6 +68,7 @@ package enum StreamKind: Sendable {
         case .logs: type == .logsEnd || type == .failure
         case .usage: type == .taskUsage || type == .failure
         case .paths: type == .pathReport || type == .failure
+        case .survey: type == .engineSurvey || type == .failure
         }
     }
 
@@ -74,6 +88,7 @@ package enum StreamKind: Sendable {
             case .logs: (.logsEnd, LogsEnd { $0.failure = failure }.encoded())
             case .usage: (.taskUsage, TaskUsage { $0.failure = failure }.encoded())
             case .paths: (.pathReport, PathReport(failure: failure).encoded())
+            case .survey: (.engineSurvey, EngineSurvey(failure: failure).encoded())
             }
         return FramedMessage(type: type, stream: stream, flags: [.end, .response], body: body)
     }
@@ -84,7 +99,7 @@ package enum StreamKind: Sendable {
         case .exec:
             FramedMessage(type: .execSignal, stream: stream, flags: .end, body: ExecSignal { $0.number = 9 }.encoded())
         case .logs: FramedMessage(type: .logsEnd, stream: stream, flags: .end, body: LogsEnd().encoded())
-        case .usage, .paths: nil
+        case .usage, .paths, .survey: nil
         }
     }
 }

@@ -8,6 +8,7 @@ package enum StreamOpening: Equatable, Sendable {
     case logs(LogsStart)
     case usage(GetUsage)
     case paths(CheckPaths)
+    case survey(SurveyEngine)
 
     package init(_ kind: StreamKind, decoding body: Bytes) throws(WireError) {
         switch kind {
@@ -15,6 +16,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .logs: self = .logs(try LogsStart.decode(body))
         case .usage: self = .usage(try GetUsage.decode(body))
         case .paths: self = .paths(try CheckPaths.decode(body))
+        case .survey: self = .survey(try SurveyEngine.decode(body))
         }
     }
 
@@ -25,6 +27,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .logs(let start): start.taskID != .none
         case .usage(let start): start.taskID != .none
         case .paths(let check): check.isRouted
+        case .survey(let request): request.isRouted
         }
     }
 
@@ -34,7 +37,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .exec(let start): start.actor
         case .logs(let start): start.actor
         case .usage(let start): start.actor
-        case .paths: nil
+        case .paths, .survey: nil
         }
     }
 
@@ -54,6 +57,9 @@ package enum StreamOpening: Equatable, Sendable {
         case .paths(var check):
             check.isRouted = false
             return .paths(check)
+        case .survey(var request):
+            request.isRouted = false
+            return .survey(request)
         }
     }
 
@@ -66,6 +72,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .logs: .logs
         case .usage: .usage
         case .paths: .paths
+        case .survey: .survey
         }
     }
 
@@ -75,6 +82,7 @@ package enum StreamOpening: Equatable, Sendable {
         case .logs(let start): FramedMessage(type: .logsStart, stream: stream, flags: [], body: start.encoded())
         case .usage(let start): FramedMessage(type: .getUsage, stream: stream, flags: [], body: start.encoded())
         case .paths(let check): FramedMessage(type: .checkPaths, stream: stream, flags: [], body: check.encoded())
+        case .survey(let ask): FramedMessage(type: .surveyEngine, stream: stream, flags: [], body: ask.encoded())
         }
     }
 }

@@ -43,7 +43,7 @@ struct StreamRight {
                 throw Failure(.notFound, "no such task or service: \(start.reference)")
             }
             task = found
-        case .paths: return nil
+        case .paths, .survey: return nil
         }
         (stack, target) = (store.stack(of: task.serviceID), task.name)
     }
@@ -52,7 +52,7 @@ struct StreamRight {
     func check(_ view: some ManagerView) throws(Failure) {
         guard let rights = try Rights.of(actor, in: view.store, at: view.wallClock) else { return }
         switch kind {
-        case .usage, .paths: try rights.require(.view, on: stack, to: "see the usage of \(target)")
+        case .usage, .paths, .survey: try rights.require(.view, on: stack, to: "see the usage of \(target)")
         case .logs: try rights.requireLogs(of: stack, to: "read the logs of \(target)")
         case .exec:
             try rights.require(.deploy, on: stack, to: "run a program in \(target)")
@@ -103,7 +103,7 @@ extension StreamOpening {
             case .exec(let start): start.task
             case .usage(let start): start.task
             case .logs(let start): start.reference
-            case .paths: ""
+            case .paths, .survey: ""
             }
         return (try? store.findTask(reference)) != nil || (try? store.findService(reference)) != nil
     }

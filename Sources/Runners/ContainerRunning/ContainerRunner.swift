@@ -185,6 +185,13 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
+    package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
+        guard let contact = finder.contact else {
+            return done(EngineSurvey(failure: Failure(.unavailable, unavailable ?? "it has no container engine")))
+        }
+        EngineSurveyor(contact, host: host, done: done).startSurvey(examining: ids)
+    }
+
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) {
         guard let engine, ImageName(tag).isValid, !image.isEmpty else { return done(false) }
         engine.send(.inspectImage(ImageName(tag))) { done((try? $0.get())?.isImage(image) == false) }

@@ -83,12 +83,9 @@ extension EnginePlaces {
         for row in volumes["Volumes"]?.array ?? [] {
             if let name = row["Name"]?.string { folders[name] = row["Mountpoint"]?.string ?? "" }
         }
-        for row in containers.array ?? [] where row["Labels"]?[EngineLabel.task] == nil {
-            let name = String((row["Names"]?.array?.first?.string ?? "").drop { $0 == "/" }).printable.prefix(bytes: 64)
-            for mount in row["Mounts"]?.array ?? [] where mount["RW"]?.bool == true {
-                let path = mount["Type"]?.string == "bind" ? mount["Source"]?.string.map(PlaceName.normalised) : nil
-                if let place = path ?? mount["Name"]?.string { writers[place] = min(writers[place] ?? name, name) }
-            }
+        for container in (containers.array ?? []).map(SurveyedContainer.init(dockerJSON:)) where !container.isOurs {
+            let name = container.name.prefix(bytes: 64)
+            for place in container.writable { writers[place] = min(writers[place] ?? name, name) }
         }
     }
 }

@@ -135,6 +135,10 @@ extension GatewayRunner {
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { base.listPlaces(done: done) }
     package func notePeers(of task: TaskID, _ hasPeers: Bool) { base.notePeers(of: task, hasPeers) }
 
+    package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
+        base.surveyEngine(examining: ids, done: done)
+    }
+
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) {
         base.hasMoved(tag, from: image, done: done)
     }

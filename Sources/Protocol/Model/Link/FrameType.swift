@@ -64,10 +64,12 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case getUsage = 58
     case taskUsage = 59
 
-    // MARK: Network paths
+    // MARK: Questions to a node
 
     case checkPaths = 61
     case pathReport = 62
+    case surveyEngine = 66
+    case engineSurvey = 67
 
     // MARK: Backups and requests
 
@@ -183,6 +185,8 @@ extension FrameType {
         case .taskUsage: Row("TaskUsage", .bulk, .normal, from: .nodes)
         case .checkPaths: Row("CheckPaths", .bulk, .normal, from: .anyone, .opening)
         case .pathReport: Row("PathReport", .bulk, .normal, from: .nodes)
+        case .surveyEngine: Row("SurveyEngine", .bulk, .normal, from: .anyone, .opening)
+        case .engineSurvey: Row("EngineSurvey", .bulk, .normal, from: .nodes)
         case .backupChunk: Row("BackupChunk", .bulk, .normal, from: .client, .streamed)
         case .request: Row("Request", .control, .normal, from: .anyone, .secretOpening)
         case .reply: Row("Reply", .control, .normal, from: .nodes, .secret)

@@ -47,6 +47,8 @@ package enum FeatureLevel {
     package static let certificates: UInt32 = 11
     /// Writable bind mounts have homes, and a home knows its data from another folder of the same name.
     package static let places: UInt32 = 12
+    /// A node tells an administrator what its container engine runs.
+    package static let surveys: UInt32 = 12
     /// A migration is a step of a deploy, a one-off task has its client's streams, and a rollback undoes pruning.
     package static let steps: UInt32 = 12
     /// A successor is proved before its predecessor stops, a registry login has no rollout, and a restart keeps its image.

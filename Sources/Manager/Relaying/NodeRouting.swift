@@ -11,10 +11,7 @@ extension CheckPaths {
         guard peers.count <= Self.mostPeers else {
             throw Failure(.invalid, "at most \(Self.mostPeers) nodes can be checked together")
         }
-        guard let node = store.node(nodeID) else { throw Failure(.notFound, "node \(nodeID) not found") }
-        guard let session = view.sessionChannel(of: nodeID) else {
-            throw Failure(.unavailable, "it is down", try: "conclave node ls")
-        }
+        let (node, session) = try view.reachNode(nodeID)
         guard node.knowsPaths else { throw Failure(.unimplemented, "its conclaved is older than 0.9.0") }
         if let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1) {
             throw Failure(.unavailable, why, try: "conclaved diagnose on that host")
@@ -23,5 +20,27 @@ extension CheckPaths {
         peers = present.compactMap(store.node).compactMap(store.networkPeer)
         isRouted = true
         return session
+    }
+}
+
+extension SurveyEngine {
+    /// - Returns: the channel of the node's session.
+    mutating func route(_ view: some ManagerView) throws(Failure) -> ChannelID {
+        let (node, session) = try view.reachNode(nodeID)
+        guard node.description?.level ?? 0 >= FeatureLevel.surveys else {
+            throw Failure(.unimplemented, "its conclaved is older than 0.10.0")
+        }
+        isRouted = true
+        return session
+    }
+}
+
+extension ManagerView {
+    fileprivate func reachNode(_ id: NodeID) throws(Failure) -> (Node, ChannelID) {
+        guard let node = store.node(id) else { throw Failure(.notFound, "node \(id) not found") }
+        guard let session = sessionChannel(of: id) else {
+            throw Failure(.unavailable, "it is down", try: "conclave node ls")
+        }
+        return (node, session)
     }
 }

@@ -1,0 +1,65 @@
+import Linux
+import Model
+import Wire
+
+// MARK: - Questions to nodes
+
+extension ClusterClient {
+    /// Questions in flight at once: a quarter of one client's limit.
+    private static let maxQuestions = 64
+
+    /// Has each of at most `CheckPaths.mostPeers` nodes try its paths to the others.
+    ///
+    /// - Parameter nodes: `[.none]`: the daemon tries the paths that it uses.
+    /// - Returns: their reports, in order.
+    /// - Throws: `Failure` from the connection.
+    package func checkPaths(among nodes: [NodeID]) throws(Failure) -> [PathReport] {
+        let peers = nodes.map { id in NetworkPeer { $0.nodeID = id } }
+        let checks = nodes.map { node in CheckPaths { ($0.nodeID, $0.peers) = (node, peers) } }
+        // A node waits a while before it reports a path as broken.
+        return try askNodes(.checkPaths, checks, for: .pathReport, patience: .seconds(20), PathReport.init(failure:))
+    }
+
+    /// What the nodes' container engines run, in order.
+    ///
+    /// - Throws: `Failure` from the connection.
+    package func surveyEngines(_ requests: [SurveyEngine]) throws(Failure) -> [EngineSurvey] {
+        try askNodes(.surveyEngine, requests, for: .engineSurvey, patience: .zero, EngineSurvey.init(failure:))
+    }
+
+    /// - Parameters:
+    ///   - patience: how much longer than the client's timeout a node may take.
+    ///   - failed: makes the answer of a node that gives none in time.
+    private func askNodes<Answer: Message>(
+        _ type: FrameType, _ questions: [some Message], for answerType: FrameType, patience: Duration,
+        _ failed: (Failure) -> Answer
+    ) throws(Failure) -> [Answer] {
+        var answers: [Answer] = []
+        while answers.count < questions.count {
+            let streams = questions[answers.count...].prefix(Self.maxQuestions).map { question in
+                let stream = openStream()
+                connection.sendFrame(type, stream: stream, question.encoded())
+                return stream
+            }
+            let deadline = loop.now + timeout + patience
+            for stream in streams {
+                let answer: Answer? = try awaitAnswer(answerType, on: stream, until: deadline)
+                answers.append(answer ?? failed(Failure(.timedOut, "it did not answer in time")))
+            }
+        }
+        return answers
+    }
+
+    /// `nil`: the time is over.
+    private func awaitAnswer<Answer: Message>(_ type: FrameType, on stream: UInt32, until deadline: Moment)
+        throws(Failure) -> Answer?
+    {
+        let message: FramedMessage
+        do throws(Failure) { message = try nextMessage(stream, until: deadline) } catch {
+            guard error.code == .timedOut else { throw error }
+            return nil
+        }
+        if message.type == type, let answer = try? Answer.decode(message.body) { return answer }
+        throw (try? Failure.decode(message.body)) ?? .unexpected
+    }
+}
