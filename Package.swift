@@ -166,14 +166,15 @@ let targets: [Target] = [
     module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
     module("Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "Model", "Registries", "Text", "Wire"),
     module("Sources/Clients/Registries", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
+    module("Sources/Clients/SwarmMove", "DockerJSON", "DockerSpecs", "Model", "Store", "Text", "Wire"),
     module("Sources/Clients/Metrics", "DockerJSON", "Model"),
     module("Sources/Clients/HostChecks", "Text"),
     module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Model", "Text"),
 
     program(
         "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography",
-        "DockerJSON", "DriverContract", "HostAccess", "HostChecks", "Identity", "Linux", "Model", "Platform",
-        "Provisioning", "Registries", "SecretFiles", "Storage", "Store", "TaskHelper", "Text", "Wire"),
+        "DockerJSON", "DriverContract", "HTTP", "HostAccess", "HostChecks", "Identity", "Linux", "Model", "Platform",
+        "Provisioning", "Registries", "SecretFiles", "Storage", "Store", "SwarmMove", "TaskHelper", "Text", "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "ContainerRunning", "Cryptography", "GatewayRunning",
         "GrantRunning", "HookRunning", "HostAccess", "HostChecks", "HostNetworking", "Linux", "Logging", "Managing",
@@ -249,13 +250,14 @@ let targets: [Target] = [
     tests("DockerAPI", "Bytes", "DockerAPI", "Model", "Text", "Wire"),
     tests("DockerSpecs", "Bytes", "DockerSpecs", "Model", "TestSupport", "Text", "Wire"),
     tests("Expectations", "Expectations"),
+    tests("SwarmMove", "Compose", "Model", "SwarmMove", "Text", "Wire"),
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
         "Conformance", "Consumers", "ContainerRunning", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON",
         "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Networking", "Noise",
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
-        "Supervision", "TestSupport", "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
+        "Supervision", "SwarmMove", "TestSupport", "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
@@ -380,7 +382,7 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     // These wait for a person, a daemon or another program, and call the optimised modules for their work.
     let plain: Set = [
         "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "Compose", "DockerAPI", "DockerSpecs",
-        "HostChecks", "Provisioning", "Registries", "VolumePlugin", "WebTokens",
+        "HostChecks", "Provisioning", "Registries", "SwarmMove", "VolumePlugin", "WebTokens",
     ]
     // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
     let forSize = [

@@ -52,7 +52,7 @@ struct FuzzTarget: Sendable {
             .registries,
             .reactions,
             .schedule, .rotationSchedule, .driverOutput, .checkOutput, .zone, .ports,
-            .dns, .networkFiles, .dockerSpecs, .dockerRequests, .volumeCalls,
+            .dns, .networkFiles, .dockerSpecs, .dockerRequests, .moveJournal, .volumeCalls,
         ]
 }
 

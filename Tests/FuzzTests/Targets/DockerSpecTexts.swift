@@ -1,6 +1,7 @@
 import Bytes
 import DockerSpecs
 import Model
+import SwarmMove
 import Text
 import Wire
 
@@ -27,6 +28,29 @@ extension FuzzTarget {
                 }
             }
         })
+
+    /// The journal of a move from Swarm. Its services are also read as Swarm's own list.
+    static let moveJournal = FuzzTarget(
+        name: "move-journal", variants: 2, seeds: { [Bytes(utf8: journal)] },
+        run: { (input) throws(Broken) in
+            guard let journal = try? MoveJournal(reading: unsafe Array(input)) else { return }
+            let again = try? MoveJournal(reading: journal.json.utf8)
+            try Broken.unless(again?.json.text == journal.json.text, "the round trip changes the journal")
+            let rows = journal.json["Services"]?.array ?? []
+            let swarm = SwarmState(nodes: rows, services: rows, tasks: rows, networks: journal.networks.map(\.creation))
+            let plan = MovePlan(moving: swarm.stacks, from: swarm, to: MovePlan.Destination(), now: 0)
+            try Broken.unless(plan.objections.allSatisfy { !$0.failure.message.isEmpty }, "an objection is silent")
+            for moved in journal.services {
+                try Broken.unless(moved.swarmService(in: swarm, isPinned: true).name == moved.name, "a name changes")
+            }
+        })
+
+    private static let journal = """
+        {"Format":1,"Steps":{"a":"moved"},"Nodes":{},"Versions":{"a":{"secret db":1}},"Services":[{"ID":"s","Version":1,
+        "Homes":[{"Slot":1,"Node":"n"}],"Healthy":1,"Spec":{"Name":"a_db","Labels":{"com.docker.stack.namespace":"a"},
+        "TaskTemplate":{"ContainerSpec":{"Image":"db","Mounts":[{"Type":"volume","Source":"d","Target":"/d"}]},
+        "Networks":[{"Target":"net"}]}}}],"Networks":[{"Creation":{"Name":"net","Scope":"swarm"},"Subnet":"10.9.0.0/24"}]}
+        """
 }
 
 private let heldService = Service {

@@ -1,0 +1,120 @@
+import Model
+import Text
+import Wire
+
+/// A Docker Swarm at one moment, as its API lists it.
+package struct SwarmState {
+    package var nodes: [SwarmNode]
+    package var services: [SwarmService]
+    package var tasks: [SwarmTask]
+    package var networks: [SwarmNetwork]
+
+    package init(nodes: [JSON], services: [JSON], tasks: [JSON], networks: [JSON]) {
+        let networks = networks.map(SwarmNetwork.init)
+        (self.nodes, self.tasks, self.networks) = (nodes.map(SwarmNode.init), tasks.map(SwarmTask.init), networks)
+        self.services = services.map { SwarmService($0, networks: networks) }.sorted { $0.name < $1.name }
+    }
+
+    package mutating func replaceTasks(_ list: [JSON]) { tasks = list.map(SwarmTask.init) }
+
+    package var stacks: Set<String> { Set(services.map(\.stack)).subtracting([""]) }
+
+    package func node(_ id: String) -> SwarmNode? { nodes.first { $0.id == id } }
+
+    package func hostname(of id: String) -> String { (node(id)?.hostname ?? id).printable }
+
+    /// The tasks that may have a program. Swarm never learns of the end of those on a node that is down.
+    package func liveTasks(of service: String) -> [SwarmTask] {
+        tasks.filter { $0.serviceID == service && !$0.hasEnded && node($0.nodeID)?.isReady != false }
+    }
+}
+
+package struct SwarmNode {
+    package let id: String
+    package let hostname: String
+    package let isReady: Bool
+    /// `active`, `pause` or `drain`.
+    package let availability: String
+    package let labels: StringMap
+
+    init(_ json: JSON) {
+        (id, hostname) = (json.text(at: "ID"), json.text(at: "Description", "Hostname"))
+        (isReady, availability) = (json.text(at: "Status", "State") == "ready", json.text(at: "Spec", "Availability"))
+        labels = StringMap(texts: json["Spec"]?["Labels"])
+    }
+}
+
+package struct SwarmTask {
+    package let id: String
+    package let serviceID: String
+    let nodeID: String
+    /// 0 for a global service.
+    let slot: UInt64
+    package let state: String
+    let isWanted: Bool
+    /// Empty: it never had a container.
+    package let containerID: String
+    package let error: String
+    /// When it entered its state; nanoseconds since 1970.
+    let since: Int64
+
+    init(_ json: JSON) {
+        (id, serviceID, nodeID) = (json.text(at: "ID"), json.text(at: "ServiceID"), json.text(at: "NodeID"))
+        slot = UInt64(clamping: json["Slot"]?.integer ?? 0)
+        (state, error) = (json.text(at: "Status", "State"), json.text(at: "Status", "Err"))
+        isWanted = ["ready", "running", "complete"].contains(json.text(at: "DesiredState"))
+        containerID = json.text(at: "Status", "ContainerStatus", "ContainerID")
+        since = (try? Moments.read(timestamp: json.text(at: "Status", "Timestamp"))) ?? 0
+    }
+
+    var hasEnded: Bool { ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"].contains(state) }
+}
+
+package struct SwarmNetwork {
+    let json: JSON
+
+    /// Swarm chooses this option, and refuses a number that it has given to another network.
+    static let chosenOption = "com.docker.network.driver.overlay.vxlanid_list"
+
+    init(_ json: JSON) { self.json = json }
+
+    package var id: String { json.text(at: "Id") }
+    package var name: String { json.text(at: "Name") }
+
+    /// Whether only Swarm's tasks can use it, so that it is removed, and the cluster gets one of the same name.
+    package var mustMove: Bool {
+        json.text(at: "Scope") == "swarm" && json["Ingress"] != true && !Network.builtInNames.contains(name)
+    }
+
+    /// The body of the request that creates it in Swarm.
+    package var creation: JSON {
+        var body = JSONObject()
+        for key in ["Name", "Scope", "Driver", "EnableIPv6", "Internal", "Attachable", "Labels", "Options"] {
+            body[key] = json[key]
+        }
+        // Docker 29 also lists how many addresses are in use.
+        body["IPAM"] = ["Driver": json["IPAM"]?["Driver"] ?? .null, "Config": json["IPAM"]?["Config"] ?? .null]
+        return JSON.object(body).setting(["Options", Self.chosenOption], to: nil)
+    }
+}
+
+extension JSON {
+    /// Empty if there is no text at the path.
+    func text(at path: String...) -> String { path.reduce(Optional(self)) { $0?[$1] }?.string ?? "" }
+
+    /// This value with another one at a path of objects; `nil` removes it.
+    func setting(_ path: some Collection<String>, to value: JSON?) -> JSON {
+        guard let key = path.first else { return value ?? .null }
+        var members = object ?? JSONObject()
+        members[key] = path.count == 1 ? value : (members[key] ?? .null).setting(Array(path.dropFirst()), to: value)
+        return .object(members)
+    }
+}
+
+extension StringMap {
+    package init(texts: JSON?) {
+        self.init()
+        let members = texts?.object ?? JSONObject()
+        for (key, value) in zip(members.keys, members.values) { self[key] = value.string ?? "" }
+    }
+}
