@@ -3,6 +3,7 @@ import CommandLine
 import DockerJSON
 import Model
 import Registries
+import SwarmMove
 import Text
 import Wire
 
@@ -113,11 +114,27 @@ struct ImageResolution {
         if isDue { container.lookup = before.lookup &+ 1 }
     }
 
+    /// Gives a service the image that Docker's client has written for the same tag, with its digest, unless the tag is to
+    /// be looked up and has moved.
+    mutating func keepDockersImage(in spec: inout ServiceSpec, held: Service?, isAlwaysPulled: Bool) throws(Failure) {
+        guard let theirs = spec.dockersImage(in: held?.spec), let own = spec.task?.container?.image else { return }
+        let (image, mode) = (ImageName(own), mode ?? (isAlwaysPulled ? .always : nil))
+        if image.digest == nil, let pinned = ImageName(theirs).digest {
+            if mode == .always, case .digest(let digest) = try outcome(for: image), digest != pinned { return }
+            keepsImage = keepsImage || mode == nil
+            if mode == nil, hasMoved(image, from: pinned) { moved.append(spec.name) }
+        }
+        spec.task?.container?.image = theirs
+    }
+
     private mutating func hasMoved(_ image: ImageName, for held: Service) -> Bool {
-        guard !held.imageDigest.isEmpty else { return rebuilt.contains(held.id) }
+        held.imageDigest.isEmpty ? rebuilt.contains(held.id) : hasMoved(image, from: held.imageDigest)
+    }
+
+    private mutating func hasMoved(_ image: ImageName, from held: String) -> Bool {
         let digest = glances[image] ?? glance(image)
         glances.updateValue(digest, forKey: image)
-        return digest != nil && digest != held.imageDigest
+        return digest != nil && digest != held
     }
 
     private mutating func outcome(for image: ImageName) throws(Failure) -> TagLookup.Outcome {

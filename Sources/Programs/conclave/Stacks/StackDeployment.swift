@@ -4,6 +4,7 @@ import Compose
 import Model
 import Registries
 import Store
+import SwarmMove
 import Text
 import Wire
 
@@ -305,10 +306,16 @@ struct StackDeployment {
         }
         let byName = before.servicesByName
         var resolution = ImageResolution(session)
-        let images = Dictionary(definition.services.map { ($0.name, $0.task?.container?.image) }) { first, _ in first }
-        try resolution.findRebuilt(among: held.filter { images[$0.name] == $0.spec?.task?.container?.image }, session)
         var services = definition.services
         for (index, service) in definition.services.enumerated() {
+            try resolution.keepDockersImage(
+                in: &services[index], held: byName[service.name],
+                isAlwaysPulled: definition.alwaysPulled.contains(service.name))
+        }
+        let images = Dictionary(services.map { ($0.name, $0.task?.container?.image) }) { first, _ in first }
+        try resolution.findRebuilt(among: held.filter { images[$0.name] == $0.spec?.task?.container?.image }, session)
+        let awaited = Set(services.flatMap(\.dependencies).filter(\.awaitsCompletion).map(\.service))
+        for (index, service) in services.enumerated() {
             guard var container = service.task?.container else { continue }
             RegistrySecret.carryOverLogin(byName[service.name]?.spec?.task?.container, in: &container)
             if let login = logins[ImageName(container.image).registry] { container.registry = login }
@@ -316,6 +323,8 @@ struct StackDeployment {
                 to: &container, held: byName[service.name],
                 isAlwaysPulled: definition.alwaysPulled.contains(service.name))
             services[index].task?.container = container
+            services[index].keepDockersSpelling(
+                of: byName[service.name]?.spec, isAwaited: awaited.contains(service.name))
         }
         for warning in resolution.warnings { session.printWarning(warning) }
         (keepsImage, movedTags) = (resolution.keepsImage, resolution.moved)
