@@ -62,7 +62,8 @@ package final class ChildProgram {
 
     /// Whether the program has ended, and its outputs are complete.
     package var isDone: Bool { status != nil && (isPastGrace || collectors.values.allSatisfy { $0.connection == nil }) }
-    package var output: String { String(decoding: collectors[STDOUT_FILENO]?.bytes ?? [], as: UTF8.self) }
+    package var outputBytes: [UInt8] { collectors[STDOUT_FILENO]?.bytes ?? [] }
+    package var output: String { String(decoding: outputBytes, as: UTF8.self) }
     package var errors: String { String(decoding: collectors[STDERR_FILENO]?.bytes ?? [], as: UTF8.self) }
 
     package func sendSignal(_ number: Int32) { _ = try? process?.signal(number) }

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import HTTP
 import Linux
 import Model
 import Platform
@@ -49,6 +50,49 @@ struct DockerClient {
         }
         try awaitSuccess(of: program, words)
         return output
+    }
+
+    /// Sends a request to the engine's API, and returns the body of a successful response.
+    ///
+    /// - Parameter login: for the header `X-Registry-Auth`.
+    @discardableResult
+    func call(_ request: HTTPRequest, login: SecretBox? = nil) throws(Failure) -> JSON {
+        let words = ["system", "dial-stdio"]
+        guard let pipe = try? loop.openPipe() else { throw Self.failure(words, "no pipe can be opened") }
+        // The engine gives a request up when its sender closes the connection.
+        defer { pipe.write.close() }
+        let program: ChildProgram
+        do {
+            defer { pipe.read.close() }
+            program = try start(words, input: pipe.read, output: nil)
+        }
+        let (head, rest) = request.pieces(host: "docker", prefix: "")
+        let header = unsafe login?.borrow { unsafe Bytes(Array("X-Registry-Auth: ".utf8) + $0 + "\r\n".utf8) }
+        defer { header?.wipe() }
+        // If the program has ended already, its own complaint says why.
+        let earlier = signal(SIGPIPE, SIG_IGN)
+        for piece in [head, header, rest].compactMap(\.self) { try? StandardOutput.write(piece, to: pipe.write.number) }
+        signal(SIGPIPE, earlier)
+        try awaitSuccess(of: program, words)
+        return try Self.readResponse(program.outputBytes)
+    }
+
+    private static func readResponse(_ bytes: [UInt8]) throws(Failure) -> JSON {
+        var (parser, head, body) = (HTTPResponseParser(), HTTPHead(), [UInt8]())
+        do throws(HTTPError) {
+            for event in try parser.parseResponse(Bytes(bytes)) + parser.finish() {
+                if case .head(let found) = event { head = found }
+                if case .body(let piece) = event { body += piece }
+            }
+        } catch {
+            throw Failure(.unspecified, "Docker's answer can't be read", why: error.reason)
+        }
+        let json = body.isEmpty ? .null : try? JSON.read(body)
+        guard head.isGood, let json else {
+            let why = json?["message"]?.string ?? "status \(head.status), without a message"
+            throw Failure(.unspecified, "Docker has refused a request", why: why.printable)
+        }
+        return json
     }
 
     private func start(_ words: [String], input: OwnedDescriptor?, output: OwnedDescriptor?) throws(Failure)

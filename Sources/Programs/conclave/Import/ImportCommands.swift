@@ -3,12 +3,21 @@ import Model
 
 /// `conclave import`.
 enum ImportCommands {
-    static let group: Verb = Verb("import", "Copy secrets and configs from another system", commands: [swarm])
+    static let group: Verb = Verb(
+        "import", "Take over stacks, secrets and configs from another system", commands: [swarm])
 
     private static let swarm: Verb = Verb(
-        "swarm", "Copy the secrets and configs of a running Docker Swarm",
+        "swarm", "Move the stacks of a running Docker Swarm, or copy its secrets and configs",
         discussion: """
-            Copy the secrets and configs of a running Docker Swarm, with their names and labels.
+            Move the stacks of a running Docker Swarm, or copy its secrets and configs.
+
+            With --stack or --all-stacks, the command moves stacks as they run, with their secrets, configs, networks \
+            and data, the nodes' labels and your registry logins. It checks everything before it stops the first \
+            service. The services are down from then until they have started in the cluster, on the same nodes. If \
+            one that was healthy does not become so, Swarm runs them all again, and the exit code is 11. The same \
+            command continues a move that was interrupted, and --back takes a move back from any step.
+
+            Without those options, the command only copies secrets and configs, with their names and labels.
 
             The command runs "docker". Swarm reveals values only to tasks, so the command builds an image, starts one \
             task from it in the Swarm, and removes both afterwards. No value is written to disk or passed as an \
@@ -18,12 +27,17 @@ enum ImportCommands {
             copied, the command lists it and exits with code 1.
             """,
         examples: [
-            Example("conclave import swarm", "Copy everything, on a host that is a manager of both clusters"),
+            Example("conclave import swarm --all-stacks --dry-run", "Check a move, on a manager of both clusters"),
+            Example("conclave import swarm --stack proxy --stack shop", "Move two stacks that share a network"),
+            Example("conclave import swarm", "Copy all secrets and configs, and move nothing"),
             Example(
                 "conclave import swarm --from ssh://old1 --filter name=shop_",
                 "Copy the objects of one stack from another host"),
         ],
         flags: [
+            .list("stack", nil, "list", "Move this stack"), .boolean("all-stacks", nil, "Move every stack"),
+            .boolean("back", nil, "Take the stacks back to Swarm"),
+            .boolean("force", nil, "Go on despite the objections that offer this option"), JournalFile.flag,
             .text(
                 "from", nil, "string",
                 "Docker engine of a Swarm manager, as for docker --host (default the engine that docker uses)"),
@@ -38,7 +52,19 @@ enum ImportCommands {
             Flags.dryRun,
         ]
     ) { session throws(Failure) in
-        _ = try session.filters()
-        return try SwarmImport(session).copyAll()
+        let parsed = session.parsed
+        guard parsed.isGiven("stack") || parsed.has("all-stacks") else {
+            if let flag = ["back", "force", "journal"].first(where: parsed.isGiven) {
+                throw Failure(.invalid, "--\(flag) needs --stack or --all-stacks")
+            }
+            _ = try session.filters()
+            return try SwarmImport(session).copyAll()
+        }
+        guard !parsed.isGiven("filter"), !parsed.isGiven("stack") || !parsed.has("all-stacks") else {
+            throw Failure(.invalid, "only one of --stack, --all-stacks and --filter can be used")
+        }
+        for stack in parsed.list("stack") { try StackCommands.checkStackName(stack) }
+        let run = try MoveRun(session)
+        return try parsed.has("back") ? StackReturn(run).returnStacks() : StackMove(run).moveStacks()
     }
 }

@@ -3,13 +3,15 @@ import CommandLine
 import Glibc
 import Linux
 import Model
+import Platform
 import Text
 import Wire
 
-/// One run of `conclave import swarm`.
+/// Copies the secrets and configs of a Swarm.
 final class SwarmImport {
     private let session: Session
     private let task: ExportTask
+    private let isWanted: (SwarmObject) -> Bool
     /// The objects that the cluster already has, by kind and by lowercase name.
     private var present: [SwarmObject.Kind: [String: (labels: StringMap, templating: Driver?)]] = [:]
     private var counts = (copied: 0, kept: 0, failed: 0)
@@ -20,8 +22,8 @@ final class SwarmImport {
     /// This many configs of the maximum size fit into the output that is collected from a program.
     private static let objectsPerInspection = 10
 
-    init(_ session: Session) {
-        self.session = session
+    init(_ session: Session, where isWanted: @escaping (SwarmObject) -> Bool = { _ in true }) {
+        (self.session, self.isWanted) = (session, isWanted)
         let (loop, from) = (Loop(), session.parsed.text("from"))
         task = ExportTask(
             manager: DockerClient(loop: loop, host: from),
@@ -30,15 +32,30 @@ final class SwarmImport {
 
     /// Returns the exit code.
     func copyAll() throws(Failure) -> Int32 {
+        let objects = try findUncopied()
+        guard session.parsed.has("dry-run") else { return try copyObjects(objects) }
+        showPlan(objects)
+        session.printNote("Nothing was changed (--dry-run)")
+        return !objects.isEmpty ? Session.changesPending : hasFailed ? 1 : 0
+    }
+
+    var hasFailed: Bool { counts.failed > 0 }
+
+    /// Reports the objects that need not or can't be copied, and returns the others.
+    func findUncopied() throws(Failure) -> [SwarmObject] {
         try readCluster()
-        let (configs, secrets) = (try readSwarm(.config), try readSwarm(.secret))
-        guard !session.parsed.has("dry-run") else { return showPlan((configs + secrets).filter(needsCopy)) }
-        for signal in heededSignals(SIGINT, SIGTERM, SIGHUP) {
-            _ = try? task.manager.loop.onSignal(signal) { self.isInterrupted = true }
+        return try (readSwarm(.config) + readSwarm(.secret)).filter(isWanted).filter(needsCopy)
+    }
+
+    /// Returns the exit code.
+    func copyObjects(_ objects: [SwarmObject]) throws(Failure) -> Int32 {
+        let handlers = heededSignals(SIGINT, SIGTERM, SIGHUP).compactMap { signal in
+            try? task.manager.loop.onSignal(signal) { self.isInterrupted = true }
         }
+        defer { for handler in handlers { handler.cancel() } }
         try task.removeAll()
-        for config in configs.filter(needsCopy) { try copy(config, readingFrom: nil) }
-        for batch in secrets.filter(needsCopy).batches(of: Self.secretsPerTask) where !isInterrupted {
+        for config in objects where config.kind == .config { try copy(config, readingFrom: nil) }
+        for batch in objects.filter({ $0.kind == .secret }).batches(of: Self.secretsPerTask) where !isInterrupted {
             do throws(Failure) { try copySecrets(batch) } catch {
                 try removeTask()
                 throw error
@@ -47,7 +64,7 @@ final class SwarmImport {
         }
         session.printNote("\(counts.copied) copied, \(counts.kept) already there, \(counts.failed) not copied")
         if isInterrupted { session.printNote("Interrupted; the same command copies the rest") }
-        return isInterrupted ? 130 : counts.failed > 0 ? 1 : 0
+        return isInterrupted ? 130 : hasFailed ? 1 : 0
     }
 
     // MARK: - What there is
@@ -101,12 +118,11 @@ final class SwarmImport {
         return false
     }
 
-    private func showPlan(_ objects: [SwarmObject]) -> Int32 {
-        for object in objects {
-            report(object, presentLabels(of: object) == nil ? "would be copied" : "exists, and would be compared")
-        }
-        session.printNote("Nothing was changed (--dry-run)")
-        return !objects.isEmpty ? Session.changesPending : counts.failed > 0 ? 1 : 0
+    /// Whether the cluster has an object of that name.
+    func exists(_ object: SwarmObject) -> Bool { presentLabels(of: object) != nil }
+
+    func showPlan(_ objects: [SwarmObject]) {
+        for object in objects { report(object, exists(object) ? "exists, and would be compared" : "would be copied") }
     }
 
     // MARK: - Copying
@@ -137,7 +153,7 @@ final class SwarmImport {
         do throws(Failure) {
             var value: SecretBox?
             if let container { value = try task.value(of: object, in: container) }
-            guard presentLabels(of: object) == nil else { return try compare(object, value) }
+            guard !exists(object) else { return try compare(object, value) }
             _ = try session.askDaemon(object.creation(with: value))
             counts.copied += 1
             report(object, "copied")
@@ -183,7 +199,7 @@ final class SwarmImport {
     // MARK: - Reporting
 
     private func report(_ object: SwarmObject, _ result: String) {
-        session.print("\(object.kind) \(object.name): \(result)")
+        session.print("\(object.key): \(result)")
     }
 
     private func reportKept(_ object: SwarmObject, _ reason: String) {

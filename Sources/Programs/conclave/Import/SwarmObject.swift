@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import SwarmMove
 import Text
 import Wire
 
@@ -22,11 +23,12 @@ struct SwarmObject {
         name = spec["Name"]?.string ?? ""
     }
 
+    /// Such as `secret db`.
+    var key: String { "\(kind) \(name)" }
+
     /// The labels of the copy. An object stays in its stack.
     var labels: StringMap {
-        var labels = StringMap()
-        let given = spec["Labels"]?.object ?? JSONObject()
-        for (key, value) in zip(given.keys, given.values) { labels[key] = value.string ?? "" }
+        var labels = StringMap(texts: spec["Labels"])
         labels[StackLabel.namespace] = labels[StackLabel.dockerNamespace]
         labels[Self.originLabel] = id
         return labels
@@ -59,22 +61,23 @@ extension SwarmObject {
     /// - Parameter value: that of a secret.
     func creation(with value: SecretBox?) -> Operation {
         switch kind {
-        case .secret:
-            var put = PutSecret { $0.value = value }
-            put.spec = SecretSpec {
-                $0.name = name
-                $0.labels = labels
-            }
-            return .putSecret(put)
-        case .config:
-            var put = PutConfig { $0.data = data }
-            put.spec = ConfigSpec {
-                $0.name = name
-                $0.labels = labels
-                $0.templating = templating
-            }
-            return .putConfig(put)
+        case .secret: .putSecret(putSecret(value))
+        case .config: .putConfig(putConfig)
         }
+    }
+
+    /// The same as a piece of a stack.
+    func piece(with value: SecretBox?) -> PieceContent {
+        kind == .secret ? .secret(putSecret(value)) : .config(putConfig)
+    }
+
+    private func putSecret(_ value: SecretBox?) -> PutSecret {
+        PutSecret { ($0.spec, $0.value) = (SecretSpec { ($0.name, $0.labels) = (name, labels) }, value) }
+    }
+
+    private var putConfig: PutConfig {
+        let spec = ConfigSpec { ($0.name, $0.labels, $0.templating) = (name, labels, templating) }
+        return PutConfig { ($0.spec, $0.data) = (spec, data) }
     }
 
     /// The change that gives this content to the cluster's object of the same name.

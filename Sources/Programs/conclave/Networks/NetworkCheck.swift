@@ -57,16 +57,14 @@ enum NetworkCheck {
     }
 
     private static func checkCluster(_ session: Session) throws(Failure) -> PathMatrix {
-        var nodes: [ShownNode] = []
-        for reference in session.parsed.arguments { nodes.append(try NodeCommands.findNode(reference, session)) }
-        if nodes.isEmpty {
-            guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
-                throw .unexpected
-            }
-            nodes = list.nodes
-        }
+        var named: [ShownNode] = []
+        for reference in session.parsed.arguments { named.append(try NodeCommands.findNode(reference, session)) }
+        return try checkPaths(among: named.isEmpty ? NodeCommands.allNodes(session) : named.compactMap(\.node), session)
+    }
+
+    static func checkPaths(among nodes: [Node], _ session: Session) throws(Failure) -> PathMatrix {
         var seen: Set<NodeID> = []
-        let members = nodes.compactMap(\.node).filter { !$0.pending && seen.insert($0.id).inserted }.map {
+        let members = nodes.filter { !$0.pending && seen.insert($0.id).inserted }.map {
             PathMatrix.Member(id: $0.id, name: $0.name.printable)
         }
         var matrix = PathMatrix(members)

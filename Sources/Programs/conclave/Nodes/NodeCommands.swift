@@ -174,6 +174,13 @@ enum NodeCommands {
         }
     }
 
+    static func allNodes(_ session: Session) throws(Failure) -> [Node] {
+        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
+            throw .unexpected
+        }
+        return list.nodes.compactMap(\.node)
+    }
+
     static func findNode(_ reference: String, _ session: Session) throws(Failure) -> ShownNode {
         let isSelf = reference == "self"
         let list = isSelf ? ListObjects() : session.objectRequest(reference)

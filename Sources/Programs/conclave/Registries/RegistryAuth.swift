@@ -20,13 +20,18 @@ enum RegistryAuth {
         let registry = ImageName(container.image).registry
         guard let login = try credentials(for: registry, session) else { return }
         let name = RegistrySecret.secretName(registry, stack: spec.stackOfLogin(for: try session.limitingPermits()))
-        let held = try findLoginSecret(name, session)
         let images = [container.image, spec.task?.container?.image].compactMap(\.self)
-        if held == nil ? true : try mayReplaceStoredLogin(login, to: registry, for: images, session) {
-            let secret = RegistrySecret.spec(registry, name)
-            _ = try session.askDaemon(RegistrySecret.storing(login.engineHeader, as: secret, held: held))
-        }
+        try storeLogin(login, to: registry, as: RegistrySecret.spec(registry, name), for: images, session)
         task.container?.registry = RegistrySecret.reference(name)
+    }
+
+    /// Stores a login, unless the registry refuses it and another is stored already.
+    static func storeLogin(
+        _ login: RegistryLogin, to registry: String, as secret: SecretSpec, for images: [String], _ session: Session
+    ) throws(Failure) {
+        let held = try findLoginSecret(secret.name, session)
+        guard held == nil ? true : try mayReplaceStoredLogin(login, to: registry, for: images, session) else { return }
+        _ = try session.askDaemon(RegistrySecret.storing(login.engineHeader, as: secret, held: held))
     }
 
     /// Tries a login at its registry, and warns if it is refused.

@@ -160,10 +160,7 @@ struct Convergence {
     /// Withdraws the successful outcome if a node could not open one of the service's ports.
     private mutating func checkPorts(of service: Service, _ tasks: [ShownTask], _ session: Session) throws(Failure) {
         guard !service.ports.isEmpty else { return }
-        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
-            throw .unexpected
-        }
-        let obstacles = PortObstacle.all(of: service, tasks.compactMap(\.task), on: list.nodes.compactMap(\.node))
+        let obstacles = PortObstacle.all(of: service, tasks.compactMap(\.task), on: try NodeCommands.allNodes(session))
         guard let failure = PortObstacle.failure(obstacles, service: name) else { return }
         note = ""
         recordFailure(failure)

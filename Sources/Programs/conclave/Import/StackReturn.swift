@@ -1,0 +1,196 @@
+import CommandLine
+import Glibc
+import Model
+import SwarmMove
+import Text
+import Wire
+
+/// Takes moved stacks back to Swarm, from any step of their move. `MoveJournal` has the steps.
+struct StackReturn {
+    private let run: MoveRun
+    private var session: Session { run.session }
+
+    init(_ run: MoveRun) { self.run = run }
+
+    /// `--back`; returns the exit code.
+    func returnStacks() throws(Failure) -> Int32 {
+        let journal = run.journal
+        let stacks = try run.chooseStacks(among: Set(journal.steps.keys)) { [path = run.file.path] in
+            Failure(
+                .notFound, "stack \($0) has not been moved from this Swarm", why: "\(path.printable) does not list it",
+                try: "on the host where it was moved, with the same --journal")
+        }
+        guard !stacks.isEmpty else {
+            session.printNote("No stack has been moved from this Swarm")
+            return 0
+        }
+        let moving = Set(journal.networks.map(\.name))
+        let group = MoveGroup(of: stacks, among: journal.services.map { MoveGroup.Member($0.service, moving: moving) })
+        guard group.stacks == stacks else {
+            throw Failure(
+                .conflict, "\(MoveRun.names(stacks)) can't go back alone", why: group.reasons.joined(separator: "; "),
+                try: run.command("--back \(group.options)"))
+        }
+        let arrived = self.arrived(stacks)
+        if !arrived.isEmpty, run.report(try plan(for: arrived).objections) {
+            throw Failure(.conflict, "nothing was taken back", try: "again, once the reasons above are gone")
+        }
+        guard !run.isDry else {
+            for moved in journal.services(of: stacks) {
+                session.print("service \(moved.name.printable): returns to Swarm")
+            }
+            session.printNote("Nothing was changed (--dry-run)")
+            return Session.changesPending
+        }
+        run.holdOn()
+        return try takeBack(stacks)
+    }
+
+    /// Those of the stacks that may run in the cluster.
+    private func arrived(_ stacks: Set<String>) -> Set<String> {
+        stacks.filter { [.starting, .moved].contains(run.journal.steps[$0]) }
+    }
+
+    private func plan(for stacks: Set<String>) throws(Failure) -> ReturnPlan {
+        var hosts = try run.listHosts()
+        // A host may have joined either cluster anew.
+        for (id, survey) in try run.survey(hosts.nodes) where survey.failure == nil {
+            hosts.ids = hosts.ids.filter { $0.value != id }
+            if !survey.swarmNodeID.isEmpty { hosts.ids[survey.swarmNodeID] = id }
+        }
+        let tasks = try run.listTasks(of: run.journal.services(of: stacks)) { operation throws(Failure) in
+            try session.askDaemon(operation)
+        }
+        return ReturnPlan(
+            for: stacks, in: run.journal, hosts: hosts, held: try run.listServices(), tasks: tasks,
+            volumes: try VolumeCommands.listVolumes(ListObjects(), session), versions: try run.listVersions())
+    }
+
+    /// Returns the exit code: 0 if Swarm runs the services again.
+    func takeBack(_ stacks: Set<String>) throws(Failure) -> Int32 {
+        session.printNote("Taking \(MoveRun.names(stacks)) back to Swarm")
+        do throws(Failure) {
+            let arrived = arrived(stacks)
+            if !arrived.isEmpty {
+                let plan = try plan(for: arrived)
+                try run.file.update { $0.record(plan, for: arrived) }
+            }
+            try leaveCluster(stacks.filter { run.journal.steps[$0] == .returning })
+            try run.file.update { $0.begin(.restoring, for: stacks) }
+            return try restoreServices(stacks)
+        } catch {
+            session.reportFailure(error)
+            throw Failure(
+                error.code, "the way back has stopped, and services may be down",
+                try: "continue it: \(run.command("--back \(MoveGroup(of: stacks, among: []).options)"))")
+        }
+    }
+
+    // MARK: - The steps
+
+    private func leaveCluster(_ stacks: Set<String>) throws(Failure) {
+        guard !stacks.isEmpty else { return }
+        let services = run.journal.services(of: stacks)
+        let names = Set(services.map(\.name))
+        session.printNote("Removing the cluster's services")
+        for service in try run.listServices() where names.contains(service.name) {
+            _ = try session.askDaemon(.deleteService(.named(service.id.description)))
+        }
+        let left = try run.awaitEnd(of: services) { (ask) throws(Failure) in
+            let live = try run.listTasks(of: services, ask).filter { !$0.hasEnded }
+            // A node that is down never confirms the end.
+            let down =
+                session.parsed.has("force") ? try run.listHosts().nodes.filter { $0.status?.state != .ready } : []
+            return live.first { task in !down.contains { $0.id == task.nodeID } }.map {
+                "task \($0.name) has not ended"
+            }
+        }
+        if let left {
+            throw Failure(
+                .timedOut, "the cluster's tasks have not ended", why: left,
+                try: "bring its node back; or --force, if that host is switched off")
+        }
+        session.printNote("Removing the cluster's networks")
+        let networks = Set(run.journal.networks(of: stacks).map(\.name))
+        let own = try StackNetworks(session)
+        for network in try NetworkCommands.listNetworks(ListObjects(), session).compactMap(\.network)
+        where networks.contains(network.name) && network.id != .none {
+            try own.remove(network, until: .now + .seconds(10))
+        }
+        let foreign = try run.swarm.readState().networks.filter(\.mustMove).map(\.name)
+        let ids = Set(services.map(\.ownID.description))
+        try run.awaitEngines(toDrop: ids, of: stacks, networks: networks.subtracting(foreign))
+    }
+
+    private func restoreServices(_ stacks: Set<String>) throws(Failure) -> Int32 {
+        var swarm = try run.swarm.readState()
+        let present = Set(swarm.services.map(\.name))
+        let missing = run.journal.services(of: stacks).filter { !present.contains($0.name) }
+        // A move that was taken back at once may have left them stopping.
+        try run.awaitSwarmTasks(of: missing, in: &swarm)
+        session.printNote("Creating Swarm's networks and services")
+        for network in run.journal.networks(of: stacks)
+        where !swarm.networks.contains(where: { $0.name == network.name }) {
+            try run.swarm.createNetwork(network.creation)
+        }
+        let (proxies, others) = (missing.filter(\.isProxy), missing.filter { !$0.isProxy })
+        try create(others, in: swarm)
+        if !proxies.isEmpty {
+            _ = try awaitHealth(of: others, isBrief: true)
+            try create(proxies, in: swarm)
+        }
+        session.printNote("Waiting until they are healthy")
+        let lacks = try awaitHealth(of: run.journal.services(of: stacks), isBrief: false)
+        try releasePins(stacks)
+        try run.file.update { $0.forget(stacks) }
+        guard lacks.isEmpty else {
+            let why = lacks.joined(separator: "; ")
+            session.reportFailure(
+                Failure(
+                    .unspecified, "Swarm has the services again, but not all are healthy", why: why,
+                    try: "docker service ls"))
+            return 1
+        }
+        session.printNote("Swarm runs \(MoveRun.names(stacks)) again")
+        return 0
+    }
+
+    private func create(_ services: [MovedService], in swarm: SwarmState) throws(Failure) {
+        let logins = try? RegistryLogins.ofUser()
+        for moved in services {
+            // The image is on its nodes, so a login that can't be read does not hold the service up.
+            let login = try? logins?.login(for: ImageName(moved.service.image).registry, warn: { _ in })
+            try naming(piece: "service \(moved.name)") { () throws(Failure) in
+                try run.swarm.createService(moved.swarmService(in: swarm, isPinned: true), login: login)
+            }
+        }
+    }
+
+    /// Only a service with data stays pinned. Swarm leaves a task alone if its node meets the new constraints.
+    private func releasePins(_ stacks: Set<String>) throws(Failure) {
+        let swarm = try run.swarm.readState()
+        for moved in run.journal.services(of: stacks) {
+            guard let held = swarm.services.first(where: { $0.name == moved.name }),
+                held.constraints == moved.swarmService(in: swarm, isPinned: true).constraints,
+                held.id != moved.service.id
+            else { continue }
+            let kept = moved.swarmService(in: swarm, isPinned: false).constraints
+            if kept != held.constraints { try run.swarm.setConstraints(kept, of: held.id) }
+            guard moved.keepsData, !moved.homes.isEmpty else { continue }
+            session.printNote(
+                "Service \(moved.name) is pinned to \(moved.nodes.map(swarm.hostname(of:)).joined(separator: ", ")), "
+                    + "which has its data; docker stack deploy removes that constraint")
+        }
+    }
+
+    private func awaitHealth(of services: [MovedService], isBrief: Bool) throws(Failure) -> [String] {
+        var swarm = try run.swarm.readState()
+        let names = Dictionary(swarm.services.map { ($0.id, $0.name) }) { first, _ in first }
+        return try run.awaitHealth(of: services, isBrief: isBrief) { () throws(Failure) in
+            try run.swarm.readTasks(into: &swarm)
+            return swarm.tasks.map {
+                Readiness.Sighting(service: names[$0.serviceID] ?? "", id: $0.id, state: $0.state, error: $0.error)
+            }
+        }
+    }
+}
