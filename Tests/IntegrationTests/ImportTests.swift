@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 /// `conclave import swarm`, against a real Docker Swarm of two nodes.
@@ -11,6 +12,13 @@ struct ImportTests {
             for kind in 'image ls -a' 'container ls -a' 'volume ls'; do docker -H unix:///run/$engine.sock $kind -q | sort; done
         done
         """
+
+    @Test func `a stack moves with its data, its file restarts nothing, and it goes back as it was`() throws {
+        let finished = try run(
+            Repository.root.appending(path: "Tests/Hosts/run").path, ["swarm-short"],
+            environment: ["CONCLAVE_BIN": productsFolder.path])
+        #expect(finished.code == 0, "\(finished.all)")
+    }
 
     @Test func `a Swarm's secrets and configs come over byte for byte, and the Swarm stays as it was`() throws {
         let hosts = try Rig("import", ["m1": "swarm", "w1": "swarm"])
