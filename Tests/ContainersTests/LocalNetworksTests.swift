@@ -38,6 +38,14 @@ import Text
         #expect(answer(.success(front("n1")), list()) == [.ask(.removeNetwork("n1"))])
     }
 
+    @Test(arguments: [("earlier", true), ("n1", false), ("front", false), ("", false)])
+    func `only a container of an earlier network of the same name does not keep a network`(id: String, goes: Bool) {
+        submit(.sweep, 1)
+        let container: JSON = ["NetworkSettings": ["Networks": ["front": ["NetworkID": JSON(id)]]]]
+        let next = answer(list("n1"), .success(front("n1")), .success([container]))
+        #expect(next == [goes ? .ask(.removeNetwork("n1")) : .finish(1, .done)])
+    }
+
     @Test func `a network stays if a task asks for it during a sweep`() {
         submit(.sweep, 1)
         #expect(answer(list("n1"), .success(front("n1"))) == [.ask(.listAttached(network: "front"))])

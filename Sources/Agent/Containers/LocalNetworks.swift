@@ -79,11 +79,19 @@ package struct LocalNetworks {
             return enter(.counting(name, id: found.id), .ask(.listAttached(network: name)))
         case (.counting(let name, let id), .success(let containers)):
             // Another daemon's container may use the network, and a new task may have asked for it meanwhile.
-            guard containers.array?.isEmpty ?? true, users[name] == nil else { return removeNext() }
+            let isUsed = (containers.array ?? []).contains { !Self.belongsToEarlier(name, than: id, $0) }
+            guard !isUsed, users[name] == nil else { return removeNext() }
             return enter(.removing, .ask(.removeNetwork(id)))
         case (.listing, .failure), (.inspecting, .failure), (.counting, .failure), (.removing, _): return removeNext()
         case (.idle, _): preconditionFailure("the driver of the networks delivered an answer that no effect asked for")
         }
+    }
+
+    /// Whether a container that an engine lists under a network's name is left from an earlier network of that name, as
+    /// those of Swarm's completed jobs are. One that has never started has no ID there, and Podman 4 gives the name.
+    private static func belongsToEarlier(_ name: String, than id: String, _ container: JSON) -> Bool {
+        let own = container["NetworkSettings"]?["Networks"]?[name]?["NetworkID"]?.string ?? ""
+        return !["", name, id].contains(own)
     }
 
     // MARK: - Users
