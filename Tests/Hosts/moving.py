@@ -112,7 +112,7 @@ def deploy_shop(swarm):
         cap_add=["net_admin", "CHOWN"],
         ulimits={"nproc": 1000, "nofile": 1000},
         restart="always",
-        deploy={"resources": {"limits": {"memory": "100M"}}},
+        deploy={"resources": {"limits": {"memory": "100M"}}, **on_w1},
     )
     services = {
         "web": web,
@@ -130,19 +130,16 @@ def deploy_shop(swarm):
     within(60, "the jobs have run", lambda: len(swarm.must("ls /srv/runs", "w1").split()) != 3)
 
 
-def home_of(swarm, name):
-    return swarm.must(f"docker service ps -f desired-state=running --format '{{{{.Node}}}}' {name}")
-
-
 def swarm_short():
     """A stack moves with its data, labels and ports; its file restarts nothing; and it goes back as it was."""
     with beside_swarm() as swarm:
         deploy_shop(swarm)
         swarm.deploy("blog", {"web": service(networks=["public"])}, networks=PUBLIC)
         swarm.await_tasks()
-        home = home_of(swarm, "shop_web")
-        other = "m1" if home == "w1" else "w1"
-        for host, text in [(home, "precious"), (other, "stale")]:
+        # Its task stays beside the containers of the completed jobs, although nothing pins it any more.
+        swarm.must("docker service update -d --constraint-rm 'node.labels.disk == ssd' shop_web")
+        home = "w1"
+        for host, text in [(home, "precious"), ("m1", "stale")]:
             swarm.must(f"docker run --rm --network none -v shop_data:/data centos sh -c 'echo {text} >/data/index.html'", host)
         specs = swarm.specs()
 

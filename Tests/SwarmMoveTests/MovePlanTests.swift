@@ -153,12 +153,16 @@ struct MovePlanTests {
         journal.versions["a"] = ["secret db": 1, "config page": 1]
         let hosts = scene.plan.hosts
         var db = Service { $0.spec = try? journal.services[0].clusterSpec(on: hosts, isPinned: false) }
-        func plan(home: String, _ others: [Service], _ versions: [String: Int64]) -> ReturnPlan {
-            let home = VolumeHome { ($0.service, $0.place) = ("a_db", VolumePlace { $0.nodeID = Scene.ids[home]! }) }
-            return ReturnPlan(
-                for: ["a"], in: journal, hosts: hosts, held: [db] + others, tasks: [],
-                volumes: [ShownVolume { $0.homes = [home] }], versions: versions)
+        func plan(home: String, _ others: [Service], _ versions: [String: Int64], isLeft: Bool = false) -> ReturnPlan {
+            var cluster = ReturnPlan.Origin()
+            (cluster.nodes, cluster.services, cluster.versions) = (hosts.nodes, [db] + others, versions)
+            let place = VolumePlace { $0.nodeID = Scene.ids[home]! }
+            cluster.homes = [
+                VolumeHome { ($0.volume, $0.service, $0.place, $0.isLeft) = ("data", "a_db", place, isLeft) }
+            ]
+            return ReturnPlan(for: ["a"], in: journal, from: cluster)
         }
+        #expect(plan(home: "m1", [], [:], isLeft: true).services[0].nodes == ["swarmw1"])
         #expect(plan(home: "w1", [], ["secret db": 1]).objections == [])
         var added = db
         added.spec?.name = "a_new"

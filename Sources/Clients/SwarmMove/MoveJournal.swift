@@ -55,6 +55,11 @@ package struct MoveJournal: Equatable {
         return networks.filter { used.contains($0.name) }
     }
 
+    /// The names of their networks that are on one side at a time.
+    package func movingNetworks(of stacks: Set<String>) -> Set<String> {
+        Set(networks(of: stacks).filter { !$0.wasThere }.map(\.name))
+    }
+
     package mutating func begin(_ step: Step, for stacks: Set<String>) {
         for stack in stacks { steps[stack] = step }
     }
@@ -76,7 +81,7 @@ extension MoveJournal {
     package var json: JSON {
         let rows = services.map { moved -> JSON in
             [
-                "ID": JSON(moved.service.id), "Version": JSON(moved.service.version), "Spec": moved.service.spec,
+                "ID": JSON(moved.service.id), "Spec": moved.service.spec,
                 "Homes": .array(moved.homes.map { ["Slot": JSON($0.slot), "Node": JSON($0.node)] }),
                 "Healthy": JSON(moved.healthy), "HasCompleted": JSON(moved.hasCompleted),
                 "HasOtherWriter": JSON(moved.hasOtherWriter), "OwnID": JSON(moved.ownID.description),
@@ -106,7 +111,7 @@ extension MoveJournal {
         }
         services = (json["Services"]?.array ?? []).map { row in
             var moved = MovedService(
-                SwarmService(id: row.text(at: "ID"), version: row["Version"]?.integer ?? 0, spec: row["Spec"] ?? .null))
+                SwarmService(id: row.text(at: "ID"), spec: row["Spec"] ?? .null))
             moved.homes = (row["Homes"]?.array ?? []).map {
                 MovedService.Home(slot: UInt64(clamping: $0["Slot"]?.integer ?? 0), node: $0.text(at: "Node"))
             }

@@ -1,93 +1,132 @@
 import Model
+import Store
 import Text
 import Wire
 
 /// What has happened to moved stacks in the cluster, and what Swarm would therefore get back.
 package struct ReturnPlan {
-    /// With the nodes on which they run now.
-    package private(set) var services: [MovedService]
-    package private(set) var objections: [Objection] = []
-    fileprivate let hosts: Hosts
+    /// The cluster as the way back finds it.
+    package struct Origin {
+        package var nodes: [Node] = []
+        package var services: [Service] = []
+        /// With their present states.
+        package var tasks: [StoredTask] = []
+        package var homes: [VolumeHome] = []
+        /// The current version of each secret and config, under a name such as `secret db`.
+        package var versions: [String: Int64] = [:]
+        package var surveys: [NodeID: EngineSurvey] = [:]
 
-    /// - Parameters:
-    ///   - held: all of the cluster's services.
-    ///   - tasks: those of the moved services, with their present states.
-    ///   - versions: the current one of each secret and config, under a name such as `secret db`.
-    package init(
-        for stacks: Set<String>, in journal: MoveJournal, hosts: Hosts, held: [Service], tasks: [StoredTask],
-        volumes: [ShownVolume], versions: [String: Int64]
-    ) {
-        (services, self.hosts) = (journal.services(of: stacks), hosts)
-        let then = stacks.flatMap { journal.versions[$0] ?? [:] }
-        for name in Set(then.filter { versions[$0.key] ?? $0.value != $0.value }.map(\.key)).sorted() {
+        package init() {}
+    }
+
+    /// With the nodes on which they run now.
+    package private(set) var services: [MovedService] = []
+    package private(set) var objections: [Objection] = []
+    fileprivate var hosts: Hosts
+    private let cluster: Origin
+
+    package init(for stacks: Set<String>, in journal: MoveJournal, from cluster: Origin) {
+        (self.cluster, hosts) = (cluster, Hosts(nodes: cluster.nodes, ids: journal.nodes))
+        // A host may have joined either cluster anew.
+        for (id, survey) in cluster.surveys where survey.failure == nil {
+            hosts.ids = hosts.ids.filter { $0.value != id }
+            if !survey.swarmNodeID.isEmpty { hosts.ids[survey.swarmNodeID] = id }
+        }
+        compareVersions(stacks.flatMap { journal.versions[$0] ?? [:] })
+        for var moved in journal.services(of: stacks) {
+            let service = cluster.services.first { $0.name == moved.name }
+            if let service { compare(service, with: &moved) }
+            // The home of a service that was never created is from an earlier move.
+            if service != nil || journal.steps[moved.stack] == .moved { follow(service, into: &moved) }
+            services.append(moved)
+        }
+        findOtherUsers(of: journal.movingNetworks(of: stacks))
+    }
+
+    private mutating func compareVersions(_ then: [(key: String, value: Int64)]) {
+        for name in Set(then.filter { cluster.versions[$0.key] ?? $0.value != $0.value }.map(\.key)).sorted() {
             objections.append(
                 Objection(
                     "\(name) has changed since the move, and Swarm has the earlier value",
                     try: "conclave \(name.replacing(" ", with: " rollback ", maxReplacements: 1))",
                     force: "return to Swarm's value"))
         }
-        for place in services.indices {
-            guard let service = held.first(where: { $0.name == services[place].name }) else { continue }
-            services[place].ownID = service.id
-            compareSpec(of: service, with: services[place])
-            follow(service, tasks.filter { $0.serviceID == service.id }, volumes, into: place)
+    }
+
+    private mutating func compare(_ service: Service, with moved: inout MovedService) {
+        moved.ownID = service.id
+        // An earlier program may not cope with the data that a later one has left.
+        if let then = try? moved.clusterSpec(on: hosts, isPinned: false).task,
+            service.spec?.task?.isWritten(byDockerAs: then) == false
+        {
+            objections.append(
+                Objection(
+                    "service \(moved.name) has changed since the move, and Swarm would run its earlier spec",
+                    try: "conclave service rollback \(moved.name)", force: "run that spec on the present data"))
         }
-        let (names, leaving) = (Set(services.map(\.name)), Set(journal.networks(of: stacks).map(\.name)))
-        for service in held where !names.contains(service.name) {
-            guard let network = service.spec?.task?.networkNames.first(where: leaving.contains) else { continue }
+        let states = cluster.tasks.filter { $0.serviceID == service.id }.map { $0.status?.state ?? .unspecified }
+        if service.spec?.job != nil, states.contains(.running) {
+            objections.append(Objection("job \(moved.name) is running", try: "wait for its end", force: "cut it off"))
+        }
+        if moved.service.isMeantToEnd, states.contains(.complete), states.allSatisfy(\.hasEnded) {
+            moved.hasCompleted = true
+        }
+    }
+
+    /// The slots whose nodes are known. A home outlasts its task, so a service that is down returns to its data too.
+    private func positions(of service: Service?, _ moved: MovedService) -> [(slot: UInt64, node: NodeID)] {
+        let places = moved.data(at: 1).ownPlaces
+        let home = cluster.homes.first {
+            $0.service == moved.name && places.contains($0.volume) && !$0.isOpen && $0.isLeft == (service == nil)
+        }
+        if moved.homes.count <= 1, let node = home?.place?.nodeID { return [(1, node)] }
+        return cluster.tasks.filter { $0.serviceID == service?.id && $0.status?.state == .running }.map {
+            ($0.slot, $0.nodeID)
+        }
+    }
+
+    private mutating func follow(_ service: Service?, into moved: inout MovedService) {
+        guard !moved.service.runsOnDemand else { return }
+        let (now, before, hosts) = (positions(of: service, moved), moved.nodes, hosts)
+        let known = now.compactMap { slot, node in
+            hosts.swarmID(of: node).map { MovedService.Home(slot: slot, node: $0) }
+        }
+        moved.homes = moved.homes.filter { home in !now.contains { $0.slot == home.slot } } + known
+        guard moved.keepsData else { return }
+        let data = moved.places.map { "\(PlaceName($0))" }.joined(separator: ", ") + " of service \(moved.name)"
+        let name = { (id: NodeID) in hosts.nodes.first { $0.id == id }?.name ?? id.description }
+        if let outside = now.first(where: { hosts.swarmID(of: $0.node) == nil }) {
+            objections.append(
+                Objection(
+                    "\(data) is now on \(name(outside.node)), which is not in the Swarm",
+                    try: "let that host join the Swarm, or move the data back with conclave volume move"))
+        } else if !before.isEmpty, let other = now.first(where: { !before.contains(hosts.swarmID(of: $0.node) ?? "") })
+        {
+            objections.append(
+                Objection(
+                    "\(data) has moved to \(name(other.node)) since", try: "move it back with conclave volume move",
+                    force: "have Swarm run the service there"))
+        }
+    }
+
+    /// Whoever still uses one of the networks would keep Swarm from creating it again.
+    private mutating func findOtherUsers(of networks: Set<String>) {
+        let names = Set(services.map(\.name))
+        for service in cluster.services where !names.contains(service.name) {
+            guard let network = service.spec?.task?.networkNames.first(where: networks.contains) else { continue }
             objections.append(
                 Objection(
                     "service \(service.name) was not moved from Swarm, and uses network \(network), which returns there",
                     try: "conclave service rm \(service.name), or take it off that network"))
         }
-    }
-
-    /// An earlier program may not cope with the data that a later one has left.
-    private mutating func compareSpec(of service: Service, with moved: MovedService) {
-        guard let then = try? moved.clusterSpec(on: hosts, isPinned: false).task,
-            service.spec?.task?.isWritten(byDockerAs: then) == false
-        else { return }
-        objections.append(
-            Objection(
-                "service \(moved.name) has changed since the move, and Swarm would run its earlier spec",
-                try: "conclave service rollback \(moved.name)", force: "run that spec on the present data"))
-    }
-
-    private mutating func follow(
-        _ service: Service, _ tasks: [StoredTask], _ volumes: [ShownVolume], into place: Int
-    ) {
-        let (moved, active) = (
-            services[place], tasks.filter { $0.desired <= .running && $0.status?.state ?? .unspecified <= .running }
-        )
-        if service.spec?.job != nil, tasks.contains(where: { $0.status?.state == .running }) {
-            objections.append(Objection("job \(moved.name) is running", try: "wait for its end", force: "stop it"))
-        } else if moved.service.isMeantToEnd, active.isEmpty, tasks.contains(where: { $0.status?.state == .complete }) {
-            services[place].hasCompleted = true
-        }
-        // A home outlasts its task, so a service that is down returns to its data too.
-        let homes = volumes.flatMap(\.homes).filter { $0.service == moved.name && !$0.isOpen }
-        var now = active.filter { $0.status?.state == .running }.map { (slot: $0.slot, node: $0.nodeID) }
-        if now.isEmpty || service.hasOneReplica, let node = homes.first?.place?.nodeID { now = [(1, node)] }
-        guard !now.isEmpty else { return }
-        let hosts = hosts
-        services[place].homes = now.compactMap { slot, node in
-            hosts.swarmID(of: node).map { MovedService.Home(slot: slot, node: $0) }
-        }
-        guard moved.keepsData else { return }
-        let data = moved.places.map { "\(PlaceName($0))" }.joined(separator: ", ")
-        let name = { (id: NodeID) in hosts.nodes.first { $0.id == id }?.name ?? id.description }
-        if let outside = now.first(where: { hosts.swarmID(of: $0.node) == nil }) {
-            objections.append(
-                Objection(
-                    "\(data) of service \(moved.name) is now on \(name(outside.node)), which is not in the Swarm",
-                    try: "let that host join the Swarm, or move the data back with conclave volume move"))
-        } else if !moved.homes.isEmpty,
-            let other = now.first(where: { !moved.nodes.contains(hosts.swarmID(of: $0.node) ?? "") })
-        {
-            objections.append(
-                Objection(
-                    "\(data) of service \(moved.name) has moved to \(name(other.node)) since",
-                    try: "move it back with conclave volume move", force: "have Swarm run the service there"))
+        for node in cluster.nodes {
+            for container in cluster.surveys[node.id]?.containers ?? [] where container.serviceID.isEmpty {
+                guard let network = container.networks.first(where: networks.contains) else { continue }
+                objections.append(
+                    Objection(
+                        "container \(container.name) on \(node.name) uses network \(network), which returns to Swarm",
+                        try: "on that host: docker network disconnect \(network) \(container.name)"))
+            }
         }
     }
 }

@@ -7,18 +7,15 @@ import Wire
 /// A service of a Docker Swarm, with a spec that can create it again after its networks were removed.
 package struct SwarmService: Equatable {
     package var id: String
-    /// Swarm's number for optimistic locking.
-    package var version: Int64
     /// It names its networks by name, and has the numbers of the ports that Swarm has chosen.
     package var spec: JSON
     /// Such as `updating`; empty: it was never updated.
     var updateState = ""
 
-    init(id: String, version: Int64, spec: JSON) { (self.id, self.version, self.spec) = (id, version, spec) }
+    init(id: String, spec: JSON) { (self.id, self.spec) = (id, spec) }
 
     init(_ json: JSON, networks: [SwarmNetwork]) {
-        self.init(
-            id: json.text(at: "ID"), version: json["Version"]?["Index"]?.integer ?? 0, spec: json["Spec"] ?? .null)
+        self.init(id: json.text(at: "ID"), spec: json["Spec"] ?? .null)
         updateState = json.text(at: "UpdateStatus", "State")
         let attachments = Self.attachments(in: spec).map { attachment in
             let target = attachment.text(at: "Target")

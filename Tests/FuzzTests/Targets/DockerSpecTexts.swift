@@ -46,7 +46,7 @@ extension FuzzTarget {
         })
 
     private static let journal = """
-        {"Format":1,"Steps":{"a":"moved"},"Nodes":{},"Versions":{"a":{"secret db":1}},"Services":[{"ID":"s","Version":1,
+        {"Format":1,"Steps":{"a":"moved"},"Nodes":{},"Versions":{"a":{"secret db":1}},"Services":[{"ID":"s",
         "Homes":[{"Slot":1,"Node":"n"}],"Healthy":1,"Spec":{"Name":"a_db","Labels":{"com.docker.stack.namespace":"a"},
         "TaskTemplate":{"ContainerSpec":{"Image":"db","Mounts":[{"Type":"volume","Source":"d","Target":"/d"}]},
         "Networks":[{"Target":"net"}]}}}],"Networks":[{"Creation":{"Name":"net","Scope":"swarm"},"Subnet":"10.9.0.0/24"}]}

@@ -66,8 +66,6 @@ final class MoveRun {
 
     // MARK: - The cluster
 
-    func listHosts() throws(Failure) -> Hosts { Hosts(nodes: try NodeCommands.allNodes(session), ids: journal.nodes) }
-
     func listServices() throws(Failure) -> [Service] {
         guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
             throw .unexpected
@@ -152,7 +150,10 @@ final class MoveRun {
             let surveys = try survey(nodes)
             return nodes.lazy.compactMap { $0.leftover(in: surveys[$0.id], services: ids, networks: networks) }.first
         }
-        if let left { throw Failure(.timedOut, "the old tasks have not gone", why: left) }
+        guard let left else { return }
+        throw Failure(
+            .timedOut, "the old tasks and networks have not gone", why: left,
+            try: "on that host, remove the containers that are left, also stopped ones, and then their network")
     }
 
     /// Waits until the services have as many healthy tasks as they had in Swarm.

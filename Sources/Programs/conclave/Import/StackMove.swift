@@ -132,8 +132,7 @@ struct StackMove {
         session.printNote("Removing Swarm's networks")
         let networks = Set(run.journal.networks(of: stacks).map(\.name))
         try run.swarm.removeNetworks(swarm.networks.filter { $0.mustMove && networks.contains($0.name) }.map(\.id))
-        let fresh = run.journal.networks(of: stacks).filter { !$0.wasThere }.map(\.name)
-        try run.awaitEngines(toDrop: ids, of: stacks, networks: Set(fresh))
+        try run.awaitEngines(toDrop: ids, of: stacks, networks: run.journal.movingNetworks(of: stacks))
         try run.file.update { $0.begin(.starting, for: stacks) }
     }
 
@@ -153,7 +152,7 @@ struct StackMove {
         }
         guard !session.parsed.has("force") else { return }
         let (names, nodes) = (Set(services.map(\.name)), try NodeCommands.allNodes(session))
-        let tasks = try run.listTasks(of: services) { operation throws(Failure) in try session.askDaemon(operation) }
+        let tasks = try run.listTasks(of: services, session.askDaemon)
         for service in try run.listServices() where names.contains(service.name) {
             let obstacles = PortObstacle.all(of: service, tasks.filter { $0.serviceID == service.id }, on: nodes)
             if let failure = PortObstacle.failure(obstacles, service: service.name) { throw failure }
@@ -162,7 +161,8 @@ struct StackMove {
 
     /// Creates the services, or changes their constraints, which restarts nothing.
     private func deploy(_ services: [MovedService], isPinned: Bool) throws(Failure) {
-        let (hosts, secrets) = (try run.listHosts(), try run.listVersions())
+        let hosts = Hosts(nodes: try NodeCommands.allNodes(session), ids: run.journal.nodes)
+        let secrets = try run.listVersions()
         for (stack, own) in Dictionary(grouping: services, by: \.stack).sorted(by: { $0.key < $1.key }) {
             var upload = try PieceUpload(stack: stack, isWhole: false, session)
             let used = Set(own.flatMap(\.service.networkNames))

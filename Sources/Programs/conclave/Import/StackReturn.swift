@@ -52,18 +52,12 @@ struct StackReturn {
     }
 
     private func plan(for stacks: Set<String>) throws(Failure) -> ReturnPlan {
-        var hosts = try run.listHosts()
-        // A host may have joined either cluster anew.
-        for (id, survey) in try run.survey(hosts.nodes) where survey.failure == nil {
-            hosts.ids = hosts.ids.filter { $0.value != id }
-            if !survey.swarmNodeID.isEmpty { hosts.ids[survey.swarmNodeID] = id }
-        }
-        let tasks = try run.listTasks(of: run.journal.services(of: stacks)) { operation throws(Failure) in
-            try session.askDaemon(operation)
-        }
-        return ReturnPlan(
-            for: stacks, in: run.journal, hosts: hosts, held: try run.listServices(), tasks: tasks,
-            volumes: try VolumeCommands.listVolumes(ListObjects(), session), versions: try run.listVersions())
+        var cluster = ReturnPlan.Origin()
+        (cluster.nodes, cluster.services) = (try NodeCommands.allNodes(session), try run.listServices())
+        (cluster.versions, cluster.surveys) = (try run.listVersions(), try run.survey(cluster.nodes))
+        cluster.tasks = try run.listTasks(of: run.journal.services(of: stacks), session.askDaemon)
+        cluster.homes = try VolumeCommands.listVolumes(ListObjects(), session).flatMap(\.homes)
+        return ReturnPlan(for: stacks, in: run.journal, from: cluster)
     }
 
     /// Returns the exit code: 0 if Swarm runs the services again.
@@ -100,7 +94,8 @@ struct StackReturn {
             let live = try run.listTasks(of: services, ask).filter { !$0.hasEnded }
             // A node that is down never confirms the end.
             let down =
-                session.parsed.has("force") ? try run.listHosts().nodes.filter { $0.status?.state != .ready } : []
+                session.parsed.has("force")
+                ? try NodeCommands.allNodes(session).filter { $0.status?.state != .ready } : []
             return live.first { task in !down.contains { $0.id == task.nodeID } }.map {
                 "task \($0.name) has not ended"
             }
@@ -111,7 +106,7 @@ struct StackReturn {
                 try: "bring its node back; or --force, if that host is switched off")
         }
         session.printNote("Removing the cluster's networks")
-        let networks = Set(run.journal.networks(of: stacks).map(\.name))
+        let networks = run.journal.movingNetworks(of: stacks)
         let own = try StackNetworks(session)
         for network in try NetworkCommands.listNetworks(ListObjects(), session).compactMap(\.network)
         where networks.contains(network.name) && network.id != .none {
