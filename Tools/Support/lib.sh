@@ -90,14 +90,14 @@ HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES mariadb-client restic dropbear-bin ope
 # service is left out: all Podmans of a machine would share it.
 ENGINE_PACKAGES="dockerd=docker.io podman=podman catatonit=catatonit netavark=netavark runc=runc iptables=iptables busybox=busybox-static curl=curl ip=iproute2"
 
-# Installs the engines that are missing.
+# Installs the engines that are missing, and with them the named packages.
 need_engines() {
     missing=""
     for pair in $ENGINE_PACKAGES; do
         PATH=$PATH:/usr/sbin:/sbin:/usr/lib/podman command -v "${pair%%=*}" >/dev/null || missing="$missing ${pair#*=}"
     done
     # shellcheck disable=SC2086
-    need_packages $missing
+    need_packages "$@" $missing
 }
 
 # Fewer compiler processes, which do not verify their own intermediate code. It saves a tenth of a debug build.
