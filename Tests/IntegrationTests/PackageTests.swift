@@ -19,7 +19,7 @@ struct PackageTests {
     }
 
     @Test func `the package installs and upgrades; its removal keeps the state, and its purge nothing`() throws {
-        let hosts = try BootedHosts(1)
+        let hosts = try BootedHosts(1, asBuilt: true)
         defer { hosts.tearDown() }
         try hosts.must(1, "\(install) && conclave swarm init && \(service)")
         try hosts.waitFor(1, reads)

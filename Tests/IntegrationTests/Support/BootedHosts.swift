@@ -32,14 +32,14 @@ final class BootedHosts: Hosts {
     private let base = "/var/tmp/conclave-test-booted-\(UUID().uuidString.prefix(8))"
     private static let tool = Repository.root.appending(path: "Tools/hosts").path
 
-    init(_ count: Int) throws {
+    /// Unless `asBuilt`, the first revision is a copy that differs only in its compression, and unpacks faster.
+    init(_ count: Int, asBuilt: Bool = false) throws {
         do {
             try control("start", "\(count)")
             let packages = try Packages.folder()
-            try must(
-                0,
-                "cp \(packages)/*.deb . && for n in $(seq \(count)); do tar -c *.deb | \(Self.tool) on . $n tar -x; done"
-            )
+            let first = "\(packages)/\(asBuilt ? "" : "repacked/")\(Packages.name(revision: 1))"
+            try must(0, "cp \(first) \(packages)/\(Packages.name(revision: 2)) .")
+            try must(0, "for n in $(seq \(count)); do tar -c *.deb | \(Self.tool) on . $n tar -x; done")
         } catch {
             tearDown()
             throw error
