@@ -112,7 +112,7 @@ def deploy_shop(swarm):
         cap_add=["net_admin", "CHOWN"],
         ulimits={"nproc": 1000, "nofile": 1000},
         restart="always",
-        deploy={"resources": {"limits": {"memory": "100M"}}, **on_w1},
+        deploy={"resources": {"limits": {"memory": "100M"}}},
     )
     services = {
         "web": web,
@@ -122,12 +122,13 @@ def deploy_shop(swarm):
         "once": service(*count, "once", deploy={"restart_policy": {"condition": "none"}, **on_w1}, **runs),
     }
     swarm.must("mkdir /srv/runs", "w1")
-    swarm.must("docker node update --label-add disk=ssd w1")
+    # So web runs on w1 without a constraint, beside the containers that the jobs leave there.
+    swarm.must("docker node update --label-add disk=ssd w1; docker node update --availability pause m1")
     files = {"secrets": {"password": {"file": "password"}}, "configs": {"page": {"file": "password"}}}
     networks = PUBLIC | {"host": {"external": True}}
     swarm.deploy("shop", services, networks=networks, volumes={"data": None}, **files)
-    swarm.await_tasks()
     within(60, "the jobs have run", lambda: len(swarm.must("ls /srv/runs", "w1").split()) != 3)
+    swarm.must("docker node update --availability active m1")
 
 
 def swarm_short():
@@ -136,8 +137,7 @@ def swarm_short():
         deploy_shop(swarm)
         swarm.deploy("blog", {"web": service(networks=["public"])}, networks=PUBLIC)
         swarm.await_tasks()
-        # Its task stays beside the containers of the completed jobs, although nothing pins it any more.
-        swarm.must("docker service update -d --constraint-rm 'node.labels.disk == ssd' shop_web")
+        within(60, "both hosts run a task of the global service", lambda: "shop_agent 2/2" not in swarm.replicas("docker"))
         home = "w1"
         for host, text in [(home, "precious"), ("m1", "stale")]:
             swarm.must(f"docker run --rm --network none -v shop_data:/data centos sh -c 'echo {text} >/data/index.html'", host)
