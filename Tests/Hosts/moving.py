@@ -3,6 +3,7 @@
 Swarm's ingress ports and virtual addresses need IPVS, which some kernels lack, so requests use host ports and dnsrr.
 """
 
+import itertools
 import json
 import os
 import re
@@ -71,7 +72,9 @@ class Swarm:
     def is_refused(self, options, words, claim):
         before = self.containers()
         code, said = self.run(f"{MOVE} {options}")
-        expect(code not in (0, 10, 11) and all(word in said for word in words) and self.containers() == before, claim, said)
+        expect(
+            code not in (0, 10, 11) and all(word in said for word in words) and self.containers() == before, claim, said
+        )
 
     def kill_at(self, options, step):
         """Kills the command as soon as it announces a step."""
@@ -122,7 +125,7 @@ def deploy_shop(swarm):
         "once": service(*count, "once", deploy={"restart_policy": {"condition": "none"}, **on_w1}, **runs),
     }
     swarm.must("mkdir /srv/runs", "w1")
-    # So web runs on w1 without a constraint, beside the containers that the jobs leave there.
+    # So web starts on w1 without a constraint, beside the containers that the jobs leave there.
     swarm.must("docker node update --label-add disk=ssd w1; docker node update --availability pause m1")
     files = {"secrets": {"password": {"file": "password"}}, "configs": {"page": {"file": "password"}}}
     networks = PUBLIC | {"host": {"external": True}}
@@ -137,19 +140,26 @@ def swarm_short():
         deploy_shop(swarm)
         swarm.deploy("blog", {"web": service(networks=["public"])}, networks=PUBLIC)
         swarm.await_tasks()
-        within(60, "both hosts run a task of the global service", lambda: "shop_agent 2/2" not in swarm.replicas("docker"))
-        home = "w1"
-        for host, text in [(home, "precious"), ("m1", "stale")]:
-            swarm.must(f"docker run --rm --network none -v shop_data:/data centos sh -c 'echo {text} >/data/index.html'", host)
+        within(
+            60, "both hosts run a task of the global service", lambda: "shop_agent 2/2" not in swarm.replicas("docker")
+        )
+        home = swarm.must("docker service ps -f desired-state=running --format '{{.Node}}' shop_web")
+        for host in swarm.cluster.hosts:
+            text = "precious" if host == home else "stale"
+            swarm.must(
+                f"docker run --rm --network none -v shop_data:/data centos sh -c 'echo {text} >/data/index.html'", host
+            )
         specs = swarm.specs()
 
         def expect_state(event):
             page = f"{CURL} -m {3 * SCALE} {swarm.cluster.address(home)}:8080"
-            within(30, f"the data is served {event}", lambda: swarm.run(page, "outside")[1] != "precious")
+            within(30, f"{home} serves the data {event}", lambda: {swarm.run(page, "outside")[1]} - {"precious"})
             runs = swarm.must("cat /srv/runs/*", "w1")
             expect(runs.split() == ["ran"] * 3, f"no job has run again {event}", runs)
 
-        swarm.is_refused("--stack shop", ["network public", "--stack blog --stack shop"], "a shared network ties stacks")
+        swarm.is_refused(
+            "--stack shop", ["network public", "--stack blog --stack shop"], "a shared network ties stacks"
+        )
         said = swarm.must(f"{MOVE} --all-stacks")
         expect(not swarm.must("docker service ls -q"), "Swarm has no service left", said)
         expect_state("after the move")
@@ -193,10 +203,15 @@ def swarm_checks():
         swarm.must("docker run -d --name backup --network app_default -v app_data:/data --init centos sleep 1d", "w1")
         words = ["backup on w1 uses network app_default", "also writes to volume app_data", "8080/tcp"]
         swarm.is_refused("--stack app", words, "a plain container and a taken port are named")
-        swarm.must("docker network disconnect app_default backup; docker tag centos kept; docker tag standin centos", "w1")
+        swarm.must(
+            "docker network disconnect app_default backup; docker tag centos kept; docker tag standin centos", "w1"
+        )
         swarm.must("kill $(cat /srv/squatter)")
         swarm.is_refused("--stack app", ["no longer the image"], "a tag that has moved is named")
-        swarm.must("docker tag kept centos; nft 'table inet cut { chain in { type filter hook input priority 0; udp dport 7377 drop; }; }'", "w1")
+        swarm.must(
+            "docker tag kept centos; nft 'table inet cut { chain in { type filter hook input priority 0; udp dport 7377 drop; }; }'",
+            "w1",
+        )
         swarm.is_refused("--stack picky", ["can't all reach each other"], "a closed port between the nodes is found")
         swarm.must("nft delete table inet cut", "w1")
         swarm.cluster.control("kill", "w1")
@@ -204,7 +219,9 @@ def swarm_checks():
         swarm.is_refused("--stack picky --force", ["node w1 can't take over"], "a host without its daemon is named")
         swarm.cluster.control("daemon", "w1")
         within(60, "w1 is back", lambda: swarm.run(f"{MOVE} --stack picky --dry-run")[0] != 10)
-        expect(not swarm.must("conclave secret ls -q; ls /srv/journal/*.json 2>/dev/null || true"), "nothing was changed")
+        expect(
+            not swarm.must("conclave secret ls -q; ls /srv/journal/*.json 2>/dev/null || true"), "nothing was changed"
+        )
 
         code, said = swarm.run(f"{MOVE} --stack picky --timeout {15 * SCALE}s")
         expect(code == 11 and "picky_web has 0 of 1" in said, "a service that stays sick takes the move back", said)
@@ -244,7 +261,9 @@ class Sites:
 
     def __init__(self, swarm):
         self.swarm = swarm
-        fetched = subprocess.run([TOP / "Tools/Support/fetch-program", "traefik", "traefik"], capture_output=True, check=False)
+        fetched = subprocess.run(
+            [TOP / "Tools/Support/fetch-program", "traefik", "traefik"], capture_output=True, check=False
+        )
         if fetched.returncode or not (found := sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))):
             raise Skipped("Traefik comes by micromamba, and PostgreSQL from Debian")
         self.programs = found[-1].parents[1]
@@ -287,7 +306,11 @@ class Sites:
         labels = {"traefik.enable": "true", f"traefik.http.routers.{stack}.rule": f"Host(`{stack}.test`)"}
         labels[f"traefik.http.services.{stack}.loadbalancer.server.port"] = "80"
         web = service("sh", "-c", WRITER, stack, **common, networks=["default", "public"], secrets=["password"])
-        web |= {"volumes": ["/srv/acks:/acks"], "deploy": {"labels": labels} | DNSRR, "sysctls": {"net.ipv4.ip_unprivileged_port_start": 0}}
+        web |= {
+            "volumes": ["/srv/acks:/acks"],
+            "deploy": {"labels": labels} | DNSRR,
+            "sysctls": {"net.ipv4.ip_unprivileged_port_start": 0},
+        }
         rest = {"networks": PUBLIC, "volumes": {"data": None}, "secrets": {"password": {"file": "password"}}}
         self.swarm.deploy(stack, {"db": db, "web": web}, **rest)
 
@@ -295,7 +318,12 @@ class Sites:
         return f"{CURL} -m 1 -o /dev/null -H 'Host: {stack}.test' 10.0.0.11/passwd"
 
     def acknowledged(self, stack):
-        return {row for host in self.swarm.cluster.hosts for row in self.swarm.run(f"cat acks/{stack} || true", host)[1].split() if len(row) == 36}
+        return {
+            row
+            for host in self.swarm.cluster.hosts
+            for row in self.swarm.run(f"cat acks/{stack} || true", host)[1].split()
+            if len(row) == 36
+        }
 
     def in_database(self, stack, command):
         name = f"$(docker ps -q -f label=com.docker.swarm.service.name={stack}_db)"
@@ -323,7 +351,7 @@ class Sites:
         self.swarm.must("rm asking", "outside")
         for stack in self.STACKS:
             times = [float(time) for time in self.swarm.must(f"cat {stack}", "outside").split()]
-            gap = max(later - earlier for earlier, later in zip(times, times[1:], strict=False))
+            gap = max(later - earlier for earlier, later in itertools.pairwise(times))
             expect(gap <= 30 * SCALE, f"{stack} was down for {gap:.0f} s", gap)
 
 

@@ -115,9 +115,6 @@ struct DataSafetyTests {
 
     /// `Tools/soak hosts:old-images` takes a year's deploys.
     @Test func `nodes remove old images from a short disk, but none that a rollback or their owner needs`() throws {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["few-images"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("few-images")
     }
 }

@@ -1,4 +1,3 @@
-import TestSupport
 import Testing
 
 /// `conclave import swarm`, against a real Docker Swarm of two nodes.
@@ -14,10 +13,7 @@ struct ImportTests {
         """
 
     @Test func `a stack moves with its data, its file restarts nothing, and it goes back as it was`() throws {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["swarm-short"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("swarm-short")
     }
 
     @Test func `a Swarm's secrets and configs come over byte for byte, and the Swarm stays as it was`() throws {

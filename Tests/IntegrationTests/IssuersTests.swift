@@ -8,10 +8,7 @@ struct IssuersTests {
     @Test func `strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks`()
         throws
     {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["authority"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("authority")
     }
 
     @Test(.enabled(if: FetchedProgram.traefik != nil, "Traefik comes by micromamba"))

@@ -69,9 +69,6 @@ struct NetworkIsolationTests {
 
     /// `Tools/soak hosts` runs all scenarios.
     @Test func `a host's own firewall is named, and the advice mends it`() throws {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["short"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("short")
     }
 }

@@ -14,17 +14,11 @@ struct TeamTests {
     }
 
     @Test func `no restricted field gets a canary, and only a job with the right token logs in`() throws {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["canary", "tokens"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("canary", "tokens")
     }
 
     @Test func `no allowance leads further than it says, and a leaver is really gone`() throws {
-        let finished = try run(
-            Repository.root.appending(path: "Tests/Hosts/run").path, ["detours"],
-            environment: ["CONCLAVE_BIN": productsFolder.path])
-        #expect(finished.code == 0, "\(finished.all)")
+        try expectHostScenarios("detours")
     }
 
     @Test func `a user's console shows its stack and logs, and acts only after a confirmation`() throws {
