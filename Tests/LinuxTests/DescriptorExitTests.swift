@@ -31,17 +31,9 @@ struct DescriptorExitTests {
     /// In a process of its own, where the numbers of the next descriptors are known.
     private static func spawnSilentChild() throws {
         let loop = Loop()
-        // The pipe for the child's report gets these numbers, so the program inherits it and keeps it open.
-        let probe = try loop.openPipe()
-        let report = OwnedDescriptor(probe.write.number)
-        defer { _ = report.handOver() }
-        for end in [probe.read, probe.write] { end.close() }
-        let error = #expect(throws: SystemError.self) {
-            try loop.shell("exec sleep 600") {
-                $0.descriptors = [(child: 3, ours: report)]
-                $0.startTimeout = .milliseconds(200)
-            }
-        }
+        // The test library's threads open descriptors of their own while they start, which spoils an attempt.
+        var error: SystemError?
+        for _ in 1...5 where error == nil { error = try failToSpawn(on: loop) }
         try #require(error?.code == ETIMEDOUT)
         // Neither a running child nor a zombie is left.
         let isGone = loop.watch {
@@ -49,5 +41,27 @@ struct DescriptorExitTests {
             return unsafe waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0 && errno == ECHILD
         }
         try #require(isGone)
+    }
+
+    /// `nil`: the child has reported its start, and is gone again.
+    private static func failToSpawn(on loop: Loop) throws -> SystemError? {
+        // The pipe for the child's report gets these numbers, so the program inherits it and keeps it open.
+        let probe = try loop.openPipe()
+        let report = OwnedDescriptor(probe.write.number)
+        defer { _ = report.handOver() }
+        for end in [probe.read, probe.write] { end.close() }
+        var hasEnded = false
+        do {
+            let child = try loop.shell("exec sleep 600") {
+                $0.descriptors = [(child: 3, ours: report)]
+                $0.startTimeout = .milliseconds(200)
+            }
+            child.onExit { _ in hasEnded = true }
+            _ = try? child.signal(SIGKILL)
+            _ = withExtendedLifetime(child) { loop.run { hasEnded } }
+            return nil
+        } catch {
+            return error as? SystemError
+        }
     }
 }
