@@ -20,7 +20,7 @@ extension Caveats {
         else { return lines }
         return [
             "service \(scheduler.name) runs swarm-cronjob, but the managers follow the labels \(CronLabels.prefix)* "
-                + "themselves, and its TZ does not apply; remove that service, so that no job runs twice"
+                + "themselves, and its TZ does not apply; remove that service, also from its stack file, so that no job runs twice"
         ] + lines
     }
 

@@ -1,5 +1,6 @@
 import Compose
 import Model
+import Store
 import Text
 import Wire
 
@@ -19,8 +20,12 @@ struct StackChanges {
             add(SpecDifference(from: old.spec ?? SecretSpec(), to: spec, in: definition), of: "secret \(item.name)")
         }
         let byName = held.servicesByName
-        for spec in services {
+        for var spec in services {
             guard let old = byName[spec.name]?.spec else { continue }
+            // The leader makes a job of it again, and a change of the labels is shown as such.
+            if old.job?.isFromLabels == true, spec.job == nil, CronLabels(spec).areInUse {
+                (spec.job, spec.replicated) = (old.job, old.replicated)
+            }
             if old.job?.schedule.isEmpty == false, old.job?.isFromLabels == false, spec.job == nil {
                 throw Failure(
                     .unimplemented, "service \(spec.name) would lose its schedule, and so no longer be a job",
