@@ -17,6 +17,7 @@ from cluster import CURL, DETACHED, SCALE, TOP, Skipped, booted, expect, within
 MOVE = "conclave import swarm --journal /srv/journal"
 PUBLIC = {"public": {"external": True}}
 DNSRR = {"endpoint_mode": "dnsrr"}
+CRON = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 3 29 2 *"}
 # What the command says when it begins each step, there and back.
 STEPS = ["Checking", "copied", "Removing Swarm's services", "Removing Swarm's networks", "Creating the services"]
 STEPS += ["Waiting until they are healthy"]
@@ -87,7 +88,11 @@ class Swarm:
         before = self.containers()
         for stack in stacks * 2:
             said = self.must(f"conclave stack deploy --wait --timeout {60 * SCALE}s -c {stack}.yml {stack}")
-            expect(self.containers() == before, f"the file of {stack} restarts nothing", said)
+            expect(
+                self.containers() == before and "this deploy takes" not in said,
+                f"the file of {stack} restarts nothing",
+                said,
+            )
 
 
 @contextmanager
@@ -122,13 +127,16 @@ def deploy_shop(swarm):
         "agent": service(deploy={"mode": "global"}, networks=["host"]),
         "job": service(*count, "job", deploy={"mode": "replicated-job", **on_w1}, **runs),
         "all": service(*count, "all", deploy={"mode": "global-job", **on_w1}, **runs),
+        "cron": service(
+            *count, "cron", deploy={"replicas": 0, "labels": CRON, "restart_policy": {"condition": "none"}}, **runs
+        ),
         "once": service(*count, "once", deploy={"restart_policy": {"condition": "none"}, **on_w1}, **runs),
     }
     swarm.must("mkdir /srv/runs", "w1")
     # So web starts on w1 without a constraint, beside the containers that the jobs leave there.
     swarm.must("docker node update --label-add disk=ssd w1; docker node update --availability pause m1")
     files = {"secrets": {"password": {"file": "password"}}, "configs": {"page": {"file": "password"}}}
-    networks = PUBLIC | {"host": {"external": True}}
+    networks = PUBLIC | {"host": {"external": True}, "default": {"ipam": {"config": [{"subnet": "172.30.0.0/24"}]}}}
     swarm.deploy("shop", services, networks=networks, volumes={"data": None}, **files)
     within(60, "the jobs have run", lambda: len(swarm.must("ls /srv/runs", "w1").split()) != 3)
     swarm.must("docker node update --availability active m1")
@@ -230,9 +238,25 @@ def swarm_checks():
         swarm.must(f"{MOVE} --stack app --force")
         expect(swarm.replicas("conclave") == ["app_web 1/1"], "a forced move starts beside the other writer")
         swarm.must("echo new | conclave secret update --wait --monitor 1s app_key -")
-        swarm.is_refused("--back --stack app", ["secret app_key has changed"], "a rotation holds the way back up")
+        swarm.is_refused(
+            "--back --stack app", ["secret app_key is not the version"], "a rotation holds the way back up"
+        )
         swarm.must(f"{MOVE} --back --stack app --force")
         expect("app_web 1/1" in swarm.replicas("docker"), "unless that is forced")
+        swarm.must("docker rm -f backup", "w1")
+        swarm.is_refused("--stack app", ["app_key was not copied"], "a second move finds that the copy has changed")
+
+        swarm.must(f"{MOVE} --stack app --update")
+        swarm.deploy("later", {"web": service(deploy=on_w1)})
+        swarm.await_tasks()
+        swarm.must("mkdir /srv/small; mount -t tmpfs -o size=64k small /srv/small")
+        filling = 'sed -u "/Removing Swarm\'s services/e cat /dev/zero >/srv/small/fill"'
+        said = swarm.must(f"conclave import swarm --journal /srv/small --stack later 2>&1 | {filling}")
+        expect("Swarm runs stack later again" in said, "a move whose disk fills up goes back", said)
+        swarm.must(f"{MOVE} --back --stack app")
+        expect(
+            "app_web 1/1" in swarm.replicas("docker"), "a stack goes back although Swarm has made networks meanwhile"
+        )
 
 
 # Notes a second server in the folder, and takes 3 s to stop.

@@ -125,9 +125,13 @@ struct MovePlanTests {
             ])
     }
 
-    @Test mutating func `a network keeps its subnet unless a host has a route there`() throws {
+    @Test mutating func `a network keeps only a subnet that a user has chosen, and to which no host has a route`()
+        throws
+    {
         scene.cluster.nodes[0].description?.network?.routes = ["10.20.1.0/24 eth1"]
         try scene.add("a_web", networks: ["public", "back"])
+        #expect(scene.plan.networks.allSatisfy { $0.subnet.isEmpty && $0.creation["IPAM"]?["Config"] == .null })
+        scene.fixed = ["public", "back"]
         let specs = try scene.plan.networks.map { try $0.clusterSpec() }
         #expect(specs.map(\.subnet) == ["", "10.20.0.0/24"] && specs.allSatisfy(\.options.isEmpty))
         #expect(scene.plan.notes == ["network back gets other addresses, since the cluster can't use 10.20.1.0/24"])
@@ -151,7 +155,7 @@ struct MovePlanTests {
         try scene.add("a_db", networks: ["back"], container: Scene.volume)
         var journal = scene.journal
         journal.versions["a"] = ["secret db": 1, "config page": 1]
-        let hosts = scene.plan.hosts
+        let (hosts, swarm) = (scene.plan.hosts, scene.swarm)
         var db = Service { $0.spec = try? journal.services[0].clusterSpec(on: hosts, isPinned: false) }
         func plan(home: String, _ others: [Service], _ versions: [String: Int64], isLeft: Bool = false) -> ReturnPlan {
             var cluster = ReturnPlan.Origin()
@@ -160,7 +164,7 @@ struct MovePlanTests {
             cluster.homes = [
                 VolumeHome { ($0.volume, $0.service, $0.place, $0.isLeft) = ("data", "a_db", place, isLeft) }
             ]
-            return ReturnPlan(for: ["a"], in: journal, from: cluster)
+            return ReturnPlan(for: ["a"], in: journal, from: cluster, to: swarm)
         }
         #expect(plan(home: "m1", [], [:], isLeft: true).services[0].nodes == ["swarmw1"])
         #expect(plan(home: "w1", [], ["secret db": 1]).objections == [])
@@ -171,10 +175,31 @@ struct MovePlanTests {
         #expect(changed.services[0].nodes == ["swarmm1"])
         #expect(
             changed.objections.map(\.failure.message) == [
-                "secret db has changed since the move, and Swarm has the earlier value",
+                "secret db is not the version that Swarm has",
                 "service a_db has changed since the move, and Swarm would run its earlier spec",
                 "volume data of service a_db has moved to m1 since",
                 "service a_new was not moved from Swarm, and uses network back, which returns there",
+            ])
+    }
+
+    @Test mutating func `the way back stops nothing that Swarm could not start again as it is`() throws {
+        scene.fixed = ["back"]
+        try scene.add("a_db", networks: ["back"], container: Scene.volume)
+        try scene.add("a_web")
+        var (journal, cluster) = (scene.journal, ReturnPlan.Origin())
+        journal.networks[0].creation = ["Name": "back", "IPAM": ["Config": [["Subnet": "10.20.0.0/24"]]]]
+        var web = Service { $0.spec = try? journal.services[1].clusterSpec(on: scene.plan.hosts, isPinned: false) }
+        web.spec?.replicated?.replicas = 0
+        (cluster.nodes, cluster.services) = (scene.cluster.nodes, [web])
+        cluster.surveys[Scene.ids["w1"]!] = EngineSurvey(failure: Failure(.unavailable, "it is down"))
+        scene.nodes[1] = Scene.swarmNode("w1", state: "down")
+        let plan = ReturnPlan(for: ["a"], in: journal, from: cluster, to: scene.swarm)
+        #expect(plan.services.map(\.nodes) == [["swarmw1"], []])
+        #expect(
+            plan.objections.map(\.failure.message) == [
+                "node w1 can't stop its tasks", "Swarm starts no task on w1, which has the data of service a_db",
+                "service a_web has changed since the move, and Swarm would run its earlier spec",
+                "Swarm's network public has taken addresses of network back (10.20.0.0/24)",
             ])
     }
 

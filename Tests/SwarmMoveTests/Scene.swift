@@ -9,6 +9,8 @@ struct Scene {
     var tasks: [JSON] = []
     var nodes = ["m1", "w1"].map { Scene.swarmNode($0) }
     var cluster = MovePlan.Destination()
+    /// The networks whose subnets a user has chosen.
+    var fixed: [String] = []
 
     static let ids = ["m1": NodeID(high: 1, low: 1), "w1": NodeID(high: 2, low: 2)]
     static let volume = #""Mounts": [{"Type": "volume", "Source": "data", "Target": "/data"}]"#
@@ -74,7 +76,12 @@ struct Scene {
                 "Options": ["com.docker.network.driver.overlay.vxlanid_list": "4097"],
             ]
         }
-        return SwarmState(nodes: nodes, services: services, tasks: tasks, networks: networks)
+        let attached = fixed.map { name -> JSON in
+            ["Network": ["ID": JSON("id-\(name)"), "Spec": ["IPAMOptions": ["Configs": [[:]]]]]]
+        }
+        return SwarmState(
+            nodes: nodes, services: services, tasks: tasks + [["NetworksAttachments": .array(attached)]],
+            networks: networks)
     }
 
     var plan: MovePlan { MovePlan(moving: swarm.stacks, from: swarm, to: cluster, now: .max) }

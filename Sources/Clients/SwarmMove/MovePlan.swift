@@ -65,12 +65,11 @@ package struct MovePlan {
         }
     }
 
-    /// A network keeps its subnet, which programs' settings may name, unless that is in the way here.
+    /// A network keeps a subnet that a user has chosen, unless that is in the way here.
     private mutating func addNetwork(_ network: SwarmNetwork) {
         var moved = MoveJournal.MovedNetwork(
             creation: network.creation, subnet: "", wasThere: cluster.networks.contains { $0.name == network.name })
-        let written = (network.json["IPAM"]?["Config"]?.array ?? []).compactMap { Subnet($0.text(at: "Subnet")) }
-        if let subnet = written.first, !moved.wasThere {
+        if let subnet = SwarmNetwork.subnets(in: moved.creation).first, !moved.wasThere {
             let taken = cluster.networks.compactMap(\.subnet) + [cluster.nodePool]
             let isRouted = cluster.nodes.contains { $0.description?.network?.route(overlapping: subnet) != nil }
             if isRouted || taken.contains(where: subnet.overlaps) || !Subnet.networkPrefixes.contains(subnet.prefix) {
@@ -104,7 +103,8 @@ package struct MovePlan {
             "node \(node.name): gets the labels \(added.pairs.map { "\($0.key)=\($0.value)" }.joined(separator: ", "))"
         }
         let replaced = networks.map {
-            "network \($0.name): leaves Swarm" + ($0.subnet.isEmpty ? "" : ", and keeps \($0.subnet)")
+            "network \($0.name): leaves Swarm"
+                + ($0.subnet.isEmpty ? ", and gets new addresses" : ", and keeps \($0.subnet)")
         }
         return (labelled + replaced + services.map(describe)).map(\.printable)
     }

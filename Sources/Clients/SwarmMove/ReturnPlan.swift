@@ -25,7 +25,7 @@ package struct ReturnPlan {
     fileprivate var hosts: Hosts
     private let cluster: Origin
 
-    package init(for stacks: Set<String>, in journal: MoveJournal, from cluster: Origin) {
+    package init(for stacks: Set<String>, in journal: MoveJournal, from cluster: Origin, to swarm: SwarmState) {
         (self.cluster, hosts) = (cluster, Hosts(nodes: cluster.nodes, ids: journal.nodes))
         // A host may have joined either cluster anew.
         for (id, survey) in cluster.surveys where survey.failure == nil {
@@ -38,8 +38,10 @@ package struct ReturnPlan {
             if let service { compare(service, with: &moved) }
             // The home of a service that was never created is from an earlier move.
             if service != nil || journal.steps[moved.stack] == .moved { follow(service, into: &moved) }
+            checkHomes(of: &moved, in: swarm)
             services.append(moved)
         }
+        for network in journal.networks(of: stacks) { checkSubnet(of: network, in: swarm) }
         findOtherUsers(of: journal.movingNetworks(of: stacks))
     }
 
@@ -47,8 +49,9 @@ package struct ReturnPlan {
         for name in Set(then.filter { cluster.versions[$0.key] ?? $0.value != $0.value }.map(\.key)).sorted() {
             objections.append(
                 Objection(
-                    "\(name) has changed since the move, and Swarm has the earlier value",
-                    try: "conclave \(name.replacing(" ", with: " rollback ", maxReplacements: 1))",
+                    "\(name) is not the version that Swarm has",
+                    try:
+                        "if it has changed since the move: conclave \(name.replacing(" ", with: " rollback ", maxReplacements: 1))",
                     force: "return to Swarm's value"))
         }
     }
@@ -56,8 +59,10 @@ package struct ReturnPlan {
     private mutating func compare(_ service: Service, with moved: inout MovedService) {
         moved.ownID = service.id
         // An earlier program may not cope with the data that a later one has left.
-        if let then = try? moved.clusterSpec(on: hosts, isPinned: false).task,
-            service.spec?.task?.isWritten(byDockerAs: then) == false
+        // Nor may a service start that was stopped on purpose.
+        if let then = try? moved.clusterSpec(on: hosts, isPinned: false), let now = service.spec,
+            now.task?.isWritten(byDockerAs: then.task ?? TaskSpec()) == false
+                || now.job == nil && now.replicated != then.replicated
         {
             objections.append(
                 Objection(
@@ -106,6 +111,46 @@ package struct ReturnPlan {
                 Objection(
                     "\(data) has moved to \(name(other.node)) since", try: "move it back with conclave volume move",
                     force: "have Swarm run the service there"))
+        }
+    }
+
+    /// A service without data is not held to a node that takes no tasks.
+    private mutating func checkHomes(of moved: inout MovedService, in swarm: SwarmState) {
+        for id in moved.nodes {
+            let (name, theirs) = (swarm.hostname(of: id), swarm.node(id))
+            if let why = hosts.ids[id].flatMap({ cluster.surveys[$0]?.failure?.message }) {
+                addOnce(
+                    Objection(
+                        "node \(name) can't stop its tasks", why: why, try: "start conclaved and Docker on that host",
+                        force: "go on if that host is switched off"))
+            }
+            guard theirs?.isReady != true || theirs?.availability != "active" else { continue }
+            guard moved.keepsData else {
+                moved.homes.removeAll { $0.node == id }
+                continue
+            }
+            addOnce(
+                Objection(
+                    "Swarm starts no task on \(name), which has the data of service \(moved.name)",
+                    try: theirs?.isReady == true
+                        ? "docker node update --availability active \(name)" : "bring that node back into the Swarm",
+                    force: "leave the service down until then"))
+        }
+    }
+
+    private mutating func addOnce(_ objection: Objection) {
+        if !objections.contains(objection) { objections.append(objection) }
+    }
+
+    /// Swarm would accept a second network with these addresses, and never start a task in it.
+    private mutating func checkSubnet(of network: MoveJournal.MovedNetwork, in swarm: SwarmState) {
+        let own = SwarmNetwork.subnets(in: network.creation)
+        for other in swarm.networks where other.mustMove && other.name != network.name {
+            guard let subnet = own.first(where: { other.subnets.contains(where: $0.overlaps) }) else { continue }
+            objections.append(
+                Objection(
+                    "Swarm's network \(other.name) has taken addresses of network \(network.name) (\(subnet))",
+                    try: "create \(other.name) again with another subnet"))
         }
     }
 

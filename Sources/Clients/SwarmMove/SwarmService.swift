@@ -37,7 +37,7 @@ package struct SwarmService: Equatable {
     package var stack: String { labels[StackLabel.dockerNamespace] ?? "" }
     package var image: String { spec.text(at: "TaskTemplate", "ContainerSpec", "Image") }
     package var networkNames: [String] { Self.attachments(in: spec).map { $0.text(at: "Target") } }
-    var labels: StringMap { StringMap(texts: spec["Labels"]) }
+    package var labels: StringMap { StringMap(texts: spec["Labels"]) }
     var isJob: Bool { spec["Mode"]?["ReplicatedJob"] != nil || spec["Mode"]?["GlobalJob"] != nil }
     var isGlobal: Bool { spec["Mode"]?["Global"] != nil || spec["Mode"]?["GlobalJob"] != nil }
 

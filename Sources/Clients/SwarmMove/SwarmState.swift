@@ -10,7 +10,13 @@ package struct SwarmState {
     package var networks: [SwarmNetwork]
 
     package init(nodes: [JSON], services: [JSON], tasks: [JSON], networks: [JSON]) {
-        let networks = networks.map(SwarmNetwork.init)
+        // Only a task shows a network's spec, in which a subnet is one that a user has asked for.
+        let attached = tasks.flatMap { $0["NetworksAttachments"]?.array ?? [] }.compactMap { $0["Network"] }
+        let fixed = Set(
+            attached.filter { $0["Spec"]?["IPAMOptions"]?["Configs"]?.array?.isEmpty == false }.map {
+                $0.text(at: "ID")
+            })
+        let networks = networks.map { SwarmNetwork(json: $0, hasFixedSubnet: fixed.contains($0.text(at: "Id"))) }
         (self.nodes, self.tasks, self.networks) = (nodes.map(SwarmNode.init), tasks.map(SwarmTask.init), networks)
         self.services = services.map { SwarmService($0, networks: networks) }.sorted { $0.name < $1.name }
     }
@@ -72,11 +78,11 @@ package struct SwarmTask {
 
 package struct SwarmNetwork {
     let json: JSON
+    /// Whether a user has chosen its addresses. Swarm gives any others to the next network as soon as they are free.
+    let hasFixedSubnet: Bool
 
     /// Swarm chooses this option, and refuses a number that it has given to another network.
     static let chosenOption = "com.docker.network.driver.overlay.vxlanid_list"
-
-    init(_ json: JSON) { self.json = json }
 
     package var id: String { json.text(at: "Id") }
     package var name: String { json.text(at: "Name") }
@@ -86,14 +92,21 @@ package struct SwarmNetwork {
         json.text(at: "Scope") == "swarm" && json["Ingress"] != true && !Network.builtInNames.contains(name)
     }
 
+    var subnets: [Subnet] { Self.subnets(in: json) }
+
+    static func subnets(in json: JSON) -> [Subnet] {
+        (json["IPAM"]?["Config"]?.array ?? []).compactMap { Subnet($0.text(at: "Subnet")) }
+    }
+
     /// The body of the request that creates it in Swarm.
     package var creation: JSON {
         var body = JSONObject()
         for key in ["Name", "Scope", "Driver", "EnableIPv6", "Internal", "Attachable", "Labels", "Options"] {
             body[key] = json[key]
         }
+        let pools = hasFixedSubnet ? json["IPAM"]?["Config"] : nil
         // Docker 29 also lists how many addresses are in use.
-        body["IPAM"] = ["Driver": json["IPAM"]?["Driver"] ?? .null, "Config": json["IPAM"]?["Config"] ?? .null]
+        body["IPAM"] = ["Driver": json["IPAM"]?["Driver"] ?? .null, "Config": pools ?? .null]
         return JSON.object(body).setting(["Options", Self.chosenOption], to: nil)
     }
 }

@@ -2,7 +2,9 @@ import Bytes
 import Linux
 import Model
 import Platform
+import SwarmMove
 import Text
+import Wire
 
 /// A task in a Docker Swarm that holds some of its secrets, since Swarm shows values only to tasks.
 ///
@@ -17,6 +19,9 @@ struct ExportTask {
     private static let label = "conclave.import.task"
     private static let waitLimit = Duration.seconds(120)
     private static let otherNode = "another node of the Swarm, with --via ssh://NODE"
+
+    /// Whether a service is left from an import that was killed.
+    static func isOwn(_ service: SwarmService) -> Bool { service.labels[label] != nil }
 
     /// Starts the task, and returns the name of its container. `removeAll` must follow, also after a failure.
     func start(holding secrets: [SwarmObject], isCancelled: () -> Bool) throws(Failure) -> String {
@@ -67,7 +72,7 @@ struct ExportTask {
         try node.lines(["image", "rm"] + images)
     }
 
-    private func usableNodeID() throws(Failure) -> String {
+    func usableNodeID() throws(Failure) -> String {
         let info = try node.objects(["info"]).first ?? .null
         let (name, id) = ((info["Name"]?.string ?? "").printable, info["Swarm"]?["NodeID"]?.string ?? "")
         guard !id.isEmpty else { throw Failure(.unspecified, "\(name) is not part of a Swarm", try: Self.otherNode) }

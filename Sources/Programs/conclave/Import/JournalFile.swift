@@ -43,16 +43,15 @@ final class JournalFile {
         }
     }
 
-    /// The change is on disk when this returns. A journal without a stack is removed.
+    /// The change is on disk when this returns, and only in memory when it throws. A journal without a stack is removed.
     func update(_ change: (inout MoveJournal) -> Void) throws(Failure) {
-        var changed = journal
-        change(&changed)
-        let bytes = Bytes(changed.json.utf8)
+        change(&journal)
+        let bytes = Bytes(journal.json.utf8)
         guard bytes.count < JSONLimits().bytes else {
             throw Failure(.invalid, "the specs are too large for the journal")
         }
         do throws(SystemError) {
-            if changed.steps.isEmpty {
+            if journal.steps.isEmpty {
                 try files.remove(path)
             } else {
                 try files.replace(path, with: bytes, mode: 0o600)
@@ -60,6 +59,5 @@ final class JournalFile {
         } catch {
             throw Failure(.unspecified, "the journal can't be written", why: "\(error)", try: "make room on that disk")
         }
-        journal = changed
     }
 }

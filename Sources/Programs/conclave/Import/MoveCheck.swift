@@ -39,6 +39,7 @@ struct MoveCheck {
         }
         uncopied = try importer.findUncopied()
         var objections = plan.objections
+        do throws(Failure) { try importer.checkExport(of: uncopied) } catch { objections.append(Objection(error)) }
         if objections.allSatisfy(\.isForceable) { objections += try pathObjections() + previewObjections() }
         guard !run.report(objections), !importer.hasFailed else {
             throw Failure(.conflict, "nothing was moved", try: "again, once the reasons above are gone")
@@ -115,7 +116,8 @@ struct MoveCheck {
 
     // MARK: - Copying
 
-    func copyAll() throws(Failure) {
+    /// Returns the version of each secret and config that has Swarm's content; 0 if none has.
+    func copyAll() throws(Failure) -> [String: Int64] {
         guard try importer.copyObjects(uncopied) == 0 else {
             throw Failure(.conflict, "nothing was moved", why: "not all secrets and configs were copied")
         }
@@ -128,6 +130,7 @@ struct MoveCheck {
             _ = try session.askDaemon(
                 .changeNode(ChangeNode { ($0.reference, $0.labelsAdded) = (node.id.description, added) }))
         }
+        return try run.listVersions().merging(importer.differing.map { ($0, 0) }) { _, none in none }
     }
 }
 

@@ -32,11 +32,13 @@ struct StackMove {
         let begun = stacks.filter { [.leaving, .starting].contains(steps[$0]) }
         let fresh = stacks.subtracting(begun)
         guard !stacks.isEmpty else {
-            session.printNote(steps.isEmpty ? "Swarm has no stack" : "Nothing is left to move")
+            session.printNote(steps.isEmpty ? "Swarm has no stack" : "No stack is left to move")
+            noteLooseServices(in: swarm)
             return 0
         }
         if !begun.isEmpty { try checkUnchanged(begun, in: swarm) }
         try checkGroup(stacks, in: swarm)
+        noteLooseServices(in: swarm)
         for stack in begun.sorted() {
             session.printNote("The move of stack \(stack.printable) has begun, and continues")
         }
@@ -68,6 +70,14 @@ struct StackMove {
                 + "\(stacks.min() ?? "") \(name)".printable)
     }
 
+    private func noteLooseServices(in swarm: SwarmState) {
+        let names = swarm.services.filter { $0.stack.isEmpty && !ExportTask.isOwn($0) }.map(\.name)
+        guard session.parsed.has("all-stacks"), !names.isEmpty else { return }
+        session.printWarning(
+            "these services belong to no stack, and stay in Swarm: \(names.joined(separator: ", ")); to move one, first: "
+                + "docker service update --label-add \(StackLabel.dockerNamespace)=STACK SERVICE")
+    }
+
     /// Somebody may have deployed a stack to Swarm again while its move stood still. It must not run on both sides.
     private func checkUnchanged(_ stacks: Set<String>, in swarm: SwarmState) throws(Failure) {
         let known = run.journal.services(of: stacks).map(\.service)
@@ -86,8 +96,7 @@ struct StackMove {
         check.plan.notes.forEach(session.printWarning)
         guard !run.isDry else { return check.showPlan() }
         check.plan.lines.forEach(session.print)
-        try check.copyAll()
-        let versions = try run.listVersions()
+        let versions = try check.copyAll()
         try run.file.update { journal in
             journal.record(check.plan)
             for stack in stacks {

@@ -57,7 +57,7 @@ struct StackReturn {
         (cluster.versions, cluster.surveys) = (try run.listVersions(), try run.survey(cluster.nodes))
         cluster.tasks = try run.listTasks(of: run.journal.services(of: stacks), session.askDaemon)
         cluster.homes = try VolumeCommands.listVolumes(ListObjects(), session).flatMap(\.homes)
-        return ReturnPlan(for: stacks, in: run.journal, from: cluster)
+        return ReturnPlan(for: stacks, in: run.journal, from: cluster, to: try run.swarm.readState())
     }
 
     /// Returns the exit code: 0 if Swarm runs the services again.
@@ -67,16 +67,27 @@ struct StackReturn {
             let arrived = arrived(stacks)
             if !arrived.isEmpty {
                 let plan = try plan(for: arrived)
-                try run.file.update { $0.record(plan, for: arrived) }
+                // Stacks that run well are not stopped without a record. The others must get back even on a full disk.
+                let isRunning = arrived.contains { run.journal.steps[$0] == .moved }
+                try record(isNeeded: isRunning) { $0.record(plan, for: arrived) }
             }
             try leaveCluster(stacks.filter { run.journal.steps[$0] == .returning })
-            try run.file.update { $0.begin(.restoring, for: stacks) }
+            try record { $0.begin(.restoring, for: stacks) }
             return try restoreServices(stacks)
         } catch {
             session.reportFailure(error)
             throw Failure(
                 error.code, "the way back has stopped, and services may be down",
                 try: "continue it: \(run.command("--back \(MoveGroup(of: stacks, among: []).options)"))")
+        }
+    }
+
+    /// Each step of the way back can be repeated from an older journal, and a move refuses to continue beside Swarm's
+    /// new services.
+    private func record(isNeeded: Bool = false, _ change: (inout MoveJournal) -> Void) throws(Failure) {
+        do throws(Failure) { try run.file.update(change) } catch {
+            guard !isNeeded else { throw error }
+            session.printWarning("\(error.message): \(error.why)")
         }
     }
 
@@ -137,7 +148,7 @@ struct StackReturn {
         session.printNote("Waiting until they are healthy")
         let lacks = try awaitHealth(of: run.journal.services(of: stacks), isBrief: false)
         try releasePins(stacks)
-        try run.file.update { $0.forget(stacks) }
+        try record { $0.forget(stacks) }
         guard lacks.isEmpty else {
             let why = lacks.joined(separator: "; ")
             session.reportFailure(

@@ -11,7 +11,10 @@ import Wire
 final class SwarmImport {
     private let session: Session
     private let task: ExportTask
-    private let isWanted: (SwarmObject) -> Bool
+    /// Selects the objects of a move; `nil`: all are copied, and nothing moves.
+    private let isMoved: ((SwarmObject) -> Bool)?
+    /// The objects, such as `secret db`, whose other content in the cluster `--force` has accepted.
+    private(set) var differing: Set<String> = []
     /// The objects that the cluster already has, by kind and by lowercase name.
     private var present: [SwarmObject.Kind: [String: (labels: StringMap, templating: Driver?)]] = [:]
     private var counts = (copied: 0, kept: 0, failed: 0)
@@ -22,8 +25,8 @@ final class SwarmImport {
     /// This many configs of the maximum size fit into the output that is collected from a program.
     private static let objectsPerInspection = 10
 
-    init(_ session: Session, where isWanted: @escaping (SwarmObject) -> Bool = { _ in true }) {
-        (self.session, self.isWanted) = (session, isWanted)
+    init(_ session: Session, moving isMoved: ((SwarmObject) -> Bool)? = nil) {
+        (self.session, self.isMoved) = (session, isMoved)
         let (loop, from) = (Loop(), session.parsed.text("from"))
         task = ExportTask(
             manager: DockerClient(loop: loop, host: from),
@@ -44,7 +47,12 @@ final class SwarmImport {
     /// Reports the objects that need not or can't be copied, and returns the others.
     func findUncopied() throws(Failure) -> [SwarmObject] {
         try readCluster()
-        return try (readSwarm(.config) + readSwarm(.secret)).filter(isWanted).filter(needsCopy)
+        return try (readSwarm(.config) + readSwarm(.secret)).filter { isMoved?($0) != false }.filter(needsCopy)
+    }
+
+    /// - Throws: if the task that reads the secrets among these objects could not run.
+    func checkExport(of objects: [SwarmObject]) throws(Failure) {
+        if objects.contains(where: { $0.kind == .secret }) { _ = try task.usableNodeID() }
     }
 
     /// Returns the exit code.
@@ -103,8 +111,8 @@ final class SwarmImport {
     /// Reports an object that need not or can't be copied.
     private func needsCopy(_ object: SwarmObject) -> Bool {
         let labels = presentLabels(of: object)
-        if labels?[SwarmObject.originLabel] == object.id {
-            // The copy may have been rotated since, and the old value must not come back.
+        if labels?[SwarmObject.originLabel] == object.id, isMoved == nil {
+            // The copy may have been rotated since, and the old value must not come back. A move must know, though.
             reportKept(object, "copied earlier")
         } else if let obstacle = object.obstacle {
             if labels == nil {
@@ -179,9 +187,15 @@ final class SwarmImport {
         }
         let isSame = preview.objects.isEmpty
         guard isSame || session.parsed.has("update") else {
+            if session.parsed.has("force") {
+                differing.insert(object.key)
+                return reportKept(object, "keeps the cluster's content, which is not Swarm's")
+            }
             throw Failure(
                 .conflict, "the cluster has a \(object.kind) of that name with other content",
-                try: "--update --filter id=\(object.id), to roll out Swarm's content as a new version")
+                try: isMoved == nil
+                    ? "--update --filter id=\(object.id), to roll out Swarm's content as a new version"
+                    : "--update, to roll out Swarm's content; or --force, to give the services the cluster's")
         }
         change.secret?.labelsAdded[SwarmObject.originLabel] = object.id
         change.config?.labelsAdded[SwarmObject.originLabel] = object.id
