@@ -238,9 +238,7 @@ def swarm_checks():
         swarm.must(f"{MOVE} --stack app --force")
         expect(swarm.replicas("conclave") == ["app_web 1/1"], "a forced move starts beside the other writer")
         swarm.must("echo new | conclave secret update --wait --monitor 1s app_key -")
-        swarm.is_refused(
-            "--back --stack app", ["secret app_key is not the version"], "a rotation holds the way back up"
-        )
+        swarm.is_refused("--back --stack app", ["secret app_key has changed"], "a rotation holds the way back up")
         swarm.must(f"{MOVE} --back --stack app --force")
         expect("app_web 1/1" in swarm.replicas("docker"), "unless that is forced")
         swarm.must("docker rm -f backup", "w1")

@@ -135,6 +135,10 @@ struct MovePlanTests {
         let specs = try scene.plan.networks.map { try $0.clusterSpec() }
         #expect(specs.map(\.subnet) == ["", "10.20.0.0/24"] && specs.allSatisfy(\.options.isEmpty))
         #expect(scene.plan.notes == ["network back gets other addresses, since the cluster can't use 10.20.1.0/24"])
+        var swarm = scene.swarm
+        swarm.pools = [try #require(Subnet("10.20.0.0/16"))]
+        let notes = MovePlan(moving: ["a"], from: swarm, to: scene.cluster, now: 0).notes
+        #expect(notes.last?.hasPrefix("Swarm may give 10.20.0.0/24 of network public to a new network") == true)
     }
 
     @Test mutating func `the journal is read as it was written, and keeps the networks of the stacks that it has`()
@@ -175,7 +179,7 @@ struct MovePlanTests {
         #expect(changed.services[0].nodes == ["swarmm1"])
         #expect(
             changed.objections.map(\.failure.message) == [
-                "secret db is not the version that Swarm has",
+                "secret db has changed since the move",
                 "service a_db has changed since the move, and Swarm would run its earlier spec",
                 "volume data of service a_db has moved to m1 since",
                 "service a_new was not moved from Swarm, and uses network back, which returns there",
@@ -198,7 +202,7 @@ struct MovePlanTests {
         #expect(
             plan.objections.map(\.failure.message) == [
                 "node w1 can't stop its tasks", "Swarm starts no task on w1, which has the data of service a_db",
-                "service a_web has changed since the move, and Swarm would run its earlier spec",
+                "service a_web was scaled since the move",
                 "Swarm's network public has taken addresses of network back (10.20.0.0/24)",
             ])
     }

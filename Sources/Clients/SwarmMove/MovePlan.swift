@@ -76,6 +76,11 @@ package struct MovePlan {
                 notes.append("network \(network.name) gets other addresses, since the cluster can't use \(subnet)")
             } else {
                 moved.subnet = subnet.description
+                if swarm.pools.contains(where: subnet.overlaps) {
+                    notes.append(
+                        "Swarm may give \(subnet) of network \(network.name) to a new network, whose tasks would then not "
+                            + "start; until you leave the Swarm, create its networks with subnets of their own")
+                }
             }
         }
         networks.append(moved)

@@ -45,29 +45,35 @@ package struct ReturnPlan {
         findOtherUsers(of: journal.movingNetworks(of: stacks))
     }
 
+    /// - Parameter then: 0 if the cluster's content was not Swarm's even at the move.
     private mutating func compareVersions(_ then: [(key: String, value: Int64)]) {
-        for name in Set(then.filter { cluster.versions[$0.key] ?? $0.value != $0.value }.map(\.key)).sorted() {
-            objections.append(
+        for (name, version) in then.sorted(by: { $0.key < $1.key }) where cluster.versions[name] ?? version != version {
+            let command = "conclave \(name.replacing(" ", with: " rollback ", maxReplacements: 1))"
+            addOnce(
                 Objection(
-                    "\(name) is not the version that Swarm has",
-                    try:
-                        "if it has changed since the move: conclave \(name.replacing(" ", with: " rollback ", maxReplacements: 1))",
-                    force: "return to Swarm's value"))
+                    version == 0
+                        ? "\(name) was moved with other content than Swarm's" : "\(name) has changed since the move",
+                    try: version == 0 ? "stay in the cluster" : "\(command), until version \(version) is current",
+                    force: "return to Swarm's content"))
         }
     }
 
     private mutating func compare(_ service: Service, with moved: inout MovedService) {
         moved.ownID = service.id
+        let (then, now) = (try? moved.clusterSpec(on: hosts, isPinned: false), service.spec ?? ServiceSpec())
         // An earlier program may not cope with the data that a later one has left.
-        // Nor may a service start that was stopped on purpose.
-        if let then = try? moved.clusterSpec(on: hosts, isPinned: false), let now = service.spec,
-            now.task?.isWritten(byDockerAs: then.task ?? TaskSpec()) == false
-                || now.job == nil && now.replicated != then.replicated
-        {
+        if let task = then?.task, now.task?.isWritten(byDockerAs: task) == false {
             objections.append(
                 Objection(
                     "service \(moved.name) has changed since the move, and Swarm would run its earlier spec",
                     try: "conclave service rollback \(moved.name)", force: "run that spec on the present data"))
+        }
+        if let count = then?.replicated?.replicas, now.job == nil, now.replicated?.replicas != count {
+            objections.append(
+                Objection(
+                    "service \(moved.name) was scaled since the move",
+                    try: "conclave service scale \(moved.name)=\(count)",
+                    force: "have Swarm run that many"))
         }
         let states = cluster.tasks.filter { $0.serviceID == service.id }.map { $0.status?.state ?? .unspecified }
         if service.spec?.job != nil, states.contains(.running) {

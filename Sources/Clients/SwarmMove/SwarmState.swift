@@ -8,6 +8,8 @@ package struct SwarmState {
     package var services: [SwarmService]
     package var tasks: [SwarmTask]
     package var networks: [SwarmNetwork]
+    /// The addresses from which Swarm takes the subnets of new networks.
+    package var pools: [Subnet] = []
 
     package init(nodes: [JSON], services: [JSON], tasks: [JSON], networks: [JSON]) {
         // Only a task shows a network's spec, in which a subnet is one that a user has asked for.

@@ -22,8 +22,8 @@ final class MoveRun {
 
     init(_ session: Session) throws(Failure) {
         self.session = session
-        swarm = SwarmAPI(docker: DockerClient(loop: Loop(), host: session.parsed.text("from")))
-        file = try JournalFile(ofSwarm: try swarm.identify(), isRead: session.parsed.has("dry-run"), session)
+        swarm = try SwarmAPI(DockerClient(loop: Loop(), host: session.parsed.text("from")))
+        file = try JournalFile(ofSwarm: swarm.id, isRead: session.parsed.has("dry-run"), session)
     }
 
     /// The stacks of `--stack`, each of which must be among `known`; or all of those.

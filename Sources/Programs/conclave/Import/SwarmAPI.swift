@@ -7,13 +7,18 @@ import Text
 
 /// The requests to a Swarm's manager that a move needs. The `docker` command can't create a service from its spec.
 struct SwarmAPI {
-    let docker: DockerClient
-
+    private let docker: DockerClient
     /// The Swarm's ID.
-    func identify() throws(Failure) -> String {
-        do throws(Failure) { return try docker.call(HTTPRequest(.get, "swarm"))["ID"]?.string ?? "" } catch {
+    let id: String
+    private let pools: [Subnet]
+
+    init(_ docker: DockerClient) throws(Failure) {
+        let swarm: JSON
+        do throws(Failure) { swarm = try docker.call(HTTPRequest(.get, "swarm")) } catch {
             throw error.advising("on a manager of the Swarm, or with --from ssh://MANAGER", on: .unspecified)
         }
+        (self.docker, id) = (docker, swarm["ID"]?.string ?? "")
+        pools = (swarm["DefaultAddrPool"]?.array ?? ["10.0.0.0/8"]).compactMap { Subnet($0.string ?? "") }
     }
 
     private func list(_ kind: String) throws(Failure) -> [JSON] { try docker.call(HTTPRequest(.get, kind)).array ?? [] }
@@ -21,15 +26,16 @@ struct SwarmAPI {
     func readState() throws(Failure) -> SwarmState {
         let (nodes, services, tasks) = (try list("nodes"), try list("services"), try list("tasks"))
         var networks = try list("networks")
-        let state = SwarmState(nodes: nodes, services: services, tasks: tasks, networks: networks)
+        var state = SwarmState(nodes: nodes, services: services, tasks: tasks, networks: networks)
         // Swarm's own IDs for `host` and `bridge` are not in the list.
         let unlisted = Set(state.services.flatMap(\.networkNames)).subtracting(state.networks.map(\.name))
-        guard !unlisted.isEmpty else { return state }
         for id in unlisted.sorted() {
             let network = try docker.call(HTTPRequest(.get, "networks", id))
             networks.append(["Id": JSON(id), "Name": network["Name"] ?? .null])
         }
-        return SwarmState(nodes: nodes, services: services, tasks: tasks, networks: networks)
+        if !unlisted.isEmpty { state = SwarmState(nodes: nodes, services: services, tasks: tasks, networks: networks) }
+        state.pools = pools
+        return state
     }
 
     /// Brings only the tasks up to date, which is quicker.
