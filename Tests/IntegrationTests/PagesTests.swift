@@ -51,7 +51,7 @@ struct ContainerPagesTests {
         try hosts.must(1, "{ echo ann s3cret; sleep infinity; } | \(tools)/registry 5000 registry.log >registry.out &")
         try hosts.must(1, "\(tools)/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
         // Conclave recognises an engine's bridge by its default name, which this bridge does not have.
-        try hosts.must(1, "docker tag centos busybox && ip -4 address flush label 'cce*'")
+        try hosts.must(1, "docker tag centos busybox && ip -4 address flush label 'cce*' && cp ../conclave-net .")
         try hosts.waitFor(1, "grep ready registry.out")
         try Tour.containers.followPages(on: hosts)
     }
