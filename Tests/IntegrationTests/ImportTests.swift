@@ -40,10 +40,11 @@ struct ImportTests {
             echo '{{secret "a"}}' | docker secret create --template-driver golang filled -
             echo '{{.Service.Name}}' | docker config create --template-driver golang named -
             for tool in docker conclave; do echo same | $tool secret create same -; echo $tool | $tool secret create other -; done
-            docker node update --availability drain m1
+            docker node update --availability drain m1; docker node update --label-add db=yes w1
             """)
         let before = try hosts.must(1, swarmState)
-        #expect(try hosts.run(1, "conclave import swarm --dry-run").code == 10)
+        let plan = try hosts.run(1, "conclave import swarm --dry-run")
+        #expect(plan.code == 10 && plan.output.contains("conclave node update --label-add db=yes w1"), "\(plan.all)")
         let drained = try hosts.run(1, "conclave import swarm")
         #expect(drained.code == 1 && drained.output.contains("--via"), "\(drained.all)")
         #expect(drained.lines.contains("config named: copied") && drained.lines.contains("secret large: not copied"))

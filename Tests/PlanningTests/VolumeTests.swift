@@ -183,6 +183,9 @@ struct VolumeTests {
         #expect(world.waitingReason.contains("n1, which no longer meets the constraints"))
         world.editSpec { $0.task?.placement?.constraints = ["node.hostname==n2"] }
         #expect(world.caveats.hasPrefix("the data of volume data stays behind on node n1"))
+        var unmet = world
+        unmet.editSpec { $0.task?.placement?.constraints = ["node.labels.disk==ssd"] }
+        #expect(unmet.caveats.contains("so n1 may lack a label") && !world.caveats.contains("lack a label"))
         world.settle(120)
         #expect(world.nodeNumbers == [2] && world.problems.map(\.knownCode) == [.volumeLeftBehind])
         world.moveVolume(to: 2)

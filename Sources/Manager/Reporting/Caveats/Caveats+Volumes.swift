@@ -12,6 +12,8 @@ extension Caveats {
             finder.excludedHome(of: volume).map {
                 "the data of \(PlaceName(volume)) stays behind on node \($0), which the constraints of service "
                     + "\(service.name) exclude; nothing is copied"
+                    + (store.allNodes.contains(where: finder.suits)
+                        ? "" : ". No node meets them, so \($0) may lack a label")
             }
         }
         for data in slots {

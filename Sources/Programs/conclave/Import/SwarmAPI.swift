@@ -23,6 +23,10 @@ struct SwarmAPI {
 
     private func list(_ kind: String) throws(Failure) -> [JSON] { try docker.call(HTTPRequest(.get, kind)).array ?? [] }
 
+    func readNodes() throws(Failure) -> [SwarmNode] {
+        SwarmState(nodes: try list("nodes"), services: [], tasks: [], networks: []).nodes
+    }
+
     func readState() throws(Failure) -> SwarmState {
         let (nodes, services, tasks) = (try list("nodes"), try list("services"), try list("tasks"))
         var networks = try list("networks")

@@ -4,6 +4,7 @@ import Glibc
 import Linux
 import Model
 import Platform
+import SwarmMove
 import Text
 import Wire
 
@@ -36,6 +37,7 @@ final class SwarmImport {
     /// Returns the exit code.
     func copyAll() throws(Failure) -> Int32 {
         let objects = try findUncopied()
+        if !session.parsed.isGiven("filter") { try listNodeLabels() }
         guard session.parsed.has("dry-run") else { return try copyObjects(objects) }
         showPlan(objects)
         session.printNote("Nothing was changed (--dry-run)")
@@ -102,6 +104,21 @@ final class SwarmImport {
                 ? error : error.advising("on a manager of the Swarm, or with --from ssh://MANAGER", on: .unspecified)
         }
         return objects.sorted { $0.name < $1.name }
+    }
+
+    /// Stacks that are moved by hand need the labels too. A label can start or stop tasks, so none is copied unasked.
+    private func listNodeLabels() throws(Failure) {
+        let nodes = try NodeCommands.allNodes(session)
+        for theirs in try SwarmAPI(task.manager).readNodes() {
+            let own = nodes.first { $0.name.lowercased() == theirs.hostname.lowercased() }?.spec?.labels
+            let options = theirs.labels.pairs.filter { own?[$0.key] == nil }.map {
+                "--label-add \("\($0.key)=\($0.value)".shellWord) "
+            }
+            guard !options.isEmpty else { continue }
+            session.printNote(
+                "Labels of nodes are not copied; to add Swarm's: conclave node update \(options.joined())\(theirs.hostname.shellWord)"
+            )
+        }
     }
 
     private func presentLabels(of object: SwarmObject) -> StringMap? {
