@@ -166,7 +166,11 @@ def reach_by_driver(cluster, ann):
     said = cluster.must("m1", "conclave stack disallow shop --secret token")
     expect("secret shop_x keeps its value" in said, "withdrawing the seed names her secret", said)
     cluster.await_problem("driver-held", "vault at http://db:5432")
-    cluster.must("m1", "echo NEWER | conclave secret update token -; conclave exec shop_db.1 rm /tmp/got")
+    cluster.must("m1", "echo NEWER | conclave secret update token -")
+    # A run that began while the seed was allowed may still be sending requests. A rotation waits for its end.
+    cluster.run("m1", "conclave secret rotate --wait shop_x")
+    got = cluster.must("m1", "conclave exec shop_db.1 sh -c 'cat /tmp/got && rm /tmp/got'")
+    expect("NEWER" not in got, "her driver has not got the new seed")
     code, said = cluster.run("m1", "conclave secret rotate --wait shop_x")
     expect(code and "is held" in said and not has_request("shop_db.1"), "a held driver does not run", said)
     cluster.must("m1", "conclave problem accept driver-held shop_x")
