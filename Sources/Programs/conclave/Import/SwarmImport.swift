@@ -37,7 +37,8 @@ final class SwarmImport {
     /// Returns the exit code.
     func copyAll() throws(Failure) -> Int32 {
         let objects = try findUncopied()
-        if !session.parsed.isGiven("filter") { try listNodeLabels() }
+        // That is only advice, so a caller who may not list the nodes can still copy.
+        if !session.parsed.isGiven("filter") { try? listNodeLabels() }
         guard session.parsed.has("dry-run") else { return try copyObjects(objects) }
         showPlan(objects)
         session.printNote("Nothing was changed (--dry-run)")
