@@ -13,6 +13,9 @@ final class MoveRun {
     let swarm: SwarmAPI
     let file: JournalFile
     var isDry: Bool { session.parsed.has("dry-run") }
+    /// Whether nodes that are down count as switched off. A move's own `--force` accepts other things, and must not let its
+    /// automatic way back start a second writer beside a task that nobody could stop.
+    var ignoresDownNodes: Bool { session.parsed.has("back") && session.parsed.has("force") }
     var journal: MoveJournal { file.journal }
 
     /// How long a proxy waits for the other services to run.
@@ -142,10 +145,9 @@ final class MoveRun {
         let homes = Set(services.flatMap(\.nodes).compactMap { journal.nodes[$0] })
         let left = try awaitEnd(of: services) { [self] (ask) throws(Failure) in
             guard case .nodes(let list)? = try ask(.listNodes(ListObjects())).result else { throw .unexpected }
-            let isForced = session.parsed.has("force")
             let nodes = list.nodes.compactMap(\.node).filter { node in
                 node.status?.state == .ready && journal.nodes.values.contains(node.id)
-                    || homes.contains(node.id) && !isForced
+                    || homes.contains(node.id) && !ignoresDownNodes
             }
             let surveys = try survey(nodes)
             return nodes.lazy.compactMap { $0.leftover(in: surveys[$0.id], services: ids, networks: networks) }.first

@@ -105,7 +105,7 @@ struct StackReturn {
             let live = try run.listTasks(of: services, ask).filter { !$0.hasEnded }
             // A node that is down never confirms the end.
             let down =
-                session.parsed.has("force")
+                run.ignoresDownNodes
                 ? try NodeCommands.allNodes(session).filter { $0.status?.state != .ready } : []
             return live.first { task in !down.contains { $0.id == task.nodeID } }.map {
                 "task \($0.name) has not ended"
@@ -114,7 +114,7 @@ struct StackReturn {
         if let left {
             throw Failure(
                 .timedOut, "the cluster's tasks have not ended", why: left,
-                try: "bring its node back; or --force, if that host is switched off")
+                try: "bring its node back; or --back --force, if that host is switched off")
         }
         session.printNote("Removing the cluster's networks")
         let networks = run.journal.movingNetworks(of: stacks)
