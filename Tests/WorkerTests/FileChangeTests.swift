@@ -212,6 +212,20 @@ private struct RunningTask {
         #expect(task.end() == [] && task.ledger == ["1 swapped 1 confirmed"])
     }
 
+    @Test func `a template's earlier forms are kept for hiding as long as output is shown`() throws {
+        var reference = SecretReference { ($0.secretID, $0.secretName) = (SecretID(high: 2, low: 1), "a") }
+        reference.target = FileTarget { $0.name = "a" }
+        var program = ProgramSpec { ($0.secrets, $0.environment) = ([reference], [#"URL={{secret "a" | urlquery}}"#]) }
+        program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
+        var held = HeldTask(StoredTask { $0.spec = TaskSpec { $0.program = program } })
+        for version in 1...6 {
+            let value = SecretBox(SecretBytes(copying: Array("pass/\(version)".utf8)))
+            try held.templates.fillAll(of: held.task.spec, [], contents: [RunningTask.a: .secret(value)])
+            let forms = held.templates.quotableForms.map { unsafe $0.borrow { unsafe Array($0) } }
+            #expect(forms.contains(Array("pass%2F1".utf8)) == (version <= 5) && held.canHideValues == (version <= 5))
+        }
+    }
+
     @Test func `the first and the last replaced values are kept for hiding, and no others`() {
         for reaction in [RunningTask.guarded, Reaction { $0.signal = "HUP" }] {
             var task = RunningTask([reaction])

@@ -65,7 +65,10 @@ extension AgentDriver {
     }
 
     private func readLastOutput(of id: TaskID, done: @escaping (LastOutput) -> Void) {
-        guard let held = agent.task(id), held.isLive, held.canHideValues, let launch = launches[id] else {
+        guard let held = agent.task(id), held.isLive, let launch = launches[id] else {
+            return done(LastOutput(failure: Failure(.notFound, "its node no longer has the task")))
+        }
+        guard held.canHideValues else {
             return done(
                 LastOutput(
                     failure: Failure(.notFound, "its node has forgotten a secret that it would have to mask")))

@@ -108,7 +108,7 @@ package struct HeldTask: Sendable {
 
     /// Whether the node has what the task may quote. After a restart, the leader sends only the present values again.
     package var canHideValues: Bool {
-        !lacksFormerValues
+        !lacksFormerValues && !templates.lacksFormerForms
             && files.shown.allSatisfy { $0.secretID == .none || value(of: $0.secretID, $0.version) != nil }
     }
 
@@ -160,8 +160,8 @@ package struct HeldTask: Sendable {
         templates.dropResults()
     }
 
-    private static let formerPerFile = 4
-    private static let formerBytes = 64 * 1024
+    static let formerPerFile = 4
+    static let formerBytes = 64 * 1024
 }
 
 /// A value that a task needs, in locked memory.

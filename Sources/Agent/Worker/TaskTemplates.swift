@@ -29,14 +29,17 @@ package struct TaskTemplates: Sendable {
     private var entries: [Key: Entry] = [:]
     /// The files that the task had when the entries were filled. A grant's files can change while its task lives.
     private var layout: [[String]] = []
-    private var formerForms: [SecretBox] = []
+    /// The forms of each replaced generation that is still known: a program may quote one that it still uses.
+    private var formerForms: [[SecretBox]] = []
+    /// Whether those of a replaced generation are no longer known.
+    private(set) var lacksFormerForms = false
 
     var isEmpty: Bool { entries.isEmpty && formerForms.isEmpty }
 
     subscript(key: Key) -> SecretBox? { entries[key]?.filled.text }
 
     /// The values as they appear in the filled templates, for hiding them in a program's output.
-    package var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms }
+    package var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms.joined() }
 
     /// Fills in all templates of a generation, or changes nothing.
     mutating func fillAll(
@@ -61,7 +64,14 @@ package struct TaskTemplates: Sendable {
             replaced += entries[key]?.filled.inserted ?? []
         }
         (entries, self.layout) = (next, layout)
-        if !replaced.isEmpty { formerForms = replaced }
+        guard !replaced.isEmpty else { return }
+        formerForms.append(replaced)
+        while formerForms.count > HeldTask.formerPerFile
+            || formerForms.count > 1 && formerForms.joined().reduce(0, { $0 + $1.count }) > HeldTask.formerBytes
+        {
+            formerForms.removeFirst()
+            lacksFormerForms = true
+        }
     }
 
     /// Forgets the results, when no file is a template any more or the task has ended.
