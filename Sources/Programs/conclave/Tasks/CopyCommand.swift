@@ -21,7 +21,8 @@ enum CopyCommand {
 
             You need the same rights as for exec. In the task, cp reads and writes as the user of the task's first \
             process. Copies get their source's mode, less the umask, and hard links become separate files. New files \
-            belong to whoever writes them. A file is replaced only once its copy is whole.
+            belong to whoever writes them. A file is replaced only once its copy is whole. But a mounted file, and one \
+            in a folder that you may not write to, is overwritten in place.
             """,
         examples: [
             Example("conclave cp shop_db:/tmp/dump.sql .", "Fetch a file"),
