@@ -387,8 +387,9 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
     // These wait for a person, a daemon or another program, and call the optimised modules for their work.
     let plain: Set = [
-        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "Compose", "DockerAPI", "DockerSpecs",
-        "HostChecks", "Provisioning", "Registries", "StoreAPIs", "SwarmMove", "VolumePlugin", "WebTokens",
+        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Compose", "DockerAPI",
+        "DockerSpecs", "HostChecks", "Provisioning", "Registries", "StoreAPIs", "SwarmMove", "VolumePlugin",
+        "WebTokens",
     ]
     // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
     let forSize = [
