@@ -106,9 +106,9 @@ struct SecretsFileSystemTests {
     }
 
     @Test func `a generation whose flip failed takes up no space`() throws {
-        let files = try make(capacity: 64 << 10)
+        let files = try make(capacity: 16 * Generations.pageBytes)
         let folder = files.path(of: .secrets)
-        let big = String(repeating: "x", count: 30 << 10)
+        let big = String(repeating: "x", count: 15 * Generations.pageBytes / 2)
         // No link can take the place of a folder.
         #expect(unsafe mkdir("\(folder)/..data", 0o755) == 0)
         for _ in 0..<3 {
@@ -120,9 +120,17 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
+    @Test func `three generations of many small files fit, whatever the size of a page`() throws {
+        let small = (0..<600).map { file("f\($0)", "x") }
+        let files = try make(capacity: SecretsFileSystem.capacity(for: small))
+        for _ in 0..<3 { try files.replace(small, in: .secrets, now: start) }
+        #expect(files.usedBytes == 3 * 600 * 2 * Int(getpagesize()) && files.generation(of: .secrets) == 3)
+        files.wipe()
+    }
+
     @Test func `a set that does not fit is refused, and the current set stays`() throws {
-        let files = try make(capacity: 64 << 10)
-        let big = String(repeating: "x", count: 30 << 10)
+        let files = try make(capacity: 16 * Generations.pageBytes)
+        let big = String(repeating: "x", count: 15 * Generations.pageBytes / 2)
         try files.replace([file("a", big)], in: .secrets, now: start)
         #expect(throws: RunnerError.self) { try files.replace([file("a", big)], in: .secrets, now: start) }
         #expect(text("\(files.path(of: .secrets))/a") == big)

@@ -33,6 +33,7 @@ public final class SecretArena: Sendable {
     /// Room for the copies that one request makes of a value, and a small part of the usual limit of locked memory.
     private static let keptBytes = 1 << 20
     private let marks = Mutex(Marks())
+    private let pageBytes = Int(getpagesize())
 
     /// Whether every piece so far could be locked (`RLIMIT_MEMLOCK`) and left out of core files.
     public var isLocked: Bool { marks.withLock { $0.isLocked && $0.isExcludedFromCore } }
@@ -60,7 +61,7 @@ public final class SecretArena: Sendable {
 
     private func allocateLarge(_ count: Int) -> Slot {
         let reused = kept.withLock { kept in
-            kept.lastIndex { (count...count + count / 4 + 4096).contains($0.capacity) }.map { kept.remove(at: $0) }
+            kept.lastIndex { (count...count + count / 4 + pageBytes).contains($0.capacity) }.map { kept.remove(at: $0) }
         }
         return reused ?? mapLockedPages(count)
     }
@@ -76,8 +77,7 @@ public final class SecretArena: Sendable {
     }
 
     private func mapLockedPages(_ count: Int) -> Slot {
-        let page = 4096
-        let capacity = (count + page - 1) / page * page
+        let capacity = (count + pageBytes - 1) / pageBytes * pageBytes
         let base = unsafe mmap(nil, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
         guard let base = unsafe base, unsafe base != MAP_FAILED else {
             preconditionFailure("no memory for a secret of \(count) bytes")

@@ -48,7 +48,10 @@ struct Generations {
     }
 
     /// The space that a file of `count` bytes takes: whole pages, plus one page for its name.
-    static func cost(_ count: Int) -> Int { (count + 4095) / 4096 * 4096 + 4096 }
+    static func cost(_ count: Int) -> Int { (count + pageBytes - 1) / pageBytes * pageBytes + pageBytes }
+
+    /// 4 KiB on amd64, and up to 64 KiB on arm64.
+    static let pageBytes = Int(getpagesize())
 
     var usedBytes: Int {
         currentBytes + staged.reduce(0) { $0 + $1.bytes } + replaced.reduce(0) { $0 + $1.bytes }

@@ -51,7 +51,7 @@ package final class SecretsFileSystem {
 
     /// Room for `files`, two older generations of them, and for many generations of small ones.
     package static func capacity(for files: [TaskFile]) -> Int {
-        3 * files.reduce(2 << 20) { $0 + Generations.cost($1.count) }
+        3 * files.reduce(512 * Generations.pageBytes) { $0 + Generations.cost($1.count) }
     }
 
     private init(folder: String, capacity: Int, protection: Protection, trees: [Generations]) {

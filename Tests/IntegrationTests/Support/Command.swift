@@ -32,7 +32,7 @@ final class Running: @unchecked Sendable {
             unsafe posix_spawn_file_actions_addopen(&actions, descriptor, path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         }
         // In memory: a value that a test hands over is in no file.
-        let temporaryFile: Int32 = 0x41_0000  // O_TMPFILE
+        let temporaryFile = 0x40_0000 | O_DIRECTORY  // O_TMPFILE
         let memory = input == nil ? -1 : unsafe open("/dev/shm", temporaryFile | O_RDWR | O_CLOEXEC, 0o600)
         defer { if memory >= 0 { close(memory) } }
         if let input {

@@ -76,6 +76,8 @@ static void judge_personality(scmp_filter_ctx filter) {
 }
 
 int main(void) {
+    // The filter is for the hosts' kernels. A build under emulation would otherwise find that its own has no seccomp.
+    check(seccomp_api_set(3 /* Linux 4.14 */));
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));
     if (filter == NULL) check(-ENOMEM);
     // The calls of 32-bit programs have different numbers, and would bypass every rule.
