@@ -50,13 +50,13 @@ private func hostLocksMemory() -> Bool {
     func `a secret's memory is locked`() throws {
         let secret = Self.secret(32)
         let address = Self.address(secret)
-        let file = unsafe fopen("/proc/self/smaps", "r")
+        let file = unsafe fopen("/proc/self/smaps", "r")!
         defer { unsafe fclose(file) }
         var line = [CChar](repeating: 0, count: 4096)
         var isInside = false
         var isLocked = false
         while unsafe fgets(&line, 4096, file) != nil {
-            let text = String(decoding: line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            let text = String(decoding: line.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
             let range = text.prefix { $0 != " " }.split(separator: "-").compactMap { UInt($0, radix: 16) }
             if range.count == 2 { isInside = range[0] <= address && address < range[1] }
             if isInside, text.hasPrefix("VmFlags:") { isLocked = text.contains(" lo") && text.contains(" dd") }

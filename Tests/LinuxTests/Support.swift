@@ -31,7 +31,7 @@ func openDescriptors(_ kind: String) -> Int {
 func target(of descriptor: Descriptor) -> String? {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = unsafe readlink("/proc/self/fd/\(descriptor)", &buffer, buffer.count)
-    return count < 0 ? nil : String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    return count < 0 ? nil : String(decoding: buffer[..<count].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
 extension Loop {

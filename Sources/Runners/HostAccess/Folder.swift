@@ -53,7 +53,7 @@ package struct Folder: ~Copyable {
     package func target(of name: String) -> String? {
         let bytes = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(PATH_MAX)) { buffer in
             let count = unsafe readlinkat(descriptor, name, buffer.baseAddress!, buffer.count)
-            return unsafe count < 0 ? nil : buffer.prefix(count).map { UInt8(bitPattern: $0) }
+            return unsafe count < 0 ? nil : buffer.prefix(count).map { UInt8(truncatingIfNeeded: $0) }
         }
         return bytes.map { String(decoding: $0, as: UTF8.self) }
     }

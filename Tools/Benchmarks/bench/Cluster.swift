@@ -50,7 +50,7 @@ final class Cluster {
         guard unsafe mkdtemp(&template) != nil else {
             throw Failure(.unspecified, "no folder can be made in \(parent)")
         }
-        base = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        base = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
         // Tasks run as other users, who must be able to reach their own files.
         unsafe chmod(base, 0o755)
     }

@@ -125,7 +125,7 @@ struct Bench {
     private init(_ words: [String]) {
         var path = [CChar](repeating: 0, count: 4096)
         let count = unsafe readlink("/proc/self/exe", &path, path.count)
-        program = String(decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        program = String(decoding: path.prefix(max(0, count)).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
         var rest = words[...]
         while let word = rest.popFirst() {
             switch word {

@@ -149,7 +149,7 @@ final class Torture {
         guard unsafe mkdtemp(&template) != nil else {
             throw Failure(.unspecified, "no folder can be made in \(options.parent)")
         }
-        base = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        base = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
         let hosts = try NetworkHosts("cncl-\(getpid())", subnet: "10.215.0", count: options.managers, on: loop)
         self.hosts = hosts
         for number in 1...options.managers {
