@@ -57,8 +57,8 @@ struct Sandbox: Equatable {
         }
         words += ["--chdir", "/", "--json-status-fd", String(statusDescriptor), "--"]
         // The helper is executed by descriptor, so it needs no path in the sandbox.
-        words += ["/proc/self/fd/\(helperDescriptor)", "init"] + targetOptions + covers + drop + ["--"] + command
-        return words
+        words += ["/proc/self/fd/\(helperDescriptor)", "init"]
+        return [words, targetOptions, covers, drop, ["--"], command].flatMap(\.self)
     }
 
     /// The options of the helper's `start` that give the mounts' sources.

@@ -23,7 +23,7 @@ extension ProblemFinder {
     }
 
     /// A certificate's key and bundle share its expiry, which is one problem.
-    private func isBesideCertificate(_ object: some Versioned) -> Bool {
+    private func isBesideCertificate(_ object: any Versioned) -> Bool {
         guard let head = (object as? Secret).map(store.head(of:)), head.driverTraits.givesCertificate else {
             return false
         }

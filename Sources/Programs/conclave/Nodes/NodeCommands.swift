@@ -219,29 +219,26 @@ enum NodeCommands {
 
     private static func pretty(_ object: JSON) -> String {
         let description = object["Description"] ?? .null
-        var lines = [
-            ("ID", object["ID"]?.string ?? ""), ("Hostname", description["Hostname"]?.string ?? ""),
-            ("Joined at", object["CreatedAt"]?.string ?? ""), ("Role", object["Role"]?.string ?? ""),
-            ("State", object["Status"]?["State"]?.string ?? ""),
-            ("Availability", object["Spec"]?["Availability"]?.string ?? ""),
-            ("Host address", object["Status"]?["Addr"]?.string ?? ""),
-        ]
+        var lines = Showing.lines(of: [
+            "ID": object["ID"], "Hostname": description["Hostname"], "Joined at": object["CreatedAt"],
+            "Role": object["Role"], "State": object["Status"]?["State"],
+            "Availability": object["Spec"]?["Availability"],
+            "Host address": object["Status"]?["Addr"],
+        ])
         if let manager = object["ManagerStatus"] {
-            lines.append(("Address", manager["Addr"]?.string ?? ""))
-            lines.append(("Raft status", manager["Reachability"]?.string ?? ""))
+            lines += Showing.lines(of: ["Address": manager["Addr"], "Raft status": manager["Reachability"]])
             lines.append(("Leader", manager["Leader"]?.bool == true ? "yes" : "no"))
         }
         let platform = description["Platform"] ?? .null
         let resources = description["Resources"] ?? .null
-        lines += [
-            ("Platform", "\(platform["OS"]?.string ?? "")/\(platform["Architecture"]?.string ?? "")"),
-            ("Distribution", description["Attributes"]?["distribution"]?.string ?? ""),
-            ("CPUs", "\((resources["NanoCPUs"]?.integer ?? 0) / 1_000_000_000)"),
-            ("Memory", Quantities.bytes(resources["MemoryBytes"]?.integer ?? 0)),
-            ("Secrets' memory", description["Protection"]?.string ?? ""),
-            ("Engine version", description["Engine"]?["EngineVersion"]?.string ?? ""),
-            ("Certificate expires", object["CertificateEnd"]?.string ?? ""),
-        ]
+        lines.append(("Platform", "\(platform["OS"]?.string ?? "")/\(platform["Architecture"]?.string ?? "")"))
+        lines += Showing.lines(of: ["Distribution": description["Attributes"]?["distribution"]])
+        lines.append(("CPUs", "\((resources["NanoCPUs"]?.integer ?? 0) / 1_000_000_000)"))
+        lines.append(("Memory", Quantities.bytes(resources["MemoryBytes"]?.integer ?? 0)))
+        lines += Showing.lines(of: [
+            "Secrets' memory": description["Protection"], "Engine version": description["Engine"]?["EngineVersion"],
+            "Certificate expires": object["CertificateEnd"],
+        ])
         for (heading, field) in [
             ("Membership", "Membership"), ("Problem", "Problem"), ("Unlocked by peers", "UnlockedAt"),
             ("Promotion refused", "RefusedPromotion"),

@@ -80,6 +80,11 @@ enum Showing {
             + zip(labels.keys, labels.values).map { " - \("\($0)=\($1.string ?? "")".printable)\n" }.joined()
     }
 
+    /// Lines for `block`, of an object's fields. A field that is absent, or is no text, is shown empty.
+    static func lines(of fields: KeyValuePairs<String, JSON?>) -> [(String, String)] {
+        fields.map { ($0.key, $0.value?.string ?? "") }
+    }
+
     /// One line per heading and text; the texts begin in the same column.
     static func block(_ pairs: [(String, String)]) -> String {
         let widest = (pairs.map(\.0.count).max() ?? 0) + 2

@@ -138,12 +138,12 @@ enum ConfigCommands {
     // MARK: - Showing
 
     private static func pretty(_ object: JSON, _ data: String?) -> String {
-        let head = Showing.block(
-            [
-                ("ID", object["ID"]?.string ?? ""), ("Name", object["Spec"]?["Name"]?.string ?? ""),
-                ("Created at", object["CreatedAt"]?.string ?? ""), ("Updated at", object["UpdatedAt"]?.string ?? ""),
-            ] + (object["Spec"]?["Templating"]?["Name"]?.string.map { [("Templating", $0)] } ?? [])
-                + Showing.selectedVersion(in: object))
+        var lines = Showing.lines(of: [
+            "ID": object["ID"], "Name": object["Spec"]?["Name"], "Created at": object["CreatedAt"],
+            "Updated at": object["UpdatedAt"],
+        ])
+        if let driver = object["Spec"]?["Templating"]?["Name"]?.string { lines.append(("Templating", driver)) }
+        let head = Showing.block(lines + Showing.selectedVersion(in: object))
         return head + Showing.pretty(labels: object["Spec"]?["Labels"]) + "Data:\n"
             + (data ?? "").printableText + "\n"
     }

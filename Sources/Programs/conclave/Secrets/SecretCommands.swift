@@ -331,21 +331,16 @@ enum SecretCommands {
 
     private static func pretty(_ object: JSON) -> String {
         let spec = object["Spec"] ?? .null
-        return Showing.block(
-            [
-                ("ID", object["ID"]?.string ?? ""), ("Name", spec["Name"]?.string ?? ""),
-                ("Driver", spec["Driver"]?["Name"]?.string ?? ""), ("Created at", object["CreatedAt"]?.string ?? ""),
-                ("Updated at", object["UpdatedAt"]?.string ?? ""),
-                (
-                    "Version",
-                    "v\(object["CurrentVersion"]?.integer ?? 0), revision \(object["Version"]?["Index"]?.integer ?? 0)"
-                ),
-                (
-                    "Held by",
-                    "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
-                ),
-                ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
-            ] + rotationLines(object) + Showing.selectedVersion(in: object))
+        func number(_ value: JSON?) -> String { String(value?.integer ?? 0) }
+        var lines = Showing.lines(of: [
+            "ID": object["ID"], "Name": spec["Name"], "Driver": spec["Driver"]?["Name"],
+            "Created at": object["CreatedAt"], "Updated at": object["UpdatedAt"],
+        ])
+        let (revision, holders) = (object["Version"]?["Index"], object["HeldBy"])
+        lines.append(("Version", "v\(number(object["CurrentVersion"])), revision \(number(revision))"))
+        lines.append(("Held by", "\(number(holders?["Current"])) of \(number(holders?["Tasks"])) tasks"))
+        lines.append(("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")))
+        return Showing.block(lines + rotationLines(object) + Showing.selectedVersion(in: object))
             + Showing.pretty(labels: spec["Labels"])
     }
 }
