@@ -103,6 +103,7 @@ extension ContainerLifecycle {
     package enum PreparationFailure: Error, Equatable {
         case engine(EngineError)
         case imageMissing(EngineError)
+        case wrongProcessor(ImageName, Processor)
         /// Somebody has removed the container or a network that was just made.
         case pruned(EngineError)
         /// In a proof: a network can't be made.

@@ -67,7 +67,11 @@ extension ContainerLifecycle {
     private mutating func continueFetch(_ fetch: ImageFetch, _ work: Preparation, _ answer: EngineAnswer) -> [Effect] {
         var fetch = fetch
         var work = work
-        switch fetch.takeAnswer(answer) {
+        let outcome = fetch.takeAnswer(answer)
+        if let outcome, let processor = work.needs.processor, fetch.lacksVariant(for: processor, outcome) {
+            return [.dropCredentials] + failPreparation(.wrongProcessor(work.needs.image, processor))
+        }
+        switch outcome {
         case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: fetch.operation)
         case .failure(let error):
             return [.dropCredentials] + failPreparation(error.meansMissingImage ? .imageMissing(error) : .engine(error))

@@ -9,6 +9,8 @@ package struct ContainerNeeds: Equatable, Sendable {
     package var resolvesTag = false
     package var neverPulls = false
     package var earlierImage: EarlierImage?
+    /// The processor that the image must be for; `nil`: any image is tried, since the host may emulate another one.
+    package var processor: Processor?
     /// Whether the preparation ends with the image and the networks.
     package var isProof = false
     /// Whether the container may get unnamed volumes that an earlier one has left.

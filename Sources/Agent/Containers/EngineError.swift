@@ -19,6 +19,11 @@ package enum EngineError: Error, Equatable {
     /// For a pull: whether the registry lacks the image.
     var meansMissingImage: Bool { isMissing || status != nil && RegistryRefusal.meansMissing(description) }
 
+    /// For a pull: whether the image's index lacks the engine's platform, in Docker's, containerd's or Podman's words.
+    var meansMissingPlatform: Bool {
+        ["no matching manifest for", "no match for platform", "no image found in"].contains { description.contains($0) }
+    }
+
     /// Whether another container has the name. Podman 4 has no status of its own for that.
     var isNameTaken: Bool { status == 409 || status == 500 && description.contains("name is already in use") }
 

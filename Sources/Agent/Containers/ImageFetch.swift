@@ -34,6 +34,7 @@ struct ImageFetch {
     private var state = State.inspecting
     private var prepared = PreparedTask()
     private var isKept = false
+    private var architecture = ""
     private(set) var command = ContainerCommand(nil)
     /// The name by which the image was found, if that is not the task's.
     private(set) var otherImage: ImageName?
@@ -119,6 +120,14 @@ struct ImageFetch {
         return nil
     }
 
+    /// An engine refuses to pull an index without its platform, but pulls an image that has only one, whatever it is.
+    func lacksVariant(for processor: Processor, _ outcome: Outcome) -> Bool {
+        guard case .failure(let error) = outcome else {
+            return !architecture.isEmpty && !processor.runs(imageFor: architecture)
+        }
+        return error.meansMissingPlatform
+    }
+
     private mutating func chooseImage(local: JSON?) -> Outcome? {
         if let earlier, !earlier.isFallback {
             guard let local, local.isImage(earlier.image) else {
@@ -156,6 +165,7 @@ struct ImageFetch {
 
     private mutating func takeImage(_ image: JSON) {
         (imageID, volumes) = (image["Id"]?.string ?? "", Array(image["Config"]?["Volumes"]?.object?.keys ?? []))
+        architecture = image["Architecture"]?.string ?? ""
         prepared = PreparedTask(dockerJSON: image, name: name)
         command = ContainerCommand(image["Config"])
     }

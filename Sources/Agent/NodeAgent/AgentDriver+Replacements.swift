@@ -19,6 +19,7 @@ extension AgentDriver {
         launch.spec.container?.image = question.image
         launch.spec.container?.lookup = question.lookup
         (launch.networks, launch.earlierImage) = (question.successor?.networks ?? [], question.successor?.earlierImage)
+        launch.mayPassOn = question.successor?.mayPassOn == true
         let answer = { [weak self] (digest: String?, fault: Fault?, isNoPull: Bool) -> Void in
             self?.stepAgent(
                 .runner(question.taskID, .proved(question.revision, digest: digest, fault: fault, isNoPull: isNoPull)))

@@ -63,7 +63,7 @@ struct LaunchPlan: Sendable {
         launch.limits = limits(task)
         launch.networks = task.networks
         launch.stopSignal = stopSignal
-        launch.earlierImage = task.earlierImage
+        (launch.earlierImage, launch.mayPassOn) = (task.earlierImage, task.mayPassOn)
         if task.kind == .service, task.slot > 0, task.spec?.container != nil {
             var keeping = VolumeKeeping()
             (keeping.hasPeers, keeping.places) = (task.hasPeers, task.places)

@@ -16,7 +16,7 @@ package enum NodeFacts {
         // Constraints and placeholders expect this name, as in Swarm.
         description.os = "linux"
         description.attributes[distribution] = system(files)
-        description.architecture = architecture
+        description.architecture = Processor.own.kernelName
         description.cpuNano = processors(files) * 1_000_000_000
         description.memoryBytes = memory(files)
         description.version = version
@@ -58,16 +58,6 @@ package enum NodeFacts {
             return String(line.dropFirst("PRETTY_NAME=".count)).filter { $0 != "\"" }
         }
         return "Linux"
-    }
-
-    private static var architecture: String {
-        #if arch(x86_64)
-            "x86_64"
-        #elseif arch(arm64)
-            "aarch64"
-        #else
-            "unknown"
-        #endif
     }
 
     /// The number of online processors; `0-3,8` means five.

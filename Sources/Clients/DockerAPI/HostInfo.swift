@@ -1,3 +1,4 @@
+import Model
 import Text
 
 /// The facts about a gateway's own host and program.
@@ -27,7 +28,7 @@ package struct HostInfo: Sendable {
     var versionJSON: JSON {
         var object: JSONObject = [
             "ApiVersion": "\(APIRequest.version)", "MinAPIVersion": "\(APIRequest.oldestVersion)", "Os": "linux",
-            "Arch": .string(["x86_64": "amd64", "aarch64": "arm64"][machine] ?? machine),
+            "Arch": .string(Processor(named: machine)?.rawValue ?? machine),
             "KernelVersion": .string(kernel), "GitCommit": "", "GoVersion": "", "BuildTime": "1970-01-01T00:00:00Z",
         ]
         var details = object

@@ -28,6 +28,8 @@ package struct TaskLaunch: Equatable, Sendable {
     /// Whether the container gets its engine's log driver, since its service is new enough and names none.
     package var usesEngineLogs = false
     package var earlierImage: EarlierImage?
+    /// Whether an image for another processor is refused, as the node's fault.
+    package var mayPassOn = false
     /// `nil`: its unnamed volumes end with it.
     package var keeping: VolumeKeeping?
     /// The signal that asks the task to stop.

@@ -6,6 +6,7 @@ extension Orchestrator {
     /// The facts that cost a search, and so are found once for all tasks that a plan gives to a service.
     struct NewTaskTraits {
         var isStep: Bool
+        var suitsSeveralProcessors: Bool
         /// For a position that has not run the spec yet.
         var image: EarlierImage?
     }
@@ -16,6 +17,9 @@ extension Orchestrator {
         let traits = newTask ?? findTraits(of: service)
         newTask = traits
         task.isStep = traits.isStep
+        // A task that was passed on runs wherever it gets to, so that an image which no node can run fails as usual.
+        task.mayPassOn =
+            traits.suitsSeveralProcessors && task.slot > 0 && earlier.last?.status?.fault?.reason != .wrongProcessor
         task.earlierImage = latestImage(among: earlier, of: service) ?? traits.image
     }
 
@@ -44,6 +48,7 @@ extension Orchestrator {
         let tasks = service.lacksDigest ? view.store.tasks(of: service.id).byAge : []
         return NewTaskTraits(
             isStep: mayBeStep && view.store.isAwaited(service),
+            suitsSeveralProcessors: view.store.suitsSeveralProcessors(service.spec?.task),
             image: latestImage(among: tasks, of: service) ?? service.fallbackImage)
     }
 

@@ -29,6 +29,7 @@ struct ContainerPlan {
         var needs = ContainerNeeds(name: name, image: image)
         (needs.resolvesTag, needs.neverPulls) = (container.lookup > 0, container.neverPulls)
         (needs.earlierImage, needs.inheritsVolumes) = (launch.earlierImage, launch.keeping != nil)
+        needs.processor = launch.mayPassOn ? .own : nil
         needs.isForPodman = isForPodman
         needs.networks = networks
         needs.firstNetwork = mode

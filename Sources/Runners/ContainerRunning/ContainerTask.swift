@@ -238,6 +238,10 @@ package final class ContainerTask: KeptTask {
         switch failure {
         case .engine(let error): SystemError("start a task", reason: error.reason, detail: "\(error)")
         case .imageMissing(let error): SystemError("start a task", reason: .imageMissing, detail: "\(error)")
+        case .wrongProcessor(let image, let processor):
+            SystemError(
+                "start a task", reason: .wrongProcessor,
+                detail: "image \(image.reference) has no variant for \(processor.rawValue), so the task is passed on")
         case .pruned(let error): SystemError("start a task", reason: .pruned, detail: "\(error)")
         case .network(let error): SystemError(TaskLaunch.networkProof, reason: error.reason, detail: "\(error)")
         case .recordNotWritten:

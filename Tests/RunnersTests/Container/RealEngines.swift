@@ -40,10 +40,10 @@ struct RealEngines: SuiteTrait, TestScoping {
 
     static func again(_ kind: String) { tool("again \(folder(kind))") }
 
-    private static let script = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/Tools/engine"
+    static let tools = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/Tools"
 
     private static func tool(_ words: String) {
-        let code = unsafe system("\(script) \(words)")
+        let code = unsafe system("\(tools)/engine \(words)")
         precondition(code == 0, "Tools/engine \(words) failed: \(code)")
     }
 }

@@ -44,16 +44,13 @@ extension ServiceReader {
         guard let text = section.text("platform") else { return }
         let parts = text.lowercased().split(separator: "/").drop { $0 == "linux" }
         guard let named = parts.first else { return }
-        let processors: [Substring: String] = [
-            "amd64": "x86_64", "x86_64": "x86_64", "arm64": "aarch64", "aarch64": "aarch64",
-        ]
-        guard let processor = processors[named] else {
+        guard let processor = Processor(named: named) else {
             return report.unsupported(
                 section.mark(of: "platform"),
                 "\(section.name("platform")) is not supported: nodes run only linux/amd64 and linux/arm64")
         }
         var placement = task.placement ?? Placement()
-        placement.constraints.append("node.platform.arch==\(processor)")
+        placement.constraints.append("node.platform.arch==\(processor.kernelName)")
         task.placement = placement
     }
 

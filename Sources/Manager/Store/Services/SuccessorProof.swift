@@ -124,6 +124,10 @@ extension ReplicatedStore {
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
         successor.spec?.container?.neverPulls = container.neverPulls
+        // A successor that must stay with its data can't be passed on, so there the wrong processor fails the proof.
+        if task.mayPassOn, data(at: task.slot, of: service).ownPlaces.isEmpty {
+            successor.mayPassOn = suitsSeveralProcessors(spec)
+        }
         let joined = node.id == task.nodeID ? task.networks.compactMap(\.network?.id) : []
         successor.networks = networks(of: spec).filter { !joined.contains($0.id) }.map { network in
             TaskNetwork { $0.network = network.forNodes }

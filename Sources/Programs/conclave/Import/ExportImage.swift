@@ -5,13 +5,6 @@ import TaskHelper
 enum ExportImage {
     static let program = "/conclave-helper"
 
-    /// As `docker info` names it.
-    #if arch(arm64)
-        static let architecture = "aarch64"
-    #else
-        static let architecture = "x86_64"
-    #endif
-
     /// A tar archive with the one executable file.
     static var archive: [UInt8] {
         var header = [UInt8](repeating: 0, count: 512)

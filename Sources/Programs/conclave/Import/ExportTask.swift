@@ -76,9 +76,9 @@ struct ExportTask {
         let info = try node.objects(["info"]).first ?? .null
         let (name, id) = ((info["Name"]?.string ?? "").printable, info["Swarm"]?["NodeID"]?.string ?? "")
         guard !id.isEmpty else { throw Failure(.unspecified, "\(name) is not part of a Swarm", try: Self.otherNode) }
-        guard info["OSType"] == "linux", info["Architecture"]?.string == ExportImage.architecture else {
+        guard info["OSType"] == "linux", info["Architecture"]?.string == Processor.own.kernelName else {
             throw Failure(
-                .unspecified, "\(name) does not run Linux on \(ExportImage.architecture), as this program does",
+                .unspecified, "\(name) does not run Linux on \(Processor.own.kernelName), as this program does",
                 try: Self.otherNode)
         }
         let availability = try manager.objects(["node", "inspect", id]).first?["Spec"]?["Availability"]?.string ?? ""

@@ -38,6 +38,8 @@ public struct FaultReason: WireEnum {
     public static let volumeAway = FaultReason(rawValue: 20)
     /// Somebody has removed the task's container or network from the engine before it started, as a prune does.
     public static let pruned = FaultReason(rawValue: 21)
+    /// The image has no variant for the node's processor, and the node has passed the task on.
+    public static let wrongProcessor = FaultReason(rawValue: 22)
     /// The node's tunnel gets no answer from another node.
     public static let peerSilent = FaultReason(rawValue: 32)
     /// The node can't open the published port in `subject`.
@@ -88,6 +90,7 @@ public struct FaultReason: WireEnum {
         (19, "FAULT_REASON_HOST_FAILED"),
         (20, "FAULT_REASON_VOLUME_AWAY"),
         (21, "FAULT_REASON_PRUNED"),
+        (22, "FAULT_REASON_WRONG_PROCESSOR"),
         (32, "FAULT_REASON_PEER_SILENT"),
         (33, "FAULT_REASON_PORT_REFUSED"),
         (34, "FAULT_REASON_LINK_FAILED"),
@@ -110,7 +113,7 @@ public struct FaultReason: WireEnum {
 extension FaultReason {
     /// Whether the node is to blame. Such a fault is not a verdict on a value or a spec.
     package var isOfNode: Bool {
-        [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned].contains(self)
+        [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned, .wrongProcessor].contains(self)
     }
 }
 

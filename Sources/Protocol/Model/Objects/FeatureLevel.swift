@@ -67,4 +67,6 @@ package enum FeatureLevel {
     package static let reports: UInt32 = 12
     /// A service that is created from this level on gets its gateway also where the engine is in a swarm.
     package static let besideSwarm: UInt32 = 12
+    /// A node passes a task on if its image is for another processor.
+    package static let processors: UInt32 = 12
 }

@@ -138,6 +138,8 @@ public struct StoredTask: Message {
     public var failingSince = Timestamp.zero
     /// Only in an assignment.
     @Boxed public var bindGuard: BindGuard?
+    /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
+    public var mayPassOn = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -179,6 +181,7 @@ public struct StoredTask: Message {
         try coder.strings(32, "links", &links)
         try coder.uint64(33, "failing_since", &failingSince)
         try coder.message(34, "bind_guard", &_bindGuard)
+        try coder.bool(35, "may_pass_on", &mayPassOn)
         try coder.unknown(&unknown)
     }
 }
