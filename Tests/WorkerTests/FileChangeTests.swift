@@ -219,7 +219,7 @@ private struct RunningTask {
         program.variableTemplates = [VariableTemplate { ($0.name, $0.named) = ("URL", [0]) }]
         var held = HeldTask(StoredTask { $0.spec = TaskSpec { $0.program = program } })
         for version in 1...6 {
-            let value = SecretBox(SecretBytes(copying: Array("pass/\(version)".utf8)))
+            let value = SecretBox(SecretBytes(copying: Bytes(utf8: "pass/\(version)")))
             try held.templates.fillAll(of: held.task.spec, [], contents: [RunningTask.a: .secret(value)])
             let forms = held.templates.quotableForms.map { unsafe $0.borrow { unsafe Array($0) } }
             #expect(forms.contains(Array("pass%2F1".utf8)) == (version <= 5) && held.canHideValues == (version <= 5))
