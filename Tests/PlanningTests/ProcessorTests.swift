@@ -8,7 +8,7 @@ import Wire
 /// A node that lacks an image's platform passes the task on.
 struct ProcessorTests {
     private func cluster(of processors: [Processor]) -> World {
-        var world = World(nodes: UInt64(processors.count))
+        var world = World(engines: UInt64(processors.count))
         for (number, processor) in zip(UInt64(1)..., processors) {
             world.report(number, volumes: [], places: [])
             var update = UpdateNode { $0.id = World.node(number) }
