@@ -38,7 +38,8 @@ package final class NetworkHosts<E: Error> {
     private func make(_ host: Int) throws(E) {
         let name = namespace(host)
         try ip("netns", "add", name)
-        try ip("link", "add", "eth0", "netns", name, "type", "veth", "peer", "name", "p\(host)", "netns", hub)
+        // From inside, since Debian's kernels refuse the name if the caller's own namespace has it.
+        try ip("-n", name, "link", "add", "eth0", "type", "veth", "peer", "name", "p\(host)", "netns", hub)
         try ip("-n", hub, "link", "set", "p\(host)", "master", "br0", "up")
         try ip("-n", name, "addr", "add", "\(address(host))/24", "dev", "eth0")
         try ip("-n", name, "link", "set", "eth0", "up")
