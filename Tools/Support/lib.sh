@@ -36,12 +36,21 @@ need_packages() {
 }
 
 # Makes a minimal Debian in the folder $1, with the comma-separated packages $2 and this machine's way to the mirrors.
-# The log is $3. It is Debian 12, unless $4 names another suite.
+# The log is $3. It is Debian 12, unless $4 names another suite, and for this machine, unless $5 names another architecture.
 bootstrap_debian() {
     need_packages debootstrap
     rm -rf --one-file-system "$1"
-    debootstrap --variant=minbase --include="$2" "${4:-bookworm}" "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
+    debootstrap --variant=minbase --include="$2" ${5:+"--arch=$5"} "${4:-bookworm}" "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
     grep -rhsE '^ *Acquire::(https?|Check)' /etc/apt/apt.conf /etc/apt/apt.conf.d >"$1/etc/apt/apt.conf.d/90machine" || true
+}
+
+# Lets this machine start programs for arm64, as Debian's package does by itself where systemd runs.
+need_arm64_emulation() {
+    local formats=/proc/sys/fs/binfmt_misc
+    need_packages qemu-user-static
+    { [ -e $formats/register ] || as_root mount -t binfmt_misc binfmt_misc $formats; } &&
+        { [ -e $formats/qemu-aarch64 ] || as_root tee $formats/register </usr/lib/binfmt.d/qemu-aarch64.conf >/dev/null; } ||
+        fail "this kernel can't start programs for another processor"
 }
 
 # Tells the step of Tools/test that this script runs in, if any, to call `Tools/$1 stop $2` should the folder $2 be left.
