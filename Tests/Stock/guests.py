@@ -1,14 +1,20 @@
 """A guest with the package and one engine, and the checks that scenarios make."""
 
+import contextlib
 import hashlib
 import os
 import re
 import shlex
+import shutil
+import signal
 import subprocess
+import sys
+import tempfile
 import time
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
+LOGS = TOP / ".build/test-logs"
 PATIENCE = 300 * int(os.environ.get("CONCLAVE_TIME_SCALE", "1"))
 # A program that waits without work, and can take signals meanwhile.
 IDLE = "while true; do sleep 100000 & wait; done"
@@ -134,3 +140,36 @@ class Guest:
     def wait_running(self, *names):
         pattern = "".join(rf"(?=.*\b{name} ([1-9])/\{place})" for place, name in enumerate(names, 1))
         self.wait("conclave service ls --format '{{.Name}} {{.Replicas}}'", pattern)
+
+
+def play(name, body, *guests):
+    print(f"== {name}", flush=True)
+    began, failed = time.monotonic(), len(failures)
+    try:
+        for guest in guests:
+            guest.make_ready()
+        body(*guests)
+    except Failure as failure:
+        report(False, f"{name} runs to its end", failure)
+    if len(failures) > failed:
+        LOGS.mkdir(parents=True, exist_ok=True)
+        for guest in guests:
+            log = LOGS / f"stock-{name}-{guest.name}.log"
+            log.write_text(guest.ask("conclave service ps --no-trunc $(conclave service ls -q); journalctl -n 3000"))
+            print(f"   see {log}")
+    print(f"   {time.monotonic() - began:.0f} s", flush=True)
+
+
+@contextlib.contextmanager
+def playing(kept):
+    """Gives the guests' folder, which is removed afterwards unless it is `kept`. Ends the program with the verdict."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    folder = kept or Path(tempfile.mkdtemp(prefix="conclave-stock.", dir="/var/tmp"))
+    try:
+        yield folder
+    finally:
+        if not kept:
+            subprocess.run([TOP / "Tools/guest", "stop", folder], capture_output=True, check=False)
+            shutil.rmtree(folder, ignore_errors=True)
+    print("\n".join(["failed:", *failures]) if failures else "all checks have passed")
+    sys.exit(1 if failures else 0)
