@@ -124,7 +124,7 @@ extension ReplicatedStore {
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
         successor.spec?.container?.neverPulls = container.neverPulls
-        // A successor that must stay with its data can't be passed on, so there the wrong processor fails the proof.
+        // A successor that must stay with its data can't be passed on, so a pull that lacks its platform fails the proof.
         if task.mayPassOn, data(at: task.slot, of: service).ownPlaces.isEmpty {
             successor.mayPassOn = suitsSeveralProcessors(spec)
         }
