@@ -16,8 +16,10 @@ import Wire
 
 extension Manager {
     package func receiveRaft(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
+        // Each value gets a buffer of its own, which the log and the store then share.
+        guard let message = try? RaftMessage.decode(copying: frame.body) else { return }
         // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
-        guard let message = try? RaftMessage.decode(frame.body), message.to == member.identity.member,
+        guard message.to == member.identity.member,
             store.nodeID(of: message.from) == channelEnd.node || message.from == memberID(of: channelEnd)
         else { return }
         member.receiveRaftMessage(message)

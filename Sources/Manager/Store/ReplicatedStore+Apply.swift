@@ -48,7 +48,7 @@ extension ReplicatedStore {
     /// request and the object that it changes may together have more than one message may, and the entry's size bounds
     /// them.
     private static func decode<M: Message>(_ type: M.Type, _ body: Bytes) throws(WireError) -> M {
-        try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in try unsafe M.decode(buffer, elements: .max) }
+        try M.decode(copying: body, elements: .max)
     }
 
     private mutating func foldIntoStateHash(_ entry: Entry, _ applied: Applied) {

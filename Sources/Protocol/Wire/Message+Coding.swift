@@ -24,6 +24,14 @@ extension Message {
         try unsafe decode(buffer, source: nil, elements: elements)
     }
 
+    /// Decodes all of `bytes` and keeps no reference to them, so that a small field can't keep a large frame alive.
+    @inlinable
+    package static func decode(copying bytes: Bytes, elements: Int = Limits.elements) throws(WireError) -> Self {
+        try unsafe bytes.withUnsafeBytes { (buffer) throws(WireError) -> Self in
+            try unsafe decode(buffer, elements: elements)
+        }
+    }
+
     /// Decodes a message that holds a secret; only fields declared `secret` stay in locked memory.
     @inlinable
     public static func decode(_ secret: borrowing SecretBytes) throws(WireError) -> Self {
@@ -172,8 +180,6 @@ extension Message {
     @inlinable
     package static func decode(wiping bytes: Bytes, elements: Int = Limits.elements) throws(WireError) -> Self {
         defer { bytes.wipe() }
-        return try unsafe bytes.withUnsafeBytes { (buffer) throws(WireError) -> Self in
-            try unsafe decode(buffer, elements: elements)
-        }
+        return try decode(copying: bytes, elements: elements)
     }
 }
