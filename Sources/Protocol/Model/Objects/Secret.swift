@@ -25,8 +25,8 @@ public struct SecretSpec: Message {
     public var name = ""
     /// At most 64 KiB in all.
     public var labels = StringMap()
-    public var driver: Driver?
-    public var templating: Driver?
+    @Boxed public var driver: Driver?
+    @Boxed public var templating: Driver?
     /// Versions kept; 0: ten.
     public var keep: UInt32 = 0
     /// The name of a folder on the managers with the programs `prepare` and `retire`; empty: no hooks.
@@ -41,8 +41,8 @@ public struct SecretSpec: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "name", &name)
         try coder.map(2, "labels", &labels)
-        try coder.message(3, "driver", &driver)
-        try coder.message(4, "templating", &templating)
+        try coder.message(3, "driver", &_driver)
+        try coder.message(4, "templating", &_templating)
         try coder.uint32(5, "keep", &keep)
         try coder.string(6, "hook", &hook)
         try coder.message(7, "rotation", &_rotation)
@@ -122,7 +122,7 @@ public struct Secret: Message {
     @Boxed public var spec: SecretSpec?
     /// Ascending; empty until a driver has given the first value.
     public var versions: [StoredVersion] = []
-    public var standing: Standing?
+    @Boxed public var standing: Standing?
     @Boxed public var rotation: RotationStatus?
     /// The name of the secret whose driver gives this one its values; empty: none does. Level 9.
     public var head = ""
@@ -149,7 +149,7 @@ public struct Secret: Message {
         try coder.message(2, "meta", &meta)
         try coder.message(3, "spec", &_spec)
         try coder.messages(4, "versions", &versions)
-        try coder.message(5, "standing", &standing)
+        try coder.message(5, "standing", &_standing)
         try coder.message(6, "rotation", &_rotation)
         try coder.string(7, "head", &head)
         try coder.uint64(8, "working_seed_version", &workingSeedVersion)
