@@ -270,10 +270,10 @@ let targets: [Target] = [
     tests("HostChecks", "HostChecks", "Text"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(
-        "Integration", "Bytes", "CommandLine", "Compose", "Cryptography", "DaemonTools", "Identity", "Link", "Linux",
-        "Managing", "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Text",
-        "Wire", "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway", "conclave-net",
-        "conclave-volumes", "conclave-web", "conclaved", "wire"),
+        "Integration", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DaemonTools", "Identity", "Link",
+        "Linux", "Managing", "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport",
+        "Text", "Wire", "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway",
+        "conclave-net", "conclave-volumes", "conclave-web", "conclaved", "wire"),
     tests(
         "KeyManagement", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport",
         "Model", "Sealing", "Store", "TestSupport", "Wire"),

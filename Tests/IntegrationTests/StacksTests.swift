@@ -1,4 +1,6 @@
+import Client
 import Foundation
+import Model
 import TestSupport
 import Testing
 
@@ -182,6 +184,27 @@ struct StacksTests {
         let shown = try cluster.must(
             "m1", "config", "inspect", "--format", "{{len .Spec.Data}}", "shop_a", "shop_b", "shop_c")
         #expect(shown == "1200000\n1200000\n1200000")
+    }
+
+    @Test func `a further network of a stack costs one further request`() throws {
+        let stack = try processStack("requests")
+        defer { stack.cluster.tearDown() }
+        let client = try ClusterClient(host: "unix://" + stack.cluster.socket("m1"))
+        func requests(toDeploy count: Int) throws -> Int {
+            let names = (1...count).map { "n\($0)" }.joined(separator: ", ")
+            try stack.write(
+                "shop.yml",
+                """
+                services:
+                  web: {image: nginx, networks: [\(names)], deploy: {replicas: 0}}
+                networks: {\(names)}
+                """)
+            let before = try #require(try client.localStatus().counts).requests
+            try stack.cluster.must(
+                "m1", "stack", "deploy", "--resolve-image", "never", "-c", stack.file, "with\(count)")
+            return Int(try #require(try client.localStatus().counts).requests - before)
+        }
+        #expect(try requests(toDeploy: 21) - requests(toDeploy: 1) == 20)
     }
 
     // MARK: - Waiting

@@ -16,6 +16,9 @@ final class Session {
     /// Whether a manager may answer from its own copy of the state.
     var isStale: Bool
     private var connected: ClusterClient?
+    /// The feature level that the cluster is known to have reached. It is asked for again only if a request needs more:
+    /// the status is costly, and a stack may need thousands of requests.
+    private(set) var knownLevel = FeatureLevel.lowest
     private(set) lazy var causes = CauseWatch(self)
 
     init(_ parsed: Parsed<Handler>) {
@@ -46,17 +49,18 @@ final class Session {
     func timeout() throws(Failure) -> Duration { try duration("timeout") ?? .seconds(30) }
 
     /// The next request makes a new connection.
-    func dropConnection() { connected = nil }
+    func dropConnection() { (connected, knownLevel) = (nil, FeatureLevel.lowest) }
 
     /// Asks the daemon; a failure in the reply is thrown, and its warnings are printed.
     func askDaemon(_ operation: Operation) throws(Failure) -> Reply {
         // A leader of an earlier version would drop what it does not know, and report a success.
-        if operation.level > FeatureLevel.lowest,
+        if operation.level > knownLevel,
             case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result, status.leader != .none
         {
             try operation.checkLevel(status.level)
         }
         let reply = try sendAgainIfOvertaken(operation)
+        if case .status(let status)? = reply.result { knownLevel = max(knownLevel, status.level) }
         for line in reply.warning.split(separator: "\n") { printWarning(String(line)) }
         return reply
     }

@@ -6,6 +6,7 @@ import Wire
 extension Session {
     /// Whether the cluster works at this feature level or a later one.
     func hasLevel(_ level: UInt32) throws(Failure) -> Bool {
+        guard level > knownLevel else { return true }
         guard case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result else { throw .unexpected }
         // A node that does not know the level can't serve the next request either, and that failure gives the reason.
         return status.level >= level || status.level == 0
