@@ -52,6 +52,17 @@ import Wire
         #expect(lines(log) { $0.tail = 0 } == [])
     }
 
+    @Test func `a tail has no lines that were written after it was asked for`() {
+        let log = LogFile(path: path, keptBytes: 1000)
+        append("a\nb\nc", at: 10)
+        var query = LogQuery()
+        query.tail = 2
+        let (start, end) = log.range(query)
+        append("d\ne\n", at: 20)
+        #expect(log.read(from: start, before: end, isOver: true).lines.map(\.data.text) == ["b", "cd"])
+        #expect(log.read(from: end, before: end, isOver: true).lines.isEmpty)
+    }
+
     @Test func `saved lines keep their error flag, except the oldest lines of a long log`() {
         let log = LogFile(path: path, keptBytes: 64 << 20)
         func line(_ number: Int) -> LogLine {

@@ -77,12 +77,14 @@ package struct LogFile: Hashable, Sendable {
 
     /// Lines from `position` on, empty at the end.
     ///
-    /// - Parameter isOver: whether a last line without a newline counts as complete.
-    func read(from position: UInt64, isOver: Bool) -> Piece {
+    /// - Parameters:
+    ///   - limit: lines that begin here or later are left out.
+    ///   - isOver: whether a last line without a newline counts as complete.
+    func read(from position: UInt64, before limit: UInt64 = .max, isOver: Bool) -> Piece {
         guard var opened = Opened(self) else { return Piece(next: position) }
         opened.stampAndTrim()
         while true {
-            let (piece, end) = (opened.read(from: position, isOver: isOver), opened.end)
+            let (piece, end) = (opened.read(from: position, before: limit, isOver: isOver), opened.end)
             opened.stampAndTrim()
             // If the log grew by more than this, the writer's hole may have reached the bytes that were read.
             if opened.end <= end + UInt64(Self.slackBytes) { return piece }
@@ -220,7 +222,7 @@ private struct Opened: ~Copyable {
         return from + UInt64(piece.lastIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0)
     }
 
-    func read(from position: UInt64, isOver: Bool) -> LogFile.Piece {
+    func read(from position: UInt64, before limit: UInt64, isOver: Bool) -> LogFile.Piece {
         var piece = LogFile.Piece(next: position)
         if position < oldest {
             piece.next = firstLine
@@ -231,7 +233,7 @@ private struct Opened: ~Copyable {
         let isWhole = isOver && first + UInt64(data.count) == end
         var mark = times.first { $0.end > first }
         var (at, cost) = (0, 0)
-        while at < data.count {
+        while at < data.count, first + UInt64(at) < limit {
             let rest = data[at..<min(at + LogFile.lineBytes + 1, data.count)]
             let newline = rest.firstIndex(of: UInt8(ascii: "\n"))
             guard newline != nil || rest.count > LogFile.lineBytes || isWhole else { break }

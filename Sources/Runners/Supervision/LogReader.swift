@@ -9,8 +9,8 @@ package final class LogReader: LogReading {
     private let isOver: () -> Bool
     private let events: (LogEvent) -> Void
     private var position: UInt64 = 0
-    /// The position at which a reader stops if it does not follow.
-    private var end: UInt64 = 0
+    /// The position at which the reader stops: the log's end when it began, unless it follows.
+    private var end = UInt64.max
     private var isPaused = false
     private var isBusy = true
     private var isStopped = false
@@ -34,7 +34,7 @@ package final class LogReader: LogReading {
         environment.work.diskJob { [file, query] in
             file.range(query)
         } done: { [self] range in
-            (position, end) = range
+            (position, end) = (range.start, query.follow ? .max : range.end)
             isBusy = false
             guard !isStopped else { return }
             // Gives the reader a position to resume from.
@@ -57,8 +57,8 @@ package final class LogReader: LogReading {
         isBusy = true
         // Checked before the read, so that output written in between gets one more read.
         let isLast = !query.follow || isOver()
-        environment.work.diskJob { [file, position] in
-            file.read(from: position, isOver: isLast)
+        environment.work.diskJob { [file, position, end] in
+            file.read(from: position, before: end, isOver: isLast)
         } done: { [self] piece in
             isBusy = false
             if !isStopped { deliverPiece(piece, isLast: isLast) }
@@ -69,7 +69,7 @@ package final class LogReader: LogReading {
         position = piece.next
         let isSome = !piece.lines.isEmpty || piece.missed > 0
         if isSome { events(.lines(piece.lines, missed: piece.missed, next: piece.next)) }
-        if isSome && (query.follow || position < end) {
+        if isSome, position < end {
             readNextPiece()
         } else if isLast {
             isStopped = true
