@@ -24,10 +24,12 @@ IDLE = "--stop-grace-period 0s centos sleep 100000"
 
 def eventually(condition, what, seconds=PATIENCE):
     """Polls until the condition gives something true, and returns that."""
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
     while not (result := condition()):
-        assert time.monotonic() < deadline, f"waited in vain for {what() if callable(what) else what}"
-        time.sleep(0.25)
+        waited = time.monotonic() - began
+        assert waited < seconds, f"waited in vain for {what() if callable(what) else what}"
+        # Most conditions start programs, so a long wait asks less often.
+        time.sleep(min(0.25 + waited / 4, 1))
     return result
 
 
