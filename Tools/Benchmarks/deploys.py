@@ -86,6 +86,10 @@ class Side:
         self.run(f"$c service rm {name}")
         self.await_events("destroy", name, replicas)
 
+    def await_gap(self, prefix: str) -> float:
+        """The time without a container, when one is replaced or restarted."""
+        return self.await_events("start", prefix, 1) - self.await_events("die", prefix, 1)
+
     def count_failures(self) -> int:
         return self.rig.run("m1", "docker logs $(docker ps -qf name=client)").count("failed")
 
@@ -251,8 +255,7 @@ def compare_pulls(sides: list[Side], rounds: int) -> None:
         # The registry makes an image when it is first asked for it.
         side.run(f"curl -sf --noproxy '*' {REGISTRY}/v2/app/manifests/{tag}; sleep {REST_SECONDS}")
         began = side.update_service("one", f"--image {REGISTRY}/app:{tag}")
-        started = side.await_events("start", "one", 1)
-        return [started - side.await_events("die", "one", 1), started - began]
+        return [side.await_gap("one"), side.await_events("start", "one", 1) - began]
 
     for side in sides:
         side.create_service("one", "", SLEEPER, f"{REGISTRY}/app:first")
@@ -263,6 +266,22 @@ def compare_pulls(sides: list[Side], rounds: int) -> None:
         side.remove_service("one", 1)
 
 
+def compare_gaps(sides: list[Side], rounds: int) -> None:
+    def restart(name: str, line: str) -> list[float]:
+        time.sleep(REST_SECONDS)
+        side.run(line)
+        return [side.await_gap(name)]
+
+    side, rotation = sides[0], "echo $RANDOM$RANDOM | $c secret update password -"
+    side.run("echo first | $c secret create password -; docker network create plain")
+    side.run(f"docker run -d --name bare --network plain centos {shlex.join(SLEEPER)}")
+    side.create_service("one", "--secret source=password,env=PASSWORD", SLEEPER)
+    works = [lambda: restart("one", rotation), lambda: restart("bare", "docker restart bare")]
+    own, engine = alternate(rounds, works)
+    print_row("no program in a rotation, beside the engine alone", own, engine)
+    side.remove_service("one", 1)
+
+
 WORKS = {
     "stack": compare_stacks,
     "update": compare_updates,
@@ -270,6 +289,7 @@ WORKS = {
     "seldom": compare_seldom_checked,
     "pull": compare_pulls,
     "rotate": compare_rotations,
+    "gap": compare_gaps,
 }
 
 
