@@ -385,11 +385,11 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     let inTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
     // Every byte passes through these. Most other modules are optimised for size, which compiles a quarter faster.
     let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
-    // These wait for a person, a daemon or another program, and call the optimised modules for their work.
+    // These read options, or wait for a person or another program, and call the optimised modules for their work.
     let plain: Set = [
-        "conclave", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Compose", "DockerAPI",
-        "DockerSpecs", "HostChecks", "Provisioning", "Registries", "StoreAPIs", "SwarmMove", "VolumePlugin",
-        "WebTokens",
+        "conclave", "conclaved", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Compose",
+        "DockerAPI", "DockerSpecs", "HostChecks", "Provisioning", "Registries", "StoreAPIs", "SwarmMove",
+        "VolumePlugin", "WebTokens",
     ]
     // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
     let forSize = [
