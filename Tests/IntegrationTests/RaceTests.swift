@@ -25,7 +25,8 @@ struct RaceTests {
                 echo "$? $second"
             done
             """
-        return try run("/bin/bash", ["-c", script, productsFolder.appending(path: "conclave").path]).lines
+        let program = productsFolder.appending(path: "conclave").path
+        return try run("/bin/bash", ["-c", script, program], environment: hardenedVariables).lines
     }
 
     @Test func `a secret is removed or used, never both, five hundred times`() throws {

@@ -119,4 +119,8 @@ func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) ret
 /// The folder of the programs under test.
 let productsFolder = Repository.program("conclaved").deletingLastPathComponent()
 
+/// The variables that `conclave` otherwise sets by starting itself again, which takes half of a short command's time. The
+/// pages' commands and the hosts' scenarios run without them.
+let hardenedVariables = ["LD_BIND_NOW": "1", "SWIFT_BACKTRACE": "enable=no"]
+
 let isRoot = getuid() == 0

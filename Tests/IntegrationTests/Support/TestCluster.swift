@@ -120,7 +120,7 @@ final class TestCluster: @unchecked Sendable {
     ) throws -> Finished {
         try run(
             productsFolder.appending(path: "conclave").path, ["--host", "unix://\(socket(node))"] + arguments,
-            environment: variables(node).merging(environment) { $1 }, input: input)
+            environment: hardenedVariables.merging(variables(node)) { $1 }.merging(environment) { $1 }, input: input)
     }
 
     /// Runs a command line whose words have no blanks.
