@@ -57,9 +57,7 @@ extension NetworkView {
     }
 
     package init(encoded: Bytes) throws(WireError) {
-        let saved = try unsafe encoded.withUnsafeBytes { (buffer) throws(WireError) in
-            try unsafe Assignment.decode(buffer, elements: .max)
-        }
+        let saved = try Assignment.decode(copying: encoded, elements: .max)
         for case .networkRow(let row)? in saved.changes.map(\.thing) {
             if let key = row.key { rows[key] = row } else { isKnown = true }
         }

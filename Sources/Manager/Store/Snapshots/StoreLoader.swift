@@ -81,9 +81,7 @@ package struct StoreLoader: Sendable {
             // The number of elements is unlimited: a service has two specs, and each may have as many as one message. A
             // validating loader keeps no content, so views suffice: a copy of every config would slow each snapshot.
             guard keepsContent else { return try M.decode(body, elements: .max) }
-            return try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in
-                try unsafe M.decode(buffer, elements: .max)
-            }
+            return try M.decode(copying: body, elements: .max)
         } catch {
             throw .saved(.message(record: records, error))
         }
