@@ -21,9 +21,10 @@ class Provider(BaseHTTPRequestHandler):
         asked = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if self.headers["Authorization"] != LOGIN:
             return self.send_error(401)
-        if self.path == "/present":
-            record = json.dumps({"host": asked["fqdn"], "value": asked["value"]}).encode()
-            urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:8055/set-txt", record)
+        # Pebble can't read an answer with the records of three orders, so the cleanup matters.
+        verb = {"/present": "set-txt", "/cleanup": "clear-txt"}[self.path]
+        record = json.dumps({"host": asked["fqdn"], "value": asked["value"]}).encode()
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:8055/{verb}", record)
         self.send_response(200)
         return self.end_headers()
 

@@ -29,15 +29,19 @@ struct IssuersTests {
         try rig.waitFor(1, "cp \(rig.cluster.base.path)/use-test-authority /srv")
         try Tour.acme.followPages(on: rig)
 
-        func serial(at port: Int) throws -> String {
+        func examine(at port: Int, _ options: String) throws -> String {
             try rig.run(
                 on: "outside",
-                "openssl s_client -connect 10.0.0.11:\(port) -servername www.example.com </dev/null 2>&1 | openssl x509 -noout -serial -issuer"
+                "openssl s_client -connect 10.0.0.11:\(port) -servername www.example.com </dev/null 2>&1 | openssl x509 -noout \(options)"
             ).output
         }
+        func serial(at port: Int) throws -> String { try examine(at: port, "-serial -issuer") }
+        let leader = try #require(try rig.cluster.leader("m1"))
+        // An order that the restart interrupts is rightly repeated. None begins before the last 15 seconds.
+        #expect(try eventually(within: 60) { try examine(at: 443, "-checkend 25").contains("will not expire") })
         let first = try serial(at: 443)
         #expect(first.contains("Pebble"))
-        try rig.control("daemon", [try #require(try rig.cluster.leader("m1"))])
+        try rig.control("daemon", [leader])
         #expect(try eventually(within: 60) { try serial(at: 443).contains("Pebble") && serial(at: 443) != first })
         #expect(try eventually(within: 20) { try serial(at: 8443) == serial(at: 443) })
         #expect(
