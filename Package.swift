@@ -126,8 +126,8 @@ let targets: [Target] = [
         "Sources/Runners/TaskHelper", "HostAccess", "Model", "Platform", exclude: ["Helper"], plugins: ["EmbedHelper"]),
     module("Sources/Runners/SecretFiles", "Bytes", "HostAccess", "Model", "Platform"),
     module(
-        "Sources/Runners/Supervision", "Bytes", "Containers", "DockerJSON", "HostAccess", "Model", "Platform",
-        "SecretFiles", "TaskHelper", "Wire"),
+        "Sources/Runners/Supervision", "Bytes", "Containers", "DockerJSON", "HTTP", "HostAccess", "Model", "Platform",
+        "SecretFiles", "TaskHelper", "Text", "Wire"),
     module(
         "Sources/Runners/ProcessRunning", "Bytes", "Containers", "HostAccess", "Model", "Platform", "SecretFiles",
         "Supervision", "TaskHelper", "Text"),
@@ -388,8 +388,9 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     // These read options, or wait for a person or another program, and call the optimised modules for their work.
     let plain: Set = [
         "conclave", "conclaved", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Compose",
-        "DockerAPI", "DockerSpecs", "HostChecks", "Provisioning", "Registries", "StoreAPIs", "SwarmMove",
-        "VolumePlugin", "WebTokens",
+        "Consumers", "ContainerRunning", "Containers", "DockerAPI", "DockerSpecs", "GatewayRunning", "Gateways",
+        "GrantRunning", "HookRunning", "HostChecks", "HostNetworking", "Provisioning", "Registries", "StoreAPIs",
+        "SwarmMove", "VolumePlugin", "WebTokens",
     ]
     // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
     let forSize = [

@@ -46,25 +46,14 @@ package struct ContainerEvent: Equatable {
 /// Cuts an engine's stream into events, and skips the lines that it can't read.
 package struct ContainerEventParser {
     private let isPodman: Bool
-    private var line: [UInt8] = []
-
     /// An event carries all labels of its container.
-    private static let lineBytes = 1 << 20
+    private var cutter = LineCutter(limit: 1 << 20)
 
     package init(isPodman: Bool) {
         self.isPodman = isPodman
     }
 
-    package mutating func parseEvents(_ bytes: some Sequence<UInt8>) -> [ContainerEvent] {
-        var events: [ContainerEvent] = []
-        for byte in bytes {
-            if byte == UInt8(ascii: "\n") {
-                let json = try? JSON.read(exchange(&line, with: []))
-                if let json, let event = ContainerEvent(json, isPodman: isPodman) { events.append(event) }
-            } else if line.count < Self.lineBytes {
-                line.append(byte)
-            }
-        }
-        return events
+    package mutating func parseEvents(_ bytes: [UInt8]) -> [ContainerEvent] {
+        cutter.cutLines(bytes).compactMap { (try? JSON.read($0)).flatMap { ContainerEvent($0, isPodman: isPodman) } }
     }
 }

@@ -2,6 +2,7 @@ import Bytes
 import HTTP
 import Model
 import Platform
+import Supervision
 
 /// A client's connection to the standard streams of a container's own program, from before its start.
 final class ContainerAttachment: Execution {

@@ -3,6 +3,7 @@ import Containers
 import HTTP
 import Model
 import Platform
+import Supervision
 import Text
 
 /// An additional program in a container, with its input and output on a connection that the engine hands over.

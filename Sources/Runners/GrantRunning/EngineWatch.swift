@@ -1,3 +1,4 @@
+import Bytes
 import Consumers
 import ContainerRunning
 import Containers
@@ -94,7 +95,7 @@ final class EngineWatch {
             switch event {
             case .head: streamEnd = nil
             case .drained: break
-            case .body(let bytes): for event in parser.parseEvents(bytes) { noteEvent(event) }
+            case .body(let bytes): for event in parser.parseEvents(bytes.array) { noteEvent(event) }
             case .ended, .failed:
                 stream = nil
                 streamEnd = streamEnd ?? time.wallClock

@@ -3,7 +3,6 @@ import Model
 import Testing
 import Wire
 
-@testable import ContainerRunning
 @testable import Supervision
 
 /// A container's output, as engines send it.

@@ -2,7 +2,7 @@ import Bytes
 import HTTP
 import Testing
 
-@testable import ContainerRunning
+@testable import Supervision
 
 @Suite struct DemultiplexerTests {
     private func frame(_ kind: UInt8, _ text: String) -> [UInt8] {

@@ -12,39 +12,24 @@ struct PullProgress {
     var head = HTTPHead()
     /// The digest to which Docker resolved the tag.
     private(set) var digest: String?
-    private var line: [UInt8] = []
-    private var isLineTooLong = false
+    private var cutter = LineCutter(limit: 64 << 10)
     private var error: String?
     /// The bytes of each layer that have been downloaded.
     private var downloaded: [String: Int64] = [:]
     private var hasAdvanced = false
 
-    /// The maximum length of a line; a longer line is skipped.
-    private static let lineBytes = 64 << 10
     private static let maxLayers = 1024
 
     /// - Returns: whether the pull has advanced. Docker's containerd store repeats its lines while a download is stalled.
     @discardableResult
     mutating func parseProgress(_ bytes: Bytes) -> Bool {
         hasAdvanced = false
-        for byte in bytes {
-            if byte == 10 {
-                readLine()
-            } else if line.count < Self.lineBytes {
-                line.append(byte)
-            } else {
-                isLineTooLong = true
-            }
-        }
+        for line in cutter.cutLines(bytes.array) { readLine(line) }
         return hasAdvanced
     }
 
-    private mutating func readLine() {
-        defer {
-            line = []
-            isLineTooLong = false
-        }
-        guard !isLineTooLong, let progressLine = try? JSON.read(line) else { return }
+    private mutating func readLine(_ line: [UInt8]) {
+        guard let progressLine = try? JSON.read(line) else { return }
         let words = (progressLine["status"]?.string ?? "").split(separator: " ").map { String($0) }
         if words.count == 2, words[0] == "Digest:", ImageName.isDigest(words[1]) { digest = words[1] }
         if words == ["Downloading"], let layer = progressLine["id"]?.string, downloaded.count < Self.maxLayers {
@@ -63,7 +48,7 @@ struct PullProgress {
     /// The result of the pull; read once, at the end.
     var outcome: Result<Void, EngineError> {
         mutating get {
-            readLine()
+            parseProgress([UInt8(ascii: "\n")])
             if let error { return .failure(.refused(status: head.status, error.asReason)) }
             return head.isGood ? .success(()) : .failure(.refused(status: head.status, "status \(head.status)"))
         }

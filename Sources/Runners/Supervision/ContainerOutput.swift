@@ -1,7 +1,6 @@
 import Bytes
 import HTTP
 import Model
-import Supervision
 import Text
 import Wire
 
@@ -11,18 +10,18 @@ import Wire
 /// terminal there are no frames: a timestamp appears at the start of a line and after `LogFile.lineBytes` of a line,
 /// where Docker splits it. Podman puts a timestamp before each part of a line; it can't be distinguished from output
 /// and is kept.
-struct ContainerOutput {
+package struct ContainerOutput {
     /// `nil`: there is a terminal.
     private var parts: OutputDemultiplexer?
     private var output = Line(isError: false)
     private var errors = Line(isError: true)
 
-    init(terminal: Bool) { parts = terminal ? nil : OutputDemultiplexer() }
+    package init(terminal: Bool) { parts = terminal ? nil : OutputDemultiplexer() }
 
-    var engineError: String? { parts?.engineError }
+    package var engineError: String? { parts?.engineError }
 
     /// - Throws: for invalid framing; the parser must not be used after that.
-    mutating func parseOutput(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
+    package mutating func parseOutput(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
         var lines: [LogLine] = []
         guard let pieces = try parts?.demultiplex(bytes) else {
             output.appendBytes(bytes, isTerminal: true, &lines)
@@ -39,7 +38,7 @@ struct ContainerOutput {
     }
 
     /// Returns the remaining data as unterminated lines.
-    mutating func flushLines() -> [LogLine] {
+    package mutating func flushLines() -> [LogLine] {
         var lines: [LogLine] = []
         output.flushLine(&lines)
         errors.flushLine(&lines)

@@ -5,10 +5,10 @@ import HTTP
 /// Splits the stream in which the engine multiplexes standard output and error when there is no terminal. Each frame is
 /// an eight-byte header (1 or 2 for the stream, three zeros, a big-endian length), then that many bytes. Docker
 /// sends its own errors as stream 3.
-struct OutputDemultiplexer {
-    struct Piece: Equatable {
-        var bytes: Bytes
-        var isError: Bool
+package struct OutputDemultiplexer {
+    package struct Piece: Equatable {
+        package var bytes: Bytes
+        package var isError: Bool
         /// Whether this piece begins a frame's payload.
         var isFirst: Bool
     }
@@ -21,13 +21,15 @@ struct OutputDemultiplexer {
 
     private static let complaintBytes = 4096
 
-    var isWithinFrame: Bool { left > 0 || !header.isEmpty }
+    package init() {}
+
+    package var isWithinFrame: Bool { left > 0 || !header.isEmpty }
 
     /// The error with which the engine has broken off the output.
-    var engineError: String? { complaint.isEmpty ? nil : String(decoding: complaint, as: UTF8.self).asReason }
+    package var engineError: String? { complaint.isEmpty ? nil : String(decoding: complaint, as: UTF8.self).asReason }
 
     /// - Throws: for an invalid header; the demultiplexer must not be used after that.
-    mutating func demultiplex(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
+    package mutating func demultiplex(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
         var pieces: [Piece] = []
         var rest = bytes
         while !rest.isEmpty {
