@@ -31,11 +31,13 @@ extension ReplicatedStore {
                 || awaited.contains(service.name) && hasFailedForGood(service, at: at.time)
         }
         var seen = Set(changed.map(\.id))
+        let places = Dictionary(grouping: deployed.indices) { deployed[$0].name }
         while let service = changed.popLast() {
             if awaited.contains(service.name), !service.replacesTasks(of: before.services[service.id]) {
                 try runAgain(service, at)
             }
-            changed += deployed.filter { service.awaitedSteps.contains($0.name) && seen.insert($0.id).inserted }
+            let steps = service.awaitedSteps.flatMap { places[$0] ?? [] }.sorted().map { deployed[$0] }
+            changed += steps.filter { seen.insert($0.id).inserted }
         }
     }
 
