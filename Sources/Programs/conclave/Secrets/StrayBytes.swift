@@ -8,7 +8,6 @@ enum StrayBytes {
     init?(_ value: UnsafeRawBufferPointer) {
         let isWide = unsafe value.starts(with: [0xff, 0xfe]) || value.starts(with: [0xfe, 0xff])
         let end = unsafe value.count - value.reversed().prefix { $0 == 0x0a || $0 == 0x0d || isWide && $0 == 0 }.count
-        guard unsafe value[..<end].allSatisfy({ $0 >= 0x20 || $0 == 0x09 || isWide && $0 == 0 }) else { return nil }
         if isWide {
             guard unsafe value.contains(0) else { return nil }
             self = .utf16
@@ -19,6 +18,7 @@ enum StrayBytes {
         } else {
             return nil
         }
+        guard unsafe value[..<end].allSatisfy({ $0 >= 0x20 || $0 == 0x09 || isWide && $0 == 0 }) else { return nil }
     }
 
     var advice: String {
