@@ -181,32 +181,36 @@ extension RequestPlanner {
     private func countTasks(of rollout: Rollout, in shown: inout ShownRollout, _ observed: Observations) {
         let sources = Set(rollout.steps.map(\.source))
         // A task without a node comes first: the task that it is to replace only waits for it.
-        let active = store.affectedTasks(of: rollout).filter(\.isActive)
-        for task in active.filter({ $0.nodeID == .none }) + active.filter({ $0.nodeID != .none }) {
-            if task.nodeID != .none { shown.tasks += 1 }
-            guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else {
-                if shown.waiting.count < 4, store.isHeldBack(rollout, by: task.serviceID) {
-                    shown.waiting.append(store.taskFailure(of: task, "the deploy of its service is held back"))
-                }
-                continue
+        let active = store.affectedTasks(of: rollout).filter(\.value.isActive)
+        for row in active.filter({ $0.value.nodeID == .none }) + active.filter({ $0.value.nodeID != .none }) {
+            countTask(row.value, of: rollout, following: sources, in: &shown, observed)
+        }
+    }
+
+    @inline(never)
+    private func countTask(
+        _ task: StoredTask, of rollout: Rollout, following sources: Set<Source>, in shown: inout ShownRollout,
+        _ observed: Observations
+    ) {
+        func noteWait(_ fault: @autoclosure () -> Fault) {
+            if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, fault())) }
+        }
+        if task.nodeID != .none { shown.tasks += 1 }
+        guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else {
+            if shown.waiting.count < 4, store.isHeldBack(rollout, by: task.serviceID) {
+                noteWait("the deploy of its service is held back")
             }
-            guard task.nodeID != .none else {
-                if shown.waiting.count < 4 {
-                    shown.waiting.append(store.taskFailure(of: task, Fault(text: Self.whyUnplaced(task))))
-                }
-                continue
-            }
-            shown.reached += 1
-            switch store.deliveryStatus(
-                of: sources, by: task, observed.status(of: task), ledger: observed.ledger[task.id] ?? [])
-            {
-            case .confirmed: shown.confirmed += 1
-            case .failed: shown.failed += 1
-            case .behind(let lag):
-                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, Fault(text: lag.text))) }
-            case .obstructed(let fault):
-                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, fault)) }
-            }
+            return
+        }
+        guard task.nodeID != .none else { return noteWait(Fault(text: Self.whyUnplaced(task))) }
+        shown.reached += 1
+        switch store.deliveryStatus(
+            of: sources, by: task, observed.status(of: task), ledger: observed.ledger[task.id] ?? [])
+        {
+        case .confirmed: shown.confirmed += 1
+        case .failed: shown.failed += 1
+        case .behind(let lag): noteWait(Fault(text: lag.text))
+        case .obstructed(let fault): noteWait(fault)
         }
     }
 

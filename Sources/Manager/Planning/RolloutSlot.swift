@@ -39,7 +39,7 @@ struct RolloutSlot {
                 slots.append(RolloutSlot(position: RolloutPosition(positions[place], of: service)))
             }
             last = positions[place]
-            let isAffected = follows[revision] ?? !row.value.spec.references(following: sources).isEmpty
+            let isAffected = follows[revision] ?? row.value.spec.follows(sources)
             follows[revision] = isAffected
             if isAffected {
                 slots[slots.count - 1].addAffected(row, view)

@@ -248,7 +248,7 @@ struct RolloutSupervisor {
     /// is not waited for, since its next task may be months away.
     private func isAffected(_ id: ServiceID) -> Bool {
         guard let spec = view.store.service(id)?.spec, spec.kind != .job else { return false }
-        return !spec.task.references(following: sources).isEmpty
+        return spec.task.follows(sources)
     }
 
     /// - Parameter isLast: whether `dirty` has all positions that are left, so that none is held back.

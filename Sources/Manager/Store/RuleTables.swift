@@ -42,7 +42,7 @@ package struct RolloutRules: Borrower {
     var tasks: OrderedMap<TaskID, StoredTask> { store.tasks }
     func tasks(of service: ServiceID) -> [StoredTask] { store.tasks(of: service) }
     func hasTasks(using source: Source) -> Bool { store.hasTasks(using: source) }
-    func affectedTasks(of rollout: Rollout) -> [StoredTask] { store.affectedTasks(of: rollout) }
+    func affectedTasks(of rollout: Rollout) -> [StoredTask] { store.affectedTasks(of: rollout).map(\.value) }
     func version(of file: SourceReference, for task: StoredTask) -> SourceVersion? {
         store.version(of: file, for: task)
     }

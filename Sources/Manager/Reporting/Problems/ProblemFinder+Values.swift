@@ -93,7 +93,7 @@ extension ProblemFinder {
             guard let (completed, isRolling) = states[line.source],
                 !line.error.isEmpty || !isRolling && line.shown != 0 && line.shown != completed,
                 let task = store.tasks[line.taskID], task.isActive,
-                !task.spec.references(following: [line.source]).isEmpty
+                task.spec.follows([line.source])
             else { continue }
             behind[line.source, default: []].append((task, line))
         }

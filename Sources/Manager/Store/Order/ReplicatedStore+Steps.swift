@@ -27,7 +27,7 @@ extension ReplicatedStore {
         let awaited = Set(deployed.flatMap(\.awaitedSteps))
         var changed = deployed.filter { service in
             service.replacesTasks(of: before.services[service.id])
-                || !(service.spec?.task).references(following: moving).isEmpty
+                || (service.spec?.task).follows(moving)
                 || awaited.contains(service.name) && hasFailedForGood(service, at: at.time)
         }
         var seen = Set(changed.map(\.id))

@@ -78,7 +78,7 @@ extension ReplicatedStore {
         -> StoredTask?
     {
         tasks(using: source).first { task in
-            !task.spec.references(following: [source]).isEmpty
+            task.spec.follows([source])
                 && deliveryStatus(
                     of: [source], by: task, task.status(observed: observed[task.id]), ledger: ledger[task.id] ?? [])
                     != .confirmed

@@ -29,16 +29,24 @@ extension ReplicatedStore {
     }
 
     /// The live tasks that follow one of a rollout's secrets and configs, with or without a node.
-    package func affectedTasks(of rollout: Rollout) -> [StoredTask] {
+    package func affectedTasks(of rollout: Rollout) -> [Shared<StoredTask>] {
         let sources = Set(rollout.steps.map(\.source))
         var seen: Set<TaskID> = []
-        return rollout.steps.flatMap { taskIDs(using: $0.source) }.filter { seen.insert($0).inserted }
-            .compactMap { tasks[$0] }.filter { !$0.spec.references(following: sources).isEmpty }
+        let ids = rollout.steps.flatMap { taskIDs(using: $0.source) }
+        return tasks.shared(sources.count == 1 ? ids : ids.filter { seen.insert($0).inserted })
+            .filter { $0.value.spec.follows(sources) }
     }
 }
 
 extension TaskSpec? {
     package var restartsOnChange: Bool { files.contains { $0.reaction?.restart == true } }
+
+    /// Whether a rollout of `sources` changes one of the files.
+    package func follows(_ sources: Set<Source>) -> Bool {
+        var follows = false
+        forEachFile { source, pin, _ in follows = follows || pin == 0 && sources.contains(source) }
+        return follows
+    }
 
     /// The files that a rollout of `sources` changes.
     package func references(following sources: Set<Source>) -> [SourceReference] {

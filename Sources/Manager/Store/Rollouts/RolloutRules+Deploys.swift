@@ -23,7 +23,7 @@ extension RolloutRules {
         let joined = named.filter { id in
             guard let service = services[id], areReturning || service.replacesTasks(of: before.services[id])
             else { return false }
-            return !(service.spec?.task).references(following: sources).isEmpty
+            return (service.spec?.task).follows(sources)
         }
         if !joined.isEmpty { join(rollout, to: joined, after: before, at) }
     }

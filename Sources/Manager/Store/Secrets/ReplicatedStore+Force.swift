@@ -63,7 +63,7 @@ extension ReplicatedStore {
         guard end != .zero, end <= at.time, let old = object[version: object.completed],
             Self.certificateEnd(of: old, at) > at.time,
             let task = tasks(using: object.source).first(where: {
-                $0.isActive && !$0.spec.references(following: [object.source]).isEmpty
+                $0.isActive && $0.spec.follows([object.source])
             })
         else { return }
         throw Failure(

@@ -16,10 +16,9 @@ extension ReplicatedStore {
     package func lastOpen(of source: Source, version: UInt64, ledger: [TaskID: [HeldVersion]]) -> LastOpen {
         var (count, isUnknown) = (0, false)
         var (last, youngest) = (Timestamp.zero, Timestamp.zero)
-        for shared in assignedTasks(using: source) {
-            var follows = false
-            shared.value.spec.forEachFile { named, pin, _ in follows = follows || named == source && pin == 0 }
-            guard follows, shared.value.isActive, !isServed(source, by: shared.value.serviceName) else { continue }
+        let sources: Set = [source]
+        for shared in assignedTasks(using: source) where shared.value.spec.follows(sources) {
+            guard shared.value.isActive, !isServed(source, by: shared.value.serviceName) else { continue }
             count += 1
             let line = ledger[shared.value.id]?[source] ?? HeldVersion()
             if line.opened == version, line.openedAt != .zero {

@@ -127,7 +127,7 @@ extension ReplicatedStore {
     func checkFollowingServices(of source: Source, taking template: TemplateNames?) throws(Failure) {
         guard let template else { return }
         for spec in serviceIDs(using: source).compactMap({ services[$0]?.spec })
-        where !spec.task.references(following: [source]).isEmpty {
+        where spec.task.follows([source]) {
             try checkTemplates(of: spec, coming: [source: template])
         }
     }

@@ -117,7 +117,7 @@ package struct StackRollback {
         guard let service = store.services[change.serviceID] else { return addPrunedService(change, store) }
         // A service that was rolled back alone may be failing on the new files, which says nothing against the old
         // ones.
-        let followsFiles = !(service.spec?.task).references(following: Set(files.map(\.source))).isEmpty
+        let followsFiles = (service.spec?.task).follows(Set(files.map(\.source)))
         guard service.spec != change.spec || followsFiles else { return }
         if service.spec?.job?.isScheduled == true, change.spec?.job?.isScheduled == true {
             services.append(change)

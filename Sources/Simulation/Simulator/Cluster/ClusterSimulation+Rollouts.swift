@@ -198,7 +198,7 @@ extension ClusterSimulation {
         let store = checks.store
         if let rollout = store.activeRollouts.first.flatMap({ store.rollouts[$0] }) {
             let leader = managers.compactMap { $0.daemon?.leadership }.first?.dispatcher
-            let tasks = store.affectedTasks(of: rollout).map { task in
+            let tasks = store.affectedTasks(of: rollout).map(\.value).map { task in
                 let status = task.status(observed: leader?.observed[task.id])
                 let deliveryStatus = store.deliveryStatus(
                     of: Set(rollout.steps.map(\.source)), by: task, status, ledger: leader?.held[task.id] ?? [])
