@@ -88,6 +88,22 @@ struct SizeTests {
         #expect((first + bench.step(.wake)).sealRequests.map(\.node) == nodes)
     }
 
+    @Test mutating func `nodes with many tasks fill a turn sooner`() {
+        let tasks = UInt64(Pacing.assignmentsPerTurn * Pacing.tasksPerAssignment / 2)
+        let nodes = (1...3).map { NodeID(high: 7, low: $0) }
+        for node in nodes {
+            bench.copyNode(bench.one, as: node)
+            for number in 1...tasks { _ = bench.addTask(node.low * tasks + number, on: node) }
+            bench.now = bench.now + .milliseconds(1)
+            _ = bench.seal(bench.register(node, node.low).1)
+        }
+        bench.updateSecret()
+        bench.now = bench.now + .milliseconds(1)
+        #expect(Set(bench.step(.sourcesChanged([.secret(bench.secret)])).sealRequests.map(\.node)) == Set(nodes[..<2]))
+        bench.now = bench.now + .milliseconds(1)
+        #expect(Set(bench.step(.wake).sealRequests.map(\.node)) == [nodes[2]])
+    }
+
     @Test mutating func `a secret that outgrows a node's memory stops no task, and new tasks are rejected`() {
         bench.describe(bench.one, memoryBytes: 8000)
         let running = [bench.addTask(2, on: bench.one), bench.addTask(3, on: bench.one)]

@@ -42,6 +42,16 @@ struct PlanPacerTests {
         #expect(bench.step(.turnEnded).isEmpty)
     }
 
+    @Test func `a turn that is full has no plan, and further such turns do not prolong the rest`() {
+        #expect(bench.step(.changedInFullTurn) == wake(at: 1))
+        #expect(bench.step(.turnEnded).isEmpty)
+        #expect(bench.step(.wake, after: 1) == wake(at: 101))
+        #expect(bench.step(.changedInFullTurn, after: 50) == wake(at: 101))
+        #expect(bench.step(.wake, after: 50) == [.awaitEndOfTurn])
+        #expect(bench.step(.changedInFullTurn) == [.awaitEndOfTurn])
+        #expect(bench.step(.turnEnded) == planning)
+    }
+
     @Test func `a change waits while a plan is in the log`() {
         bench.plan { $0.changes = [TaskChange()] }
         #expect(bench.step(.changed).isEmpty)

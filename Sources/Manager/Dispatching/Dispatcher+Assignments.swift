@@ -109,6 +109,7 @@ extension Dispatcher {
             for: node, session, store, observed: observed, guests: successors.guests[node] ?? [],
             allowance: pacing.allowance, quarantine)
         pacing.allowance = plan.allowance
+        pacing.chargeTasks(plan.content.tasks.count)
         rejectTasks(plan.refused, of: node, session.id, time, &effects)
         let withheld = plan.withheld.filter { !isShown($0) }
         recordHeldVersions(withheld, of: node, store)

@@ -19,6 +19,8 @@ struct Pacing {
     static let rest = Duration.milliseconds(50)
     /// About 10 ms of work.
     static let assignmentsPerTurn = 128
+    /// So many tasks in an assignment cost as much as another assignment.
+    static let tasksPerAssignment = 4
     /// About 2 ms of work, and as many tasks as a node can have.
     static let placementsPerTurn = 1024
 
@@ -57,6 +59,9 @@ struct Pacing {
         assignmentsLeft -= 1
         return true
     }
+
+    /// Counts the tasks of an assignment that was planned.
+    mutating func chargeTasks(_ count: Int) { assignmentsLeft -= count / Self.tasksPerAssignment }
 
     mutating func noticeSources(_ changed: [Source]) { sources.formUnion(changed) }
 

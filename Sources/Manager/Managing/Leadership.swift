@@ -115,9 +115,7 @@ package final class Leadership {
         if sources.contains(where: manager.store.hasTasks) { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
         guard concernsPlanner || sources.contains(where: manager.store.rotationRules.mayRelease) else { return }
-        guard dispatcher.hasBacklog else { return stepPacer(.changed) }
-        // An entry that concerns that many nodes has filled this turn, and its plan is as large.
-        environment.time.after(.zero) { [weak self] in self?.stepPacer(.changed) }
+        stepPacer(dispatcher.hasBacklog ? .changedInFullTurn : .changed)
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {
@@ -163,11 +161,11 @@ extension Leadership {
 
     private func makePlan() {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
+        let changedTasks = dispatcher.takeChangedTasks()
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
-            changedTasks: dispatcher.takeChangedTasks(),
-            zones: manager.zones, isSilent: { self.dispatcher.isSilent($0, at: self.manager.now) },
-            at: manager.wallClock)
+            changedTasks: changedTasks, zones: manager.zones,
+            isSilent: { [dispatcher, now = manager.now] in dispatcher.isSilent($0, at: now) }, at: manager.wallClock)
         if let reportViolation,
             let rule = planner.brokenInvariant(
                 manager.store, observed: dispatcher.observed, ledger: dispatcher.held, at: manager.wallClock)

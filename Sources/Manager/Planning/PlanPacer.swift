@@ -8,6 +8,8 @@ package struct PlanPacer {
     package enum Event {
         /// Something changed that the planner must see.
         case changed
+        /// The same, by an entry that has filled its turn. Its plan is as large, and follows after a rest.
+        case changedInFullTurn
         case turnEnded
         /// The answer to `plan`; the driver proposes a plan that is not empty.
         case planned(Plan)
@@ -48,6 +50,9 @@ package struct PlanPacer {
     package mutating func step(_ event: Event, at now: Moment, time: Timestamp) -> [Effect] {
         switch event {
         case .changed: isDue = true
+        case .changedInFullTurn:
+            if !isDue, rest == nil { rest = .beginning }
+            isDue = true
         case .turnEnded:
             guard isReady else { return [] }
             isDue = false
