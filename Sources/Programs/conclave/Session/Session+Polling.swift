@@ -12,7 +12,8 @@ extension Session {
         try ClusterStatus(leaders: try client().sendRequest(.getStatus(GetStatus())))
     }
 
-    /// Repeats `look` every 100 ms until it finds nothing missing. Elections and restarts of the daemon are waited out.
+    /// Repeats `look` every 100 ms until it finds nothing missing; less often if the daemon takes long to answer. Elections
+    /// and restarts of the daemon are waited out.
     ///
     /// - Parameters:
     ///   - longest: how long to wait; `nil`: `--timeout`.
@@ -30,11 +31,15 @@ extension Session {
         let limit = ContinuousClock.now + (longest ?? timeout)
         var (pause, missing) = (firstPause, "")
         while true {
+            var asking = Duration.zero
             do throws(Failure) {
                 let found = try look { (operation) throws(Failure) in
                     try client.reconnectIfLost()
                     client.timeout = max(limit - .now, .milliseconds(500))
-                    return try client.sendRequest(operation)
+                    let begin = ContinuousClock.now
+                    let reply = try client.sendRequest(operation)
+                    asking += begin.duration(to: .now)
+                    return reply
                 }
                 guard let found else { return nil }
                 missing = found
@@ -43,7 +48,7 @@ extension Session {
                 if missing.isEmpty || error.code != .timedOut { missing = error.message }
             }
             guard ContinuousClock.now < limit else { return missing }
-            usleep(UInt32(pause / .microseconds(1)))
+            usleep(UInt32(max(pause, min(asking * 4, .seconds(1))) / .microseconds(1)))
             pause = min(pause * 2, .milliseconds(100))
         }
     }
