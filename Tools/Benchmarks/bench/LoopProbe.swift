@@ -30,6 +30,24 @@ final class LoopProbe: Sendable {
 
     func stopProbing() { isStopped.store(true, ordering: .relaxed) }
 
+    /// The nanoseconds of processor time in the longest turn of a daemon's loop while `body` runs. Turns that a pause of
+    /// the machine has hit are left out.
+    static func longestTurn(of node: Cluster.Node, in cluster: Cluster, during body: () throws(Failure) -> Void)
+        throws(Failure) -> UInt64
+    {
+        var exchanges: [Exchange]?
+        let probe = LoopProbe(cluster.loop, socket: node.socket, pid: node.process?.pid ?? 0) { exchanges = $0 ?? [] }
+        let (watch, result) = (PauseWatch(cluster.loop), Result(catching: body))
+        probe.stopProbing()
+        let pauses = watch.takePauses()
+        try result.get()
+        try cluster.eventually("the probe did not end") { exchanges != nil }
+        guard let longest = exchanges?.filter({ !pauses.contains(where: $0.span.overlaps) }).map(\.work).max() else {
+            throw Failure(.unavailable, "\(node.name) ignored a ping")
+        }
+        return longest
+    }
+
     private func sendPings(_ path: String, _ pid: Int32) -> [Exchange]? {
         // A probe that waited for a processor would count the turns that followed its pong.
         PauseWatch.runInRealTime()

@@ -29,6 +29,7 @@ struct Bench {
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           scale       100000 secrets, 10000 services and 10000 tasks, beside a tenth of each; only when it is named
+          rollout     what a rollout to 10000 tasks costs the leader, and its longest turn; only when it is named
           idle        what idle workers cost their leader; only when it is named
           updates     one round of --beside etcd, as JSON; only when it is named. So is creations
           codec       the codec alone against libprotobuf; has options of its own
@@ -57,7 +58,7 @@ struct Bench {
           --workers N     light workers of rotate, idle and reconnect (default 10000, at most 16384; 0 skips them);
                           rotate takes no more than 1500 for each processor
           --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
-          --divide N      age, scale, schedules, users and report do an Nth of each of their operations (default 1)
+          --divide N      age, scale, rollout, schedules, users and report do an Nth of their work (default 1)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
@@ -69,7 +70,7 @@ struct Bench {
         "failover",
         "reconnect",
     ]
-    private static let onlyByName = ["age", "updates", "creations", "scale", "idle", "report"]
+    private static let onlyByName = ["age", "updates", "creations", "scale", "rollout", "idle", "report"]
     private(set) var seconds = 3
     private(set) var valueBytes = 1024
     private(set) var keys = 1000
@@ -181,6 +182,7 @@ struct Bench {
             case "secrets": try Secrets(bench: self).run()
             case "updates", "creations": try Writes(bench: self).run(isUpdate: name == "updates")
             case "scale": try Scale(bench: self).run()
+            case "rollout": try Scale(bench: self).runRollouts()
             case "idle": try Scale(bench: self).runIdle()
             case "rotate": try Rotate(bench: self).run()
             case "services": try Services(bench: self).run()

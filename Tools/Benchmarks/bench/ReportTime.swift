@@ -29,19 +29,14 @@ struct ReportTime {
     private func measure(_ format: String, _ cluster: Cluster, _ leader: Cluster.Node) throws(Failure) {
         let program = bench.program[..<(bench.program.lastIndex(of: "/") ?? bench.program.startIndex)] + "/conclave"
         let command = "exec \(program) --host unix://\(leader.socket) secret report --format \(format) >/dev/null"
-        var (times, turns) = (Sample(), [UInt64]?.none)
-        let probe = LoopProbe(bench.loop, socket: leader.socket, pid: leader.process?.pid ?? 0) { exchanges in
-            turns = (exchanges ?? []).map(\.work)
+        var times = Sample()
+        let longest = try LoopProbe.longestTurn(of: leader, in: cluster) { () throws(Failure) in
+            for _ in 0..<5 {
+                let begin = Clock.nanoseconds
+                try cluster.loop.runToEnd(["/bin/sh", "-c", command])
+                times.add(Clock.nanoseconds - begin)
+            }
         }
-        defer { probe.stopProbing() }
-        for _ in 0..<5 {
-            let begin = Clock.nanoseconds
-            try cluster.loop.runToEnd(["/bin/sh", "-c", command])
-            times.add(Clock.nanoseconds - begin)
-        }
-        probe.stopProbing()
-        try cluster.eventually("the probe did not end") { turns != nil }
-        guard let longest = turns?.max() else { throw Failure(.unavailable, "the leader ignored a ping") }
         let figures: [UInt64] = [times.quantile(0.5), times.quantile(1), longest]
         Show.row([format] + figures.map { Show.milliseconds($0) }, Self.widths)
     }

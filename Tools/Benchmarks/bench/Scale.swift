@@ -1,3 +1,4 @@
+import Bytes
 import DaemonTools
 import Model
 import Platform
@@ -36,10 +37,50 @@ struct Scale {
         }
     }
 
+    /// What the leader spends on a new value for all tasks of a large service, until the rollout has completed.
+    func runRollouts() throws(Failure) {
+        let (size, count) = (max(10, 10_000 / bench.divisor), 3)
+        try fleet(for: size).withWorkers { (cluster, _) throws(Failure) in
+            let leader = try cluster.leader()
+            try Rotate.putSecret("bench-1", LightRotation.value(0), cluster)
+            try startServices(["large": size], cluster, leader)
+            // The planner watches a new service's tasks through their first seconds.
+            cluster.pause(.seconds(15))
+            let term = try cluster.status(leader).term
+            var used = 0.0
+            let longest = try LoopProbe.longestTurn(of: leader, in: cluster) { () throws(Failure) in
+                used = try Self.milliseconds(of: leader) { () throws(Failure) in
+                    for number in 1...count { try rollOut(LightRotation.value(number), cluster, leader) }
+                }
+            }
+            Show.print(
+                "\(count) rollouts to \(size) tasks on light workers: each cost the leader "
+                    + "\(Show.fixed(used / Double(count), 0)) ms of CPU, and its loop's longest turn took "
+                    + "\(Show.milliseconds(longest, 0)) ms; "
+                    + "\(try cluster.status(cluster.leader()).term.rawValue - term.rawValue) further terms")
+        }
+    }
+
+    /// Watches the rollout meanwhile, as `secret update --wait` does.
+    private func rollOut(_ value: SecretBox, _ cluster: Cluster, _ leader: Cluster.Node) throws(Failure) {
+        try cluster.ask(leader, .replaceSecret(ReplaceSecret { ($0.reference, $0.value) = ("bench-1", value) }))
+        try cluster.eventually(within: .seconds(120), every: .milliseconds(500), "the rollout does not complete") {
+            guard case .rollouts(let list)? = try cluster.ask(leader, .listRollouts(ListObjects())).result else {
+                return false
+            }
+            return list.rollouts.allSatisfy { $0.rollout?.state == .completed }
+        }
+    }
+
+    private func fleet(for tasks: Int) -> LightFleet {
+        var bench = bench
+        bench.workers = max(1, tasks / 50)
+        return LightFleet(bench: bench)
+    }
+
     private func measure(_ size: Int) throws(Failure) -> [Row] {
-        var (bench, rows) = (bench, [Row]())
-        bench.workers = max(1, size / 50)
-        try LightFleet(bench: bench).withWorkers { (cluster, _) throws(Failure) in
+        var rows: [Row] = []
+        try fleet(for: size).withWorkers { (cluster, _) throws(Failure) in
             let leader = try cluster.leader()
             let filling = try Self.milliseconds(of: leader) { () throws(Failure) in try fill(cluster, leader, size) }
             rows.append(("creating all, s of CPU", filling / 1000))
@@ -53,10 +94,15 @@ struct Scale {
     private func fill(_ cluster: Cluster, _ leader: Cluster.Node, _ size: Int) throws(Failure) {
         try cluster.fill(leader, size * 10, asking: Secrets.secret(200))
         try cluster.fill(leader, size) { Self.service("idle-\($0)", replicas: 0) }
-        try cluster.ask(leader, Self.service("small", replicas: 3))
-        try cluster.ask(leader, Self.service("large", replicas: size))
+        try startServices(["small": 3, "large": size], cluster, leader)
+    }
+
+    private func startServices(_ services: KeyValuePairs<String, Int>, _ cluster: Cluster, _ leader: Cluster.Node)
+        throws(Failure)
+    {
+        for (name, replicas) in services { try cluster.ask(leader, Self.service(name, replicas: replicas)) }
         try cluster.eventually(within: .seconds(300), every: .milliseconds(500), "not all tasks run") {
-            try cluster.status(leader).tasksRunning == UInt64(size + 3)
+            try cluster.status(leader).tasksRunning == UInt64(services.map(\.value).reduce(0, +))
         }
     }
 
