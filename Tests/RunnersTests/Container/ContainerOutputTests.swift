@@ -3,6 +3,7 @@ import Model
 import Testing
 import Wire
 
+@testable import ContainerRunning
 @testable import Supervision
 
 /// A container's output, as engines send it.
