@@ -252,9 +252,7 @@ public struct Decoder: Coder, OneOfCoder {
     }
 
     /// A repeat of the same member is merged; a different member replaces it.
-    ///
-    /// The coders' functions for a member are not inlinable, or a oneof's code would contain that of all its members.
-    @usableFromInline
+    @inlinable
     @inline(never)
     mutating func readMember<K: Kind, T>(
         _ kind: K.Type, _ value: inout T?, _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?

@@ -28,7 +28,9 @@ public struct Encoder: Coder, OneOfCoder {
     public mutating func singular<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value
     ) throws(WireError) {
-        if !K.isZero(value) { unsafe withUnsafePointer(to: &value) { unsafe writeField(kind, number, $0) } }
+        if K.isZero(value) { return }
+        tag(number, K.wire)
+        unsafe withUnsafePointer(to: &value) { unsafe K.write($0, to: &self) }
     }
 
     /// Not inlined: the optimiser's time grows with the square of a function's size.
@@ -117,7 +119,7 @@ public struct Encoder: Coder, OneOfCoder {
         writeMember(kind, number, payload)
     }
 
-    @usableFromInline
+    @inlinable
     @inline(never)
     mutating func writeMember<K: Kind>(_ kind: K.Type, _ number: UInt32, _ payload: K.Value) {
         unsafe withUnsafePointer(to: payload) { unsafe writeField(kind, number, $0) }

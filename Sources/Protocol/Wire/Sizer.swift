@@ -156,7 +156,7 @@ public struct Sizer: Coder, OneOfCoder {
         addMember(kind, number, payload)
     }
 
-    @usableFromInline
+    @inlinable
     @inline(never)
     mutating func addMember<K: Kind>(_ kind: K.Type, _ number: UInt32, _ payload: K.Value) {
         size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: payload) { unsafe K.size($0, in: &self) }
