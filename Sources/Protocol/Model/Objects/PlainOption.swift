@@ -121,12 +121,20 @@ extension PlainOption {
     package func isSet(in program: ProgramSpec) -> Bool { differs(in: program, from: Self.unset) }
 
     package func differs(in one: ProgramSpec, from other: ProgramSpec) -> Bool {
-        switch field {
-        case .text(let path): one[keyPath: path] != other[keyPath: path]
-        case .onOff(let path): one[keyPath: path] != other[keyPath: path]
-        case .optionalOnOff(let path): one[keyPath: path] != other[keyPath: path]
-        case .size(let path): one[keyPath: path] != other[keyPath: path]
-        case .number(let path, _): one[keyPath: path] != other[keyPath: path]
+        // By pointers, since a key path's subscript copies the whole spec.
+        func differs<Value: Equatable>(at path: KeyPath<ProgramSpec, Value>) -> Bool {
+            unsafe withUnsafePointer(to: one) { one in
+                unsafe withUnsafePointer(to: other) {
+                    unsafe one.pointer(to: path)!.pointee != $0.pointer(to: path)!.pointee
+                }
+            }
+        }
+        return switch field {
+        case .text(let path): differs(at: path)
+        case .onOff(let path): differs(at: path)
+        case .optionalOnOff(let path): differs(at: path)
+        case .size(let path): differs(at: path)
+        case .number(let path, _): differs(at: path)
         }
     }
 
