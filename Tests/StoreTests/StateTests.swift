@@ -140,6 +140,29 @@ import Wire
                 .failure == nil)
     }
 
+    @Test(arguments: [1, 5, 1024, 2500])
+    func `exactly the latest requests are found, also in an earlier copy`(capacity: Int) {
+        var memory = RequestMemory(capacity: capacity)
+        var copy = memory
+        func id(_ number: Int) -> RequestID { RequestID(high: 1, low: UInt64(number)) }
+        func found(in memory: RequestMemory) -> [Int] {
+            (1...4000).filter { memory[id($0)]?.answer == Bytes(utf8: "\($0)") }
+        }
+        for number in 1...4000 {
+            memory.append(RequestRecord { ($0.id, $0.digest, $0.answer) = (id(number), [7], Bytes(utf8: "\(number)")) })
+            if number == 2600 { copy = memory }
+        }
+        #expect(found(in: memory) == Array(4001 - capacity...4000))
+        #expect(found(in: copy) == Array(2601 - capacity...2600))
+    }
+
+    @Test func `a version whose details were set and cleared equals one that never had any`() {
+        var version = StoredVersion { ($0.number, $0.note, $0.exposed) = (1, "note", true) }
+        #expect(version != StoredVersion { $0.number = 1 })
+        (version.note, version.exposed) = ("", false)
+        #expect(version == StoredVersion { $0.number = 1 })
+    }
+
     @Test func `a newer entry and an unknown command stop the member`() {
         var hand = Hand()
         let entry = Entry(term: Term(1), index: Index(2), minLevel: FeatureLevel.own + 1)

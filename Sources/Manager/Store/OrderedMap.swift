@@ -65,6 +65,12 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         }
     }
 
+    /// Frees the value of `key`, if there is one, and puts one in its place that other keys may have too.
+    mutating func replaceValue(of key: Key, by standIn: Shared<Value>) {
+        let place = place(of: key)
+        if place.found { leaves[place.leaf][place.at].box = standIn }
+    }
+
     /// The value without a copy.
     func shared(_ key: Key) -> Shared<Value>? {
         let place = place(of: key)

@@ -2,7 +2,7 @@ import Model
 
 /// The groups of stacks that have a volume or a path in common. A task may write a value there, or run what another has
 /// written, so whoever deploys one of them is taken to reach them all.
-package struct SharedData {
+package struct SharedData: Sendable {
     private struct Place {
         var words: String
         /// Whether it includes the places whose keys begin with its own.

@@ -27,7 +27,8 @@ package struct RequestRecord: Message {
 
 /// The most recent requests in log order, so that a repeated request is answered, not executed again (S5).
 ///
-/// A queue of chunks, shared with snapshots like a `OrderedMap`'s leaves, and an index of it that snapshots don't keep.
+/// A queue of chunks, which copies share like an `OrderedMap`'s leaves. Records whose IDs hash alike are chained from the
+/// newest to the oldest, so one is forgotten without any change to the index.
 struct RequestMemory: Sendable {
     /// Records with their bytes side by side: buffers of their own would take twice the memory.
     private struct Chunk: Sendable {
@@ -35,10 +36,12 @@ struct RequestMemory: Sendable {
             let id: RequestID
             let actor: UInt64
             let index: Index
-            let ends: (digest: Int, answer: Int, unknown: Int)
+            let ends: (digest: UInt32, answer: UInt32, unknown: UInt32)
+            /// The sequence number of the next record in the chain.
+            var earlier: UInt64 = 0
         }
 
-        private(set) var rows: [Row] = []
+        var rows: [Row] = []
         private var bytes: [UInt8] = []
 
         init() { rows.reserveCapacity(RequestMemory.chunkCount) }
@@ -46,21 +49,24 @@ struct RequestMemory: Sendable {
         mutating func append(_ record: RequestRecord) {
             let ends = (add(record.digest), add(record.answer), add(Bytes(record.unknown.raw)))
             rows.append(Row(id: record.id, actor: record.actor, index: record.index, ends: ends))
+            // A growing array has up to twice the room that it needs.
+            if rows.count == RequestMemory.chunkCount { bytes = unsafe bytes.withUnsafeBytes { unsafe Array($0) } }
         }
 
-        private mutating func add(_ part: Bytes) -> Int {
+        private mutating func add(_ part: Bytes) -> UInt32 {
             bytes += part
-            return bytes.count
+            return UInt32(bytes.count)
         }
 
         subscript(place: Int) -> RequestRecord {
-            let (row, all) = (rows[place], Bytes(bytes))
+            let row = rows[place]
+            func part(_ start: UInt32, _ end: UInt32) -> Bytes { Bytes(bytes).slice(Int(start)..<Int(end)) }
             return RequestRecord {
                 ($0.id, $0.actor, $0.index) = (row.id, row.actor, row.index)
-                $0.digest = all.slice((place == 0 ? 0 : rows[place - 1].ends.unknown)..<row.ends.digest)
-                $0.answer = all.slice(row.ends.digest..<row.ends.answer)
+                $0.digest = part(place == 0 ? 0 : rows[place - 1].ends.unknown, row.ends.digest)
+                $0.answer = part(row.ends.digest, row.ends.answer)
                 guard row.ends.unknown > row.ends.answer else { return }
-                $0.unknown = UnknownFields(raw: all.slice(row.ends.answer..<row.ends.unknown).array)
+                $0.unknown = UnknownFields(raw: part(row.ends.answer, row.ends.unknown).array)
             }
         }
     }
@@ -70,9 +76,10 @@ struct RequestMemory: Sendable {
     /// All chunks are full except the first, which has lost `dropped` records, and the last.
     private var chunks: [Chunk] = []
     private var dropped = 0
-    private var places: [RequestID: UInt64] = [:]
-    /// The sequence number of the first record, counted since the cluster began.
-    private var first: UInt64 = 0
+    /// The sequence number of the newest record in each chain. There is a power of two of them.
+    private var chains: [UInt64] = [0]
+    /// The sequence number of the first record. A lower one ends a chain.
+    private var first: UInt64 = 1
     private(set) var count = 0
     /// The highest index of a forgotten record: a client's known index must be at least this.
     var forgotten = Index.zero
@@ -82,24 +89,46 @@ struct RequestMemory: Sendable {
     init(capacity: Int = StoreLimits.requests) { self.capacity = capacity }
 
     subscript(id: RequestID) -> RequestRecord? {
-        guard let place = places[id] else { return nil }
-        let offset = Int(place - first) + dropped
-        return chunks[offset / Self.chunkCount][offset % Self.chunkCount]
+        var number = chains[chain(of: id)]
+        while number >= first {
+            let (chunk, row) = place(of: number)
+            if chunks[chunk].rows[row].id == id { return chunks[chunk][row] }
+            number = chunks[chunk].rows[row].earlier
+        }
+        return nil
     }
 
     mutating func append(_ record: RequestRecord) {
+        reserveCapacity(min(count + 1, capacity))
         if (dropped + count).isMultiple(of: Self.chunkCount) { chunks.append(Chunk()) }
         chunks[chunks.count - 1].append(record)
-        places[record.id] = first + UInt64(count)
+        linkRecord(first + UInt64(count))
         count += 1
         if count > capacity { dropFirst() }
     }
 
-    mutating func reserveCapacity(_ count: Int) { places.reserveCapacity(count) }
+    mutating func reserveCapacity(_ wanted: Int) {
+        guard wanted > chains.count else { return }
+        chains = Array(repeating: 0, count: 1 << (Int.bitWidth - (wanted - 1).leadingZeroBitCount))
+        for number in first..<first + UInt64(count) { linkRecord(number) }
+    }
+
+    /// Clients choose their IDs, and can't know the hash's seed.
+    private func chain(of id: RequestID) -> Int { id.hashValue & (chains.count - 1) }
+
+    private func place(of number: UInt64) -> (chunk: Int, row: Int) {
+        let offset = Int(number - first) + dropped
+        return (offset / Self.chunkCount, offset % Self.chunkCount)
+    }
+
+    private mutating func linkRecord(_ number: UInt64) {
+        let (chunk, row) = place(of: number)
+        let chain = chain(of: chunks[chunk].rows[row].id)
+        chunks[chunk].rows[row].earlier = exchange(&chains[chain], with: number)
+    }
 
     private mutating func dropFirst() {
         let record = chunks[0].rows[dropped]
-        places[record.id] = nil
         forgotten = record.index
         first += 1
         count -= 1
@@ -120,12 +149,5 @@ struct RequestMemory: Sendable {
             records.append(record)
         }
         return records
-    }
-
-    /// The memory without its index, as a snapshot keeps it.
-    var saved: RequestMemory {
-        var copy = self
-        copy.places = [:]
-        return copy
     }
 }

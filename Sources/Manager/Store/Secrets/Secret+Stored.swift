@@ -42,7 +42,7 @@ extension Secret: StoredObject, StoredWithContents {
         try StoreLoader.checkName(name, isNotIn: loader.store.indexes.secrets.byName)
         var secret = self
         for place in versions.indices { secret.versions[place].sealed = contents[place] }
-        loader.insertRow(secret)
+        loader.insertSecret(secret)
     }
 }
 

@@ -59,7 +59,7 @@ package struct SavedStore: Sendable {
         self.head = head
         cluster = store.cluster
         cursors = SavedKind.rowKinds.map { $0.makeCursor(in: store) }
-        requests = store.requests.saved
+        requests = store.requests
         audit = store.audit.chunks[...]
         staged =
             store.deployments.flatMap { (id, deployment) in

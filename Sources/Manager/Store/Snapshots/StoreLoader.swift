@@ -22,8 +22,8 @@ package struct StoreLoader: Sendable {
     /// The staged piece whose envelope is to come.
     private var staged: SavedStaged?
     private var ended = false
-    /// Whether the store is wanted, or only the verdict; for the verdict, configs lose their data and tasks their
-    /// specs.
+    /// Whether the store is wanted, or only the verdict; for the verdict, configs lose their data, tasks their
+    /// specs, and secrets all but their IDs and names.
     private(set) var keepsContent = true
 
     package init() { self.init(remembering: StoreLimits.requests) }
@@ -182,6 +182,13 @@ extension StoreLoader {
     }
 
     mutating func insertRow<Row: StoredKind>(_ row: Row) { Row.replace(nil, with: row, at: row.rowKey, in: &store) }
+
+    mutating func insertSecret(_ secret: Secret) {
+        insertRow(secret)
+        if !keepsContent { store.secrets.replaceValue(of: secret.id, by: Self.emptySecret) }
+    }
+
+    private static let emptySecret = Shared(Secret())
 
     /// Holds a row back until the contents of its versions have followed it.
     mutating func awaitContents<Row: StoredWithContents>(of row: Row) throws(StoreError) {
