@@ -36,6 +36,15 @@ import Testing
         #expect(try files.list(scratch.path) == ["d", "f"])
     }
 
+    @Test func `reserved bytes take their space, read as zeros, and leave the earlier ones`() throws {
+        let scratch = TemporaryFolder()
+        try files.replace(scratch["f"], with: [1, 2, 3], mode: 0o600)
+        let file = try files.open(scratch["f"], create: false)
+        #expect(try file.reserve(3..<1 << 20) && file.size() == 1 << 20)
+        #expect(try file.read(at: 0, count: 5) == [1, 2, 3, 0, 0])
+        #expect(files.space(of: scratch["f"])?.taken ?? 0 >= 1 << 20)
+    }
+
     @Test func `a mode is never set through a link`() throws {
         let scratch = TemporaryFolder()
         try files.replace(scratch["f"], with: Bytes(utf8: "x"), mode: 0o600)

@@ -245,6 +245,13 @@ final class LinuxFile: OpenFile, @unchecked Sendable {
         }
     }
 
+    func reserve(_ range: Range<Int>) throws(SystemError) -> Bool {
+        let code = posix_fallocate(descriptor, off_t(range.lowerBound), off_t(range.count))
+        if [EOPNOTSUPP, EINVAL, EINTR].contains(code) { return false }
+        guard code == 0 else { throw SystemError("extend", path, code: code) }
+        return true
+    }
+
     func sync() throws(SystemError) {
         guard fdatasync(descriptor) == 0 else { throw SystemError("synchronise", path, code: errno) }
     }

@@ -67,6 +67,8 @@ package protocol OpenFile: AnyObject, Sendable {
     func read(at offset: UInt64, count: Int) throws(SystemError) -> Bytes
     /// Writes all of `bytes`.
     func write(_ bytes: UnsafeRawBufferPointer, at offset: UInt64) throws(SystemError)
+    /// Allocates these bytes without writing them; `false`: the file system can't.
+    func reserve(_ range: Range<Int>) throws(SystemError) -> Bool
     /// `fdatasync`. After a failure the file's content is unknown: the owner stops.
     func sync() throws(SystemError)
     /// Closes now; nothing may be called after it.

@@ -58,6 +58,12 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
         try writeZeros(0..<bytes, to: name)
     }
 
+    package func reserveZeros(_ range: Range<Int>, in name: String) throws(FileError) {
+        let file = try file(name)
+        let isReserved = try Self.mappingErrors { () throws(SystemError) in try file.reserve(range) }
+        if !isReserved { try writeZeros(range, to: name) }
+    }
+
     package func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {
         let file = try file(name)
         return try Self.mappingErrors { () throws(SystemError) in try file.read(at: UInt64(offset), count: count) }

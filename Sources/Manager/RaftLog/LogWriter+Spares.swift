@@ -46,7 +46,7 @@ extension LogWriter {
             let kept = min(LogLimits.votesBytes, segmentBytes / 4)
             if last.kind == .command || room < kept { wanted += 1 }
         }
-        while spares.count < wanted { try addSpare() }
+        while spares.count < wanted { try addSpare(isAwaited: true) }
     }
 
     /// Frees the space of an unfinished spare segment; called when another write found the disk full.
@@ -67,16 +67,15 @@ extension LogWriter {
         }
     }
 
-    func addSpare() throws(LogError) {
+    /// - Parameter isAwaited: a batch waits, so the log grows faster than spares are written. The space is then only
+    ///   reserved, since such batches are large, and zeros would double what the disk has to write.
+    func addSpare(isAwaited: Bool = false) throws(LogError) {
         let name = growing?.name ?? newSpareName()
         let stored = growing?.bytes ?? 0
         growing = nil
         do throws(FileError) {
-            if stored == 0 {
-                try files.create(name, bytes: segmentBytes)
-            } else {
-                try files.writeZeros(stored..<segmentBytes, to: name)
-            }
+            if stored == 0 { try files.create(name, bytes: isAwaited ? 0 : segmentBytes) }
+            if stored > 0 || isAwaited { try files.reserveZeros(stored..<segmentBytes, in: name) }
             try files.sync(name)
             try files.syncFolder()
         } catch {

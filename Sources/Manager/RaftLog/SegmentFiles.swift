@@ -12,6 +12,9 @@ package protocol SegmentFiles: AnyObject {
     func size(_ name: String) throws(FileError) -> Int
     /// Creates the file, which must not exist, filled with `bytes` zeros: later writes to it need no new space.
     func create(_ name: String, bytes: Int) throws(FileError)
+    /// Extends the file, which ends where `range` begins, with zeros that need not be written: later writes to them need
+    /// no new space, but their sync takes longer.
+    func reserveZeros(_ range: Range<Int>, in name: String) throws(FileError)
     /// Reads up to `count` bytes from `offset`: fewer only at the file's end.
     func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes
     /// Writes all of `data` at `offset`; the file grows where needed.
@@ -28,6 +31,10 @@ package protocol SegmentFiles: AnyObject {
 private let zeros = Bytes([UInt8](repeating: 0, count: LogLimits.sparePieceBytes))
 
 extension SegmentFiles {
+    package func reserveZeros(_ range: Range<Int>, in name: String) throws(FileError) {
+        try writeZeros(range, to: name)
+    }
+
     /// Space is written, not only reserved: later writes of the log then change no metadata, and their sync is cheaper.
     package func writeZeros(_ range: Range<Int>, to name: String) throws(FileError) {
         for offset in stride(from: range.lowerBound, to: range.upperBound, by: zeros.count) {

@@ -215,6 +215,8 @@ private final class SimulatedOpenFile: OpenFile, @unchecked Sendable {
         }
     }
 
+    func reserve(_ range: Range<Int>) -> Bool { false }
+
     func sync() throws(SystemError) {
         try SimulatedFiles.translate("sync", path) { () throws(FileError) in try disk.sync(file) }
     }
