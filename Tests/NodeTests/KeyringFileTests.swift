@@ -22,6 +22,7 @@ private final class DiskHost: Environment, Work {
     var quarantine: CrashQuarantine { preconditionFailure("a state directory has no work items") }
     func makeGenerator() -> SecureGenerator { SecureGenerator() }
     func job<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) { done(work()) }
+    func releaseFreePages() {}
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker { preconditionFailure("no thread is needed") }
 }
 

@@ -55,6 +55,8 @@ extension Loop: Work {
         diskThreads.submit(work, done: done)
     }
 
+    package func releaseFreePages() { job({ _ = malloc_trim(0) }, done: {}) }
+
     package func makeSerial(_ name: String, bound: Int) -> any SerialWorker {
         SerialThread(self, name, bound)
     }

@@ -9,6 +9,8 @@ package protocol Work: AnyObject {
     /// - Parameter bound: how many pieces of work may wait; exceeding it is a bug of the caller, which must check
     ///   `pending`.
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker
+    /// Gives the heap's free pages back to the system, soon. The allocator returns only those at the heap's end.
+    func releaseFreePages()
 }
 
 extension Work {

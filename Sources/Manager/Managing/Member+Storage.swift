@@ -144,6 +144,9 @@ extension Member {
         writeSnapshot(writing)
     }
 
+    /// A snapshot is loaded once as a check. With so many rows, that leaves megabytes of free memory behind.
+    private static let manyRows = 10_000
+
     /// Writes one portion at a time, so that other work on snapshots gets its turn.
     private func writeSnapshot(_ snapshot: SnapshotWriting) {
         snapshotting.submit(
@@ -156,6 +159,7 @@ extension Member {
                 case .more: writeSnapshot(snapshot)
                 case .done(let mark):
                     logger.info("snapshot taken", ["index": "\(mark.index)"])
+                    if store.secrets.count + store.tasks.count >= Self.manyRows { environment.work.releaseFreePages() }
                     snapshotTaken(mark)
                 case .failed(.full):
                     logger.warning("no space for a snapshot; the log is not compacted yet")

@@ -42,6 +42,7 @@ struct Main {
         let logger = Logger()
         logger.follow(options)
         // Before any thread, and before any key is in memory.
+        shareOneHeap()
         do throws(SystemError) {
             try leaveNoTraces()
             try hardenProcess()

@@ -60,6 +60,7 @@ extension LightHost: Work {
         time.atEndOfTurn { done(work()) }
     }
 
+    func releaseFreePages() {}
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker { system.loop.makeSerial(name, bound: bound) }
 }
 

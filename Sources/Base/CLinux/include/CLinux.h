@@ -1,6 +1,7 @@
 #pragma once
 // The Linux interfaces that Swift can't express: address structures, variadic calls, the code between clone and exec.
 // Every function returns 0 or a useful number, or a negative errno. Descriptors are made close-on-exec.
+#include <malloc.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -158,6 +158,8 @@ extension SimulatedProcess: Work {
         }
     }
 
+    package func releaseFreePages() {}
+
     package func makeSerial(_ name: String, bound: Int) -> any SerialWorker { SimulatedWorker(self, bound) }
 
     /// Runs `work` off the loop; `done` gets its result and how long the disk took for it.
