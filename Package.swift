@@ -211,8 +211,9 @@ let targets: [Target] = [
     module("Tools/Support/DaemonTools", "Linux", "Model", "Platform", "Wire"),
     program(
         "Tools/Benchmarks/bench", "Bytes", "Client", "ContainerRunning", "Containers", "Cryptography", "DaemonTools",
-        "Dispatching", "HTTP", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership",
-        "Model", "Planning", "Platform", "Raft", "RaftLog", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
+        "HTTP", "Identity", "Link", "Linux", "Logging", "Membership", "Model", "Platform", "Sealing", "Text",
+        "Transport",
+        "Wire", "Worker"),
     program("Tools/Checks/arrows"),
     module("Tools/Checks/expectations/Library", named: "Expectations"),
     program("Tools/Checks/expectations/Program", "Expectations", named: "expectations"),

@@ -1,8 +1,7 @@
 """Draws the plots of Performance.md from the benchmarks' output.
 
 Tools/bench --beside etcd updates | python3 Tools/Benchmarks/plots.py writes >writes.svg
-for n in 100 1000 10000; do Tools/bench rotate --tasks 0 --containers 0 --workers 0 --sessions $n; done |
-    python3 Tools/Benchmarks/plots.py rotation >rotation.svg
+for n in 100 10 1; do Tools/bench rollout --divide $n; done | python3 Tools/Benchmarks/plots.py rotation >rotation.svg
 """
 
 import math
@@ -57,12 +56,9 @@ def writes(output: str) -> list[list[str]]:
 
 
 def rotation(output: str) -> list[list[str]]:
-    def points(row: str) -> list[tuple[float, float]]:
-        found = re.findall(rf"(?s)(\d+) simulated sessions.*?{row} +\S+ +(\S+)", output)
-        return [(float(tasks), float(median)) for tasks, median in found]
-
-    lines = {"until the last task": points("for the last"), "the longest turn": points("longest turn")}
-    return [panel("a rotation at the leader, ms", "tasks, each on its own node", lines)]
+    found = re.findall(r"to (\d+) tasks .* leader (\d+) ms .* took (\d+) ms", output)
+    titles = enumerate(["a rollout's CPU time at the leader, ms", "the leader's longest turn, ms"], 1)
+    return [panel(title, "tasks", {"": [(float(each[0]), float(each[n])) for each in found]}) for n, title in titles]
 
 
 def main() -> None:

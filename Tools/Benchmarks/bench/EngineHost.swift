@@ -112,7 +112,6 @@ extension EngineHost {
         var secret: (id: String, name: String)?
         /// A host folder and its path in the container.
         var mount: (source: String, target: String)?
-        var startsFirst = false
         /// The tasks that an update replaces at a time; 0: all. Swarm's default is 1.
         var parallelism = 1
 
@@ -137,7 +136,7 @@ extension EngineHost {
                 "Name": "swarm", "TaskTemplate": ["ContainerSpec": .object(container)],
                 "Mode": ["Replicated": ["Replicas": JSON(replicas)]],
                 "UpdateConfig": [
-                    "Parallelism": JSON(parallelism), "Order": startsFirst ? "start-first" : "stop-first",
+                    "Parallelism": JSON(parallelism)
                 ],
             ]
         }
@@ -166,9 +165,4 @@ extension EngineHost {
     }
 
     func removeSwarmService() throws(Failure) { try ask(HTTPRequest(.delete, "services", "swarm")) }
-
-    func runningSwarmTasks() throws(Failure) -> Int {
-        let tasks = try ask(HTTPRequest(.get, "tasks")).array ?? []
-        return tasks.count { $0["Status"]?["State"]?.string == "running" }
-    }
 }

@@ -22,8 +22,6 @@ final class LightWorker {
         fileprivate(set) var sessions: [NodeID: Int] = [:]
         /// The handshakes that a worker finished, by manager.
         fileprivate(set) var handshakes: [NodeID: Int] = [:]
-        /// The workers that have started a task with a version of a secret, or have published it, by version.
-        fileprivate(set) var shown: [UInt64: Set<NodeID>] = [:]
     }
 
     private let host: LightHost
@@ -118,9 +116,9 @@ final class LightWorker {
         case .report(let report): peer?.sendFrame(.reportTasks, report.encoded())
         case .open(let value): openDelivery(value)
         case .prepare(let task, _, _): answerAsRunner(task.id, .prepared(PreparedTask()))
-        case .start(let id): answerAsRunner(id, .program(.started(pid: 1)), showsFiles: true)
+        case .start(let id): answerAsRunner(id, .program(.started(pid: 1)))
         case .publish(let id, let generation, _):
-            answerAsRunner(id, .published(generation: generation), showsFiles: true)
+            answerAsRunner(id, .published(generation: generation))
         case .stop(let id, _): answerAsRunner(id, .program(.ended(code: 0, reason: "")))
         case .cleanUp(let id): answerAsRunner(id, .cleaned)
         case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .prove, .watchPlaces: break
@@ -144,14 +142,8 @@ final class LightWorker {
     }
 
     /// The answer waits until the agent's other effects have been carried out.
-    private func answerAsRunner(_ id: TaskID, _ event: Agent.RunnerEvent, showsFiles: Bool = false) {
-        host.time.atEndOfTurn { [self] in
-            stepAgent(.runner(id, event))
-            guard showsFiles else { return }
-            for held in agent.task(id)?.files.shown ?? [] {
-                tally.shown[held.version, default: []].insert(holder.identity.nodeID)
-            }
-        }
+    private func answerAsRunner(_ id: TaskID, _ event: Agent.RunnerEvent) {
+        host.time.atEndOfTurn { [self] in stepAgent(.runner(id, event)) }
     }
 
     private func dialManager(_ manager: ManagerAddress) {

@@ -11,20 +11,14 @@ struct Bench {
 
         Measures a cluster of real daemons on this machine; needs root. All in one run without WHAT.
 
-          secrets     secrets created a second, by 1, 16 and 64 clients, at leader and follower
-          rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
-                      Swarm and its rotators, on thousands of light workers, and on simulated sessions
+          rotate      from secret update to its reading by the last task: in processes, and in containers beside
+                      Docker Swarm and its rotators
           reads       what watching the tasks' reads adds to that
-          services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
           starter     what a secret as a variable adds to a task's start, beside a file
           burst       a write beside 200 starting tasks, on a disk that takes 100 ms for a sync
           schedules   an idle leader with 1000 scheduled secrets; writes beside their checks, and beside slow sources
           users       what deciding a user's rights adds to a write; who-can with 1000 users; a laptop's round trips
           report      secret report with 10000 secrets, and the leader's longest turn; only when it is named
-          raft        what consensus alone costs an entry
-          log         what a batch of the log and a snapshot cost on this disk
-          size        what a large state costs clients, and how long a start takes
-          planner     what a plan costs with 10000 tasks
           failover    from the loss of the leader, killed, stopped or cut off, to the next write
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
@@ -42,34 +36,25 @@ struct Bench {
           --beside etcd   writes and failover beside etcd; comes first, and has its own options, such as --rounds
           --beside swarm  deploys, an idle manager and failover beside Docker Swarm; likewise
 
-          --seconds N     of each row of secrets, updates and creations (default 3)
+          --seconds N     of each row of updates and creations (default 3)
           --bytes N       of a value in updates and creations (default 1024)
           --keys N        secrets that updates changes (default 1000)
-          --clients N     in each row of secrets, updates and creations (default 1, 16 and 64 in turn)
-          --rotations N   updates of rotate's processes, and at most 20 of its light workers (default 100)
+          --clients N     in each row of updates and creations (default 1, 16 and 64 in turn)
+          --rotations N   updates of rotate's processes (default 100)
           --tasks N       process tasks of rotate (default 100; 0 skips them)
           --daemons N     workers that run those tasks (default 10)
           --containers N  of each way in rotate (default 10; 0 skips them)
-          --starts N      of a single task in services and starter (default 20)
-          --swaps N       changes of each way with containers, in rotate and services (default 10)
-          --entries N     of raft (default 500000)
+          --starts N      of a single task in starter (default 20)
+          --swaps N       changes of each way with containers, in rotate (default 10)
           --losses N      of each kind in failover (default 20)
-          --megabytes N   of state in size (default 1000)
-          --workers N     light workers of rotate, idle and reconnect (default 10000, at most 16384; 0 skips them);
-                          rotate takes no more than 1500 for each processor
-          --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
+          --workers N     light workers of idle and reconnect (default 10000, at most 16384; 0 skips them)
           --divide N      age, scale, rollout, schedules, users and report do an Nth of their work (default 1)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
         """
 
-    private static let all = [
-        "secrets", "rotate", "reads", "services", "starter", "burst", "schedules", "users", "raft", "log", "size",
-        "planner",
-        "failover",
-        "reconnect",
-    ]
+    private static let all = ["rotate", "reads", "starter", "burst", "schedules", "users", "failover", "reconnect"]
     private static let onlyByName = ["age", "updates", "creations", "scale", "rollout", "idle", "report"]
     private(set) var seconds = 3
     private(set) var valueBytes = 1024
@@ -82,11 +67,8 @@ struct Bench {
     private(set) var losses = 20
     private(set) var starts = 20
     private(set) var swaps = 10
-    private(set) var megabytes = 1000
     private(set) var divisor = 1
     var workers = 10_000
-    private(set) var sessions = 10_000
-    private var entries = 500_000
     private var parent = "/tmp"
     private var wanted: [String] = []
     let loop = Loop()
@@ -131,9 +113,9 @@ struct Bench {
         while let word = rest.popFirst() {
             switch word {
             case let name where Self.all.contains(name) || Self.onlyByName.contains(name): wanted.append(word)
-            case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide", "--bytes", "--keys":
-                let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
+            case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--starts", "--swaps",
+                "--workers", "--daemons", "--containers", "--divide", "--bytes", "--keys":
+                let least = ["--tasks", "--containers", "--workers"].contains(word) ? 0 : 1
                 let most = word == "--bytes" ? StoreLimits.secretBytes - 1 : 100_000_000
                 guard let number = rest.popFirst().flatMap({ Int($0) }), (least...most).contains(number) else {
                     Self.refuseUsage("\(word) takes a number from \(least) to \(most)")
@@ -150,10 +132,7 @@ struct Bench {
                 if word == "--starts" { starts = number }
                 if word == "--divide" { divisor = number }
                 if word == "--swaps" { swaps = number }
-                if word == "--megabytes" { megabytes = number }
                 if word == "--workers" { workers = min(number, StoreLimits.workers) }
-                if word == "--sessions" { sessions = min(number, StoreLimits.workers) }
-                if word == "--entries" { entries = max(number, 5000) }
             case "--dir":
                 guard let path = rest.popFirst(), path.hasPrefix("/") else {
                     Self.refuseUsage("--dir takes an absolute path")
@@ -179,13 +158,11 @@ struct Bench {
         Show.print("load \(Clock.load); \(sysconf(Int32(_SC_NPROCESSORS_ONLN))) processors; \(syncTime())")
         for name in wanted {
             switch name {
-            case "secrets": try Secrets(bench: self).run()
             case "updates", "creations": try Writes(bench: self).run(isUpdate: name == "updates")
             case "scale": try Scale(bench: self).run()
             case "rollout": try Scale(bench: self).runRollouts()
             case "idle": try Scale(bench: self).runIdle()
             case "rotate": try Rotate(bench: self).run()
-            case "services": try Services(bench: self).run()
             case "starter": try StarterCost(bench: self).run()
             case "burst": try Burst(bench: self).run()
             case "reads": try WatchedReads(bench: self).run()
@@ -193,10 +170,6 @@ struct Bench {
             case "report": try ReportTime(bench: self).run()
             case "users": try Users(bench: self).run()
             case "age": try Age.run(self)
-            case "planner": PlannerRate.run()
-            case "size": try Size(bench: self).run()
-            case "log": try LogRate.run(in: parent)
-            case "raft": CoreRate.run(entries: entries)
             case "reconnect": if workers > 0 { try Reconnect(bench: self).run() }
             default: try Failover(bench: self).run()
             }

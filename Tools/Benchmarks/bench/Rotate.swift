@@ -4,8 +4,8 @@ import Glibc
 import Model
 import Wire
 
-/// The time from sending `secret update` until the last task has the new value: in processes here, in containers by
-/// `Swaps`, on thousands of workers by `LightRotation`, and on more by `SimulatedRotation`.
+/// The time from sending `secret update` until the last task has the new value: in processes here, and in containers by
+/// `Swaps`.
 ///
 /// A process's value is the time at which it was sent. The process is this program (`bench watch`), which reads the
 /// file whenever its folder changes or a signal arrives, and prints the age of each new value.
@@ -25,8 +25,6 @@ struct Rotate {
                     .compareRotations()
             }
         }
-        if bench.workers > 0 { try LightRotation(bench: bench).run() }
-        if bench.sessions > 0 { try SimulatedRotation(bench).run() }
     }
 
     // MARK: - Processes
@@ -223,5 +221,14 @@ extension Rotate {
             let words = text.dropLast().split(separator: " ")
             if words.count == 2, let moment = UInt64(words[1]) { Show.print("\(words[0]) \(now - moment)") }
         } while awaitChange()
+    }
+}
+
+extension ServiceSpec {
+    init(_ name: String, _ mode: ReplicatedMode, _ task: TaskSpec) {
+        self.init()
+        self.name = name
+        replicated = mode
+        self.task = task
     }
 }

@@ -42,7 +42,7 @@ struct Scale {
         let (size, count) = (max(10, 10_000 / bench.divisor), 3)
         try fleet(for: size).withWorkers { (cluster, _) throws(Failure) in
             let leader = try cluster.leader()
-            try Rotate.putSecret("bench-1", LightRotation.value(0), cluster)
+            try Rotate.putSecret("bench-1", Self.value(0), cluster)
             try startServices(["large": size], cluster, leader)
             // The planner watches a new service's tasks through their first seconds.
             cluster.pause(.seconds(15))
@@ -50,7 +50,7 @@ struct Scale {
             var used = 0.0
             let longest = try LoopProbe.longestTurn(of: leader, in: cluster) { () throws(Failure) in
                 used = try Self.milliseconds(of: leader) { () throws(Failure) in
-                    for number in 1...count { try rollOut(LightRotation.value(number), cluster, leader) }
+                    for number in 1...count { try rollOut(Self.value(number), cluster, leader) }
                 }
             }
             Show.print(
@@ -70,6 +70,10 @@ struct Scale {
             }
             return list.rollouts.allSatisfy { $0.rollout?.state == .completed }
         }
+    }
+
+    private static func value(_ number: Int) -> SecretBox {
+        Rotate.secret(String(repeating: "\(number) ", count: 1024).prefix(1024))
     }
 
     private func fleet(for tasks: Int) -> LightFleet {

@@ -11,20 +11,16 @@ import Wire
 struct Swaps {
     /// How a value is changed.
     private enum Way {
-        case update, stopFirst, startFirst, swarmStopFirst, swarmStartFirst, swarmAllAtOnce
+        case update, swarmStopFirst, swarmAllAtOnce
 
         var title: String {
             switch self {
             case .update: "secret update"
-            case .stopFirst: "swap"
-            case .startFirst: "swap, start-first"
             case .swarmStopFirst: "Swarm: swap"
-            case .swarmStartFirst: "Swarm: swap, start-first"
             case .swarmAllAtOnce: "rotators: swap, all at once"
             }
         }
-        var isSwarm: Bool { self == .swarmStopFirst || self == .swarmStartFirst || self == .swarmAllAtOnce }
-        var startsFirst: Bool { self == .startFirst || self == .swarmStartFirst }
+        var isSwarm: Bool { self != .update }
     }
 
     var bench: Bench
@@ -32,16 +28,6 @@ struct Swaps {
     var engine: EngineHost
     /// The replicas of the service, for every way alike.
     var containers: Int
-
-    /// Compares an update with swaps in either order, by Conclave and by Swarm.
-    func compareSwaps() throws(Failure) {
-        Show.print("")
-        Show.print(
-            "a changed secret, one container, \(bench.swaps) times, in ms: from the first request to the new value")
-        Show.print("read in a container, and the longest time in which none wrote a line (each writes one every 5 ms);")
-        Show.print("swap: secret create, then service update --secret-rm --secret-add")
-        try showTable([.update, .stopFirst, .startFirst, .swarmStopFirst, .swarmStartFirst])
-    }
 
     /// Compares an update with the rotation that Swarm documents, and with that of third-party rotators for Swarm.
     func compareRotations() throws(Failure) {
@@ -115,8 +101,8 @@ struct Swaps {
         guard !way.isSwarm else {
             return try engine.createSwarmService(try swarmService(way, number, beats))
         }
-        try putSecret(way == .update ? "key" : "key-0", 0, asked)
-        try cluster.ask(asked, .putService(PutService { $0.spec = service(way, number, beats) }))
+        try Rotate.putSecret("key", Self.value(0), cluster)
+        try cluster.ask(asked, .putService(PutService { $0.spec = service(beats) }))
     }
 
     private func change(
@@ -129,14 +115,7 @@ struct Swaps {
                 $0.value = Self.value(number)
             }
             try cluster.ask(asked, .replaceSecret(replace))
-        case .stopFirst, .startFirst:
-            try putSecret("key-\(number)", number, asked)
-            let replace = ReplaceService {
-                $0.reference = "bench"
-                $0.spec = service(way, number, beats)
-            }
-            try cluster.ask(asked, .replaceService(replace))
-        case .swarmStopFirst, .swarmStartFirst, .swarmAllAtOnce:
+        case .swarmStopFirst, .swarmAllAtOnce:
             try engine.updateSwarmService(try swarmService(way, number, beats), version: version)
         }
     }
@@ -148,21 +127,12 @@ struct Swaps {
             try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = "bench" }))
         }
         try cluster.eventually(within: .seconds(120), "the service's containers stay") { try engine.containers() == 0 }
-        guard !way.isSwarm else { return }
-        // The next way begins with secrets of the same names.
-        for number in 0...(way == .update ? 0 : bench.swaps) {
-            let delete = DeleteObject { $0.reference = way == .update ? "key" : "key-\(number)" }
-            try cluster.eventually("a secret stays in use") {
-                try cluster.ask(asked, .deleteSecret(delete))
-                return true
-            }
-        }
     }
 
-    private func service(_ way: Way, _ number: Int, _ beats: Beats) -> ServiceSpec {
+    private func service(_ beats: Beats) -> ServiceSpec {
         let target = FileTarget { $0.name = "key" }
         let reference = SecretReference {
-            $0.secretName = way == .update ? "key" : "key-\(number)"
+            $0.secretName = "key"
             $0.target = target
         }
         let mount = Mount {
@@ -181,10 +151,7 @@ struct Swaps {
             $0.container = container
         }
         let mode = ReplicatedMode { $0.replicas = UInt64(containers) }
-        let update = UpdateConfig { $0.order = way.startsFirst ? .startFirst : .stopFirst }
-        var spec = ServiceSpec("bench", mode, task)
-        spec.update = update
-        return spec
+        return ServiceSpec("bench", mode, task)
     }
 
     /// A Swarm service with a secret of its own, which is created first.
@@ -196,16 +163,7 @@ struct Swaps {
         return EngineHost.SwarmService(
             command: ["/bin/sh", "-c", Self.loop], replicas: containers, secret: (id, name),
             mount: (beats.folder, "/beats"),
-            startsFirst: way.startsFirst, parallelism: way == .swarmAllAtOnce ? 0 : 1)
-    }
-
-    private func putSecret(_ name: String, _ number: Int, _ asked: Cluster.Node) throws(Failure) {
-        let spec = SecretSpec { $0.name = name }
-        let put = PutSecret {
-            $0.spec = spec
-            $0.value = Self.value(number)
-        }
-        try cluster.ask(asked, .putSecret(put))
+            parallelism: way == .swarmAllAtOnce ? 0 : 1)
     }
 
     private static func value(_ number: Int) -> SecretBox { Rotate.secret("\(number)\n") }
