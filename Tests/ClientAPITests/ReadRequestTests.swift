@@ -22,6 +22,24 @@ import Wire
         #expect(bench.confirm() == [.answer] && configNames == ["meanwhile"] && bench.isTrackerEmpty)
     }
 
+    @Test func `lists are read one at a time, each from the store as it is when its turn comes`() {
+        bench.holdsLists = true
+        #expect(bench.ask(.configs()) { $0.stale = true } == [.list])
+        #expect(bench.ask(.configs(), on: 7) { $0.stale = true } == [])
+        #expect(bench.ask(.configs()) { $0.stale = true } == [])
+        bench.manager.addConfig("meanwhile")
+        bench.manager.closedChannels = [7]
+        #expect(bench.step(bench.heldList) == [.answer, .list] && configNames == [])
+        #expect(bench.step(bench.heldList) == [.answer] && configNames == ["meanwhile"] && bench.isTrackerEmpty)
+    }
+
+    @Test func `a manager that stops fails its lists, and drops the page that was being read`() {
+        bench.holdsLists = true
+        for _ in 0..<2 { bench.ask(.configs()) { $0.stale = true } }
+        #expect(bench.step(.stopping) == [.fail(.unavailable), .fail(.unavailable)])
+        #expect(bench.step(bench.heldList) == [] && bench.isTrackerEmpty)
+    }
+
     @Test func `only a stale read is answered without a leader`() {
         bench.setLeader(nil)
         #expect(bench.ask(.configs()) { $0.stale = true } == [.answer])

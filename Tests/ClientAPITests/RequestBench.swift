@@ -40,7 +40,7 @@ final class RequestBench {
         case fail(FailureCode)
         case page
         case forward(over: ChannelID)
-        case confirm, seal, propose, transferLeadership
+        case confirm, list, seal, propose, transferLeadership
         case verifyToken, recordAccess
         case makeToken(Role)
         case removeMember(MemberID)
@@ -54,6 +54,9 @@ final class RequestBench {
 
     let manager: TestManager
     private(set) var tracker = RequestTracker(generator: SplitMix(seed: 1))
+    /// Whether the test answers `list` itself, with `heldList`, as for a large cluster.
+    var holdsLists = false
+    private(set) var heldList = RequestTracker.Event.tick
     /// Every effect so far.
     private(set) var effects: [RequestTracker.Effect] = []
     /// The streams that got their last reply, or were handed over.
@@ -87,7 +90,12 @@ final class RequestBench {
     }
 
     @discardableResult
-    func step(_ event: RequestTracker.Event) -> [Step] { tracker.step(event, manager).map(carryOut) }
+    func step(_ event: RequestTracker.Event) -> [Step] {
+        tracker.step(event, manager).flatMap { effect in
+            guard case .list(let number, let read) = effect, !holdsLists else { return [carryOut(effect)] }
+            return step(.listed(number, read()))
+        }
+    }
 
     private func carryOut(_ effect: RequestTracker.Effect) -> Step {
         effects.append(effect)
@@ -101,6 +109,9 @@ final class RequestBench {
             #expect(step(.forwarded(number, on: forwardStream)) == [])
             return .forward(over: channel)
         case .confirm(let number): return note(.confirm, number)
+        case .list(let number, let read):
+            heldList = .listed(number, read())
+            return .list
         case .seal(let number, _): return note(.seal, number)
         case .makeToken(let number, let role): return note(.makeToken(role), number)
         case .propose(let number, let proposal, let sealed):

@@ -100,10 +100,10 @@ import Wire
     @Test func `a node is silent after half a lease, or without a link`() {
         var bench = Bench()
         _ = bench.register(bench.one, 1)
-        #expect(!bench.dispatcher.isSilent(bench.one, at: bench.now + .milliseconds(1500)))
-        #expect(bench.dispatcher.isSilent(bench.one, at: bench.now + .milliseconds(1501)))
+        #expect(!bench.dispatcher.silentNodes(at: bench.now + .milliseconds(1500))(bench.one))
+        #expect(bench.dispatcher.silentNodes(at: bench.now + .milliseconds(1501))(bench.one))
         _ = bench.step(.channelLost(bench.one, 1))
-        #expect([bench.one, bench.two].allSatisfy { bench.dispatcher.isSilent($0, at: bench.now) })
+        #expect([bench.one, bench.two].allSatisfy { bench.dispatcher.silentNodes(at: bench.now)($0) })
     }
 
     @Test func `nodes that the last leader saw have two leases to come back`() {

@@ -32,7 +32,8 @@ struct PacingTests {
         let (first, again) = (takeTasks(), takeTasks())
         let turns = [first] + takeLaterTurns()
         #expect(again.isEmpty && !pacing.hasDeferred)
-        #expect(turns.map(\.count) == [Pacing.placementsPerTurn, Pacing.placementsPerTurn, 5])
+        let listing = Self.many / Pacing.listedPerPlacement
+        #expect(turns.map(\.count) == [Pacing.placementsPerTurn - listing, Pacing.placementsPerTurn, 5 + listing])
         #expect(Array(turns.joined()) == Array(1...Self.many))
     }
 

@@ -42,13 +42,12 @@ struct PlanPacerTests {
         #expect(bench.step(.turnEnded).isEmpty)
     }
 
-    @Test func `a turn that is full has no plan, and further such turns do not prolong the rest`() {
-        #expect(bench.step(.changedInFullTurn) == wake(at: 1))
+    @Test func `a change waits while a plan is being made, and is planned when that is empty`() {
+        bench.step(.changed)
+        #expect(bench.step(.turnEnded) == planning)
+        #expect(bench.step(.changed, after: 20).isEmpty)
         #expect(bench.step(.turnEnded).isEmpty)
-        #expect(bench.step(.wake, after: 1) == wake(at: 101))
-        #expect(bench.step(.changedInFullTurn, after: 50) == wake(at: 101))
-        #expect(bench.step(.wake, after: 50) == [.awaitEndOfTurn])
-        #expect(bench.step(.changedInFullTurn) == [.awaitEndOfTurn])
+        #expect(bench.step(.planned(Plan()), after: 20) == [.awaitEndOfTurn])
         #expect(bench.step(.turnEnded) == planning)
     }
 

@@ -69,7 +69,7 @@ package struct ZoneRules: Equatable, Sendable {
 }
 
 /// The time zones that a host knows, as a core may read them.
-package protocol ZoneDatabase {
+package protocol ZoneDatabase: Sendable {
     /// - Parameter name: one for which `ZoneRules.isName` holds.
     /// - Throws: why the zone is not known.
     func rules(of name: String) throws(TextError) -> ZoneRules

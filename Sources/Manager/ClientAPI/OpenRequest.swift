@@ -9,6 +9,8 @@ struct OpenRequest {
         case waiting
         case forwarded(to: NodeID)
         case confirming(then: Sequel)
+        /// A page of its list is being read, or is next in line.
+        case listing
         /// Its value is being sealed for this plan.
         case sealing(Command, SecretID)
         case makingToken

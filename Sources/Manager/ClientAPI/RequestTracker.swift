@@ -27,7 +27,7 @@ package protocol RequestView: ManagerView {
 /// an ID once (S5). `proto/README.md` §4.
 ///
 ///                  ┌──▶ forwarded ──────────────────────────────┐
-///     asked ──▶ serve ──▶ confirming ───────────────────────────┼──▶ answered
+///     asked ──▶ serve ──▶ confirming ──▶ listing ───────────────┼──▶ answered
 ///                ▲ └──▶ sealing, removing a member ──▶ proposed ─┘
 ///                │                                        └──deadline──▶ abandoned ──applied──▶ forgotten
 ///             waiting ◀── any state, when the leader or the room for an answer is missing
@@ -54,6 +54,7 @@ package struct RequestTracker {
         case replied(Reply, on: StreamAddress)
         /// The answer to `confirm`; `isCurrent` is false if no leader confirmed it.
         case confirmed(Number, isCurrent: Bool)
+        case listed(Number, Result<Reply, Failure>)
         case sealed(Number, Sealed)
         case tokenMade(Number, Result<JoinToken, Failure>)
         case tokenVerified(Number, Result<TokenClaims, Failure>)
@@ -74,6 +75,8 @@ package struct RequestTracker {
         case forward(Number, Request, over: ChannelID)
         /// Waits until the store has applied everything that is committed now (ReadIndex).
         case confirm(Number)
+        /// Reads a page of a list, on any thread; answered by `listed`.
+        case list(Number, @Sendable () -> Result<Reply, Failure>)
         /// Seals the plan's value.
         case seal(Number, RequestPlanner.Planned)
         case makeToken(Number, Role)
@@ -110,8 +113,12 @@ package struct RequestTracker {
     var effects: [Effect] = []
     /// The requests of this manager's own clients, and those of them that failed for lack of a leader, time or room.
     package private(set) var counts: (asked: UInt64, unserved: UInt64) = (0, 0)
+    /// Whether a `list` is unanswered. There is one at a time, since each holds a copy of the state.
+    var isListing = false
+    /// The requests that wait for that, in order.
+    var listers: [Number] = []
     /// Kept between the pages of a report, or each page would read every service and user.
-    private var reportAccess: AccessIndex?
+    var reportAccess: AccessIndex?
     private var lastNumber: Number = 0
     private var isStopped = false
 
@@ -128,6 +135,7 @@ package struct RequestTracker {
         case .forwarded(let number, let stream): if open[number] != nil { forwards[stream] = number }
         case .replied(let reply, let stream): replyReceived(reply, on: stream, view)
         case .confirmed(let number, let isCurrent): readConfirmed(number, isCurrent, view)
+        case .listed(let number, let page): pageListed(number, page, view)
         case .sealed(let number, let sealed): valueSealed(number, sealed, view)
         case .tokenMade(let number, let token): tokenMade(number, token, view)
         case .tokenVerified(let number, let claims): tokenVerified(number, claims, view)
@@ -343,10 +351,7 @@ extension RequestTracker {
     /// Answers a request for objects from the store as it is now.
     mutating func answerFromStore(_ asked: OpenRequest, _ view: some RequestView) {
         var asked = asked
-        let rights: Rights?
-        do throws(Failure) { rights = try admitUser(of: &asked, view) } catch {
-            return refuseRequest(asked, error, view)
-        }
+        do throws(Failure) { _ = try admitUser(of: &asked, view) } catch { return refuseRequest(asked, error, view) }
         switch asked.request.operation {
         case .watchEvents(let watch): effects.append(.watchEvents(watch, to: asked.replyTo))
         case .createBackup(let create): effects.append(.sendBackup(create, to: asked.replyTo))
@@ -373,28 +378,8 @@ extension RequestTracker {
             } catch {
                 failRequest(asked, error)
             }
-        default:
-            do throws(Failure) {
-                let access = rights == nil ? accessIndex(for: asked.request, view) : nil
-                let page = try RequestPlanner(view.store, zones: view.zones, for: rights).readList(
-                    asked.request, view.observations, asked: asked.asker(view), access: access)
-                if access != nil, page.nextPage == .none { reportAccess = nil }
-                answerWithPage(asked, page, view)
-            } catch {
-                refuseRequest(asked, error, view)
-            }
+        default: listPage(asked, view)
         }
-    }
-
-    /// `nil`: the request is no report. An index from before the last seconds belongs to a report that was given up.
-    private mutating func accessIndex(for request: Request, _ view: some RequestView) -> AccessIndex? {
-        guard case .reportSecrets? = request.operation else { return nil }
-        let now = view.wallClock
-        let isRecent = reportAccess.map { $0.time <= now && now < $0.time.adding(milliseconds: 10_000) } == true
-        if !isRecent || request.page == .first || request.page == .none {
-            reportAccess = AccessIndex(view.store, at: now)
-        }
-        return reportAccess
     }
 
     mutating func showStandingToken(_ role: Role, _ asked: OpenRequest, _ view: some RequestView) {
@@ -406,7 +391,7 @@ extension RequestTracker {
     }
 
     /// Answers with a reply that may be one page of several. The client's own manager asks for the next page.
-    private mutating func answerWithPage(_ asked: OpenRequest, _ reply: Reply, _ view: some RequestView) {
+    mutating func answerWithPage(_ asked: OpenRequest, _ reply: Reply, _ view: some RequestView) {
         let reply = asked.hidesHashes ? reply.withoutHashes : reply
         guard reply.nextPage != .none, !asked.isForwarded, reply.encodedSize <= Limits.messageBytes else {
             return answerRequest(asked, reply)

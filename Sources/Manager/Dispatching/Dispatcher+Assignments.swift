@@ -37,9 +37,6 @@ extension Dispatcher {
         unsettled = []
     }
 
-    /// Whether more nodes are owed an assignment than this turn has room for.
-    package var hasBacklog: Bool { pacing.hasDeferred }
-
     mutating func markDirty(_ node: NodeID) {
         sessions[node]?.isDirty = true
         unsettled.insert(node)

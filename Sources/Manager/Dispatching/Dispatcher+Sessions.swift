@@ -184,9 +184,10 @@ extension Dispatcher {
         if !down.isEmpty { effects.append(.presenceChanged(down)) }
     }
 
-    /// Whether a node has no link, or has missed a heartbeat.
-    package func isSilent(_ node: NodeID, at now: Moment) -> Bool {
-        sessions[node]?.channel == nil || sessions[node]?.lapse ?? now < now + lease / 2 + Self.leaseMargin
+    /// Tells, on any thread, whether a node had no link at `now`, or had missed a heartbeat.
+    package func silentNodes(at now: Moment) -> @Sendable (NodeID) -> Bool {
+        let limit = now + lease / 2 + Self.leaseMargin
+        return sessions.answers { sessions.slots[$0]?.channel == nil || sessions.slots[$0]?.lapse ?? now < limit }
     }
 
     package func presence(of node: NodeID) -> Presence {

@@ -18,11 +18,13 @@ struct Pacing {
     /// One tick of consensus.
     static let rest = Duration.milliseconds(50)
     /// About 10 ms of work.
-    static let assignmentsPerTurn = 128
+    static let assignmentsPerTurn = 64
     /// So many tasks in an assignment cost as much as another assignment.
     static let tasksPerAssignment = 4
     /// About 2 ms of work, and as many tasks as a node can have.
     static let placementsPerTurn = 1024
+    /// To list so many tasks costs as much as one of those. The entry that has changed a secret has examined them too.
+    static let listedPerPlacement = 8
 
     /// The bytes left in this turn. The last task may exceed them.
     var allowance = bytesPerTurn
@@ -71,6 +73,7 @@ struct Pacing {
             guard !sources.isEmpty else { return [] }
             placements = sources.sorted().flatMap(list)[...]
             sources = []
+            placementsLeft = max(0, placementsLeft - placements.count / Self.listedPerPlacement)
         }
         let share = placements.prefix(placementsLeft)
         placements = share.count == placements.count ? [] : placements.dropFirst(share.count)

@@ -20,6 +20,12 @@ struct SessionTable {
         places[node].map { slots[$0]!.isDue } ?? false
     }
 
+    /// Asks a question of every place in `slots` now, and tells the answers by node.
+    func answers(to question: (Int) -> Bool) -> @Sendable (NodeID) -> Bool {
+        let answers = slots.indices.map(question)
+        return { [places] in answers[places[$0] ?? 0] }
+    }
+
     /// Moves a session out of the table, where it is missing until `takeBack`.
     mutating func lendSession(of node: NodeID) -> WorkerSession? { slots[places[node] ?? 0].take() }
 

@@ -13,7 +13,7 @@ import Wire
 extension Leadership {
     func stepHooks(_ event: HookPacer.Event) {
         guard !isStopped else { return }
-        let observed = Observations(tasks: dispatcher.observed, begun: planner.begun ?? manager.wallClock)
+        let observed = Observations(tasks: dispatcher.observed, begun: planningBegun ?? manager.wallClock)
         let around = HookPacer.Surroundings(observed, leader: manager.identity.nodeID)
         for run in hookPacer.step(event, store: manager.store, around, at: manager.now, time: manager.wallClock) {
             guard

@@ -7,6 +7,7 @@ import Model
 import Planning
 import Platform
 import Store
+import Synchronization
 import Transport
 
 /// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and key rotator.
@@ -21,7 +22,9 @@ package final class Leadership {
     var keyRotator: KeyRotator
     /// How far each other manager has purged its disk, by its last report.
     var purged: [NodeID: Index] = [:]
-    private(set) var planner: Planner
+    private var planner: LockedPlanner
+    /// When the planner first planned.
+    private(set) var planningBegun: Timestamp?
     /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
     package var reportViolation: ((String) -> Void)?
     private var pacer = PlanPacer()
@@ -50,7 +53,7 @@ package final class Leadership {
         dispatcher = Dispatcher(
             lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
             generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
-        planner = Self.makePlanner(environment)
+        planner = LockedPlanner(environment)
         discovery = DiscoveryServer(at: manager.now)
         clockWatch = ClockWatch(at: manager.now)
         renewals = Renewals(generator: environment.makeGenerator())
@@ -115,7 +118,7 @@ package final class Leadership {
         if sources.contains(where: manager.store.hasTasks) { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
         guard concernsPlanner || sources.contains(where: manager.store.rotationRules.mayRelease) else { return }
-        stepPacer(dispatcher.hasBacklog ? .changedInFullTurn : .changed)
+        stepPacer(.changed)
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {
@@ -141,11 +144,16 @@ package final class Leadership {
 
 // MARK: - Planning
 
-extension Leadership {
-    private static func makePlanner(_ environment: any Environment) -> Planner {
-        Planner(generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
-    }
+/// A planner for one thread at a time. A copy would duplicate its tables at every plan.
+private final class LockedPlanner: Sendable {
+    let state: Mutex<Planner>
 
+    init(_ environment: any Environment) {
+        state = Mutex(Planner(generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine))
+    }
+}
+
+extension Leadership {
     func stepPacer(_ event: PlanPacer.Event) {
         guard !isStopped else { return }
         for effect in pacer.step(event, at: manager.now, time: manager.wallClock) {
@@ -153,7 +161,7 @@ extension Leadership {
             case .awaitEndOfTurn: plannerAlarm.awaitEndOfTurn()
             case .wakeAt(let moment): plannerAlarm.wakeAt(moment)
             case .plan(let isAfterClockJump):
-                if isAfterClockJump { planner = Self.makePlanner(environment) }
+                if isAfterClockJump { (planner, planningBegun) = (LockedPlanner(environment), nil) }
                 environment.quarantine.performUnlessOmitted(WorkItem(.planning), makePlan)
             }
         }
@@ -161,17 +169,29 @@ extension Leadership {
 
     private func makePlan() {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
-        let changedTasks = dispatcher.takeChangedTasks()
-        let plan = planner.plan(
-            manager.store, observed: dispatcher.observed, ledger: dispatcher.held, demands: dispatcher.demands,
-            changedTasks: changedTasks, zones: manager.zones,
-            isSilent: { [dispatcher, now = manager.now] in dispatcher.isSilent($0, at: now) }, at: manager.wallClock)
-        if let reportViolation,
-            let rule = planner.brokenInvariant(
-                manager.store, observed: dispatcher.observed, ledger: dispatcher.held, at: manager.wallClock)
-        {
-            reportViolation(rule)
+        let (store, time, zones) = (manager.store, manager.wallClock, manager.zones)
+        let (observed, ledger, demands) = (dispatcher.observed, dispatcher.held, dispatcher.demands)
+        let (changedTasks, isSilent) = (dispatcher.takeChangedTasks(), dispatcher.silentNodes(at: manager.now))
+        let (planner, quarantine, isChecked) = (planner, environment.quarantine, reportViolation != nil)
+        planningBegun = planningBegun ?? time
+        manager.examineTasks { () -> (plan: Plan, violation: String?) in
+            quarantine.during(WorkItem(.planning)) {
+                planner.state.withLock { planner in
+                    let plan = planner.plan(
+                        store, observed: observed, ledger: ledger, demands: demands, changedTasks: changedTasks,
+                        zones: zones, isSilent: isSilent, at: time)
+                    guard isChecked else { return (plan, nil) }
+                    return (plan, planner.brokenInvariant(store, observed: observed, ledger: ledger, at: time))
+                }
+            }
+        } done: { [weak self] plan, violation in
+            if let violation { self?.reportViolation?(violation) }
+            self?.proposePlan(plan)
         }
+    }
+
+    private func proposePlan(_ plan: Plan) {
+        guard !isStopped else { return }
         stepPacer(.planned(plan))
         guard !plan.isEmpty else { return }
         proposeCommand(.changeTasks(plan.command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }

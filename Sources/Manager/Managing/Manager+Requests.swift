@@ -61,6 +61,7 @@ extension Manager {
             channelEnd?.sendFrame(.request, stream: stream.stream, flags: .end, request.encodedForWiping())
         case .confirm(let number):
             member.readIndex { [weak self] in self?.stepRequests(.confirmed(number, isCurrent: $0.failure == nil)) }
+        case .list(let number, let read): examineTasks(read) { [weak self] in self?.stepRequests(.listed(number, $0)) }
         case .seal(let number, let plan):
             unsealed.append((number, plan))
             requestAlarm.awaitEndOfTurn()

@@ -88,7 +88,7 @@ extension Manager {
             observed.tasks = leadership.dispatcher.observed
             observed.ledger = leadership.dispatcher.held
             observed.mayHaveTasksBehind = leadership.dispatcher.mayHaveTasksBehind(store)
-            observed.begun = leadership.planner.begun ?? wallClock
+            observed.begun = leadership.planningBegun ?? wallClock
             observed.ofLinks += leadership.renewals.problems.sorted { $0.key < $1.key }.compactMap { id, problem in
                 store.node(id).map { problem.listed(for: $0, named: store.shownName($0)) }
             }

@@ -82,7 +82,7 @@ extension Manager: RequestView {
     package var observations: Observations {
         var observed = Observations()
         observed.leader = leader ?? .none
-        (observed.time, observed.begun) = (wallClock, leadership?.planner.begun ?? wallClock)
+        (observed.time, observed.begun) = (wallClock, leadership?.planningBegun ?? wallClock)
         observed.tasks = leadership?.dispatcher.observed ?? [:]
         observed.ledger = leadership?.dispatcher.held ?? [:]
         observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])

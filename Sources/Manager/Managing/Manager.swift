@@ -66,7 +66,7 @@ package final class Manager {
     private(set) lazy var tokens = TokenVerifier(environment.time)
     package private(set) lazy var visits = UserVisits(self)
     private(set) lazy var leaderlessMessenger = Messenger(self)
-    private(set) lazy var zoneFiles = ZoneFiles(environment, logger: logger)
+    private(set) lazy var zoneFiles = ZoneFiles(environment.files)
 
     let requestEffects = EffectQueue<RequestTracker.Effect>()
     let relayEffects = EffectQueue<Relays.Effect>()
@@ -206,6 +206,7 @@ package final class Manager {
         watchForLeader()
         schedule?.noticeClockStep()
         visits.tickVisits()
+        zoneFiles.tickZones(at: now, logger: logger)
         stepRequests(.tick)
         let consensus = member.consensus
         let silent = consensus.members.filter {
@@ -216,6 +217,12 @@ package final class Manager {
 
     func stepEventLogger(_ event: EventLogger.Event) {
         for line in eventLogger.step(event, self) { logger.write(line) }
+    }
+
+    /// Runs work that may examine every task, on copies of the state. In a large cluster that would keep consensus waiting,
+    /// so another thread does it.
+    func examineTasks<Found: Sendable>(_ work: @escaping @Sendable () -> Found, done: @escaping (Found) -> Void) {
+        if store.tasks.count > sizes.tasksOnLoop { environment.work.job(work, done: done) } else { done(work()) }
     }
 
     /// The leader's work begins once an entry of its term is committed and applied: then the store is up to date.

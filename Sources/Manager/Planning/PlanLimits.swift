@@ -5,7 +5,7 @@ package enum PlanLimits {
     /// Positions in one batch of a rollout, about 180 KiB; and the rollouts' progress after which a plan takes no more.
     package static let batchPositions = 4096
     static let rolloutBytes = 1 << 17
-    /// Tasks after which a plan examines no further service: about 100 ms, during which the leader sends no heartbeat.
+    /// Tasks after which a plan examines no further service: about 100 ms, for which the other services wait.
     package static let lookedTasks = 4096
     /// Tasks per service that may wait for a node. Further slots are created as these tasks are placed.
     package static let waitingTasks = 4096

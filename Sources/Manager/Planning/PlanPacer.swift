@@ -1,17 +1,15 @@
 import Model
 
-/// Decides when the leader plans: once per turn at most, never while a plan is in the log, and with a rest after a long
-/// plan.
+/// Decides when the leader plans: once per turn at most, never while a plan is being made or is in the log, and with a rest
+/// after a long plan.
 ///
 ///     idle ──changed──▶ queued ──end of the turn──▶ planned ──applied or refused, and rested──▶ idle
 package struct PlanPacer {
     package enum Event {
         /// Something changed that the planner must see.
         case changed
-        /// The same, by an entry that has filled its turn. Its plan is as large, and follows after a rest.
-        case changedInFullTurn
         case turnEnded
-        /// The answer to `plan`; the driver proposes a plan that is not empty.
+        /// The answer to `plan`, perhaps in a later turn; the driver proposes a plan that is not empty.
         case planned(Plan)
         /// The other answer to `plan`: planning must wait.
         case postponed
@@ -32,12 +30,13 @@ package struct PlanPacer {
         case until(Moment)
     }
 
-    /// The loop belongs to consensus and requests for this long: long plans in a row would cost the leader its term.
+    /// Long plans in a row would take a whole processor, which consensus and requests may need.
     static let restTime = Duration.milliseconds(100)
     static let retryPause = Duration.milliseconds(500)
 
     private var isDue = false
-    private var isProposing = false
+    /// Whether a plan is being made, or is in the log.
+    private var isBusy = false
     private var rest: Rest?
     /// When time alone makes a plan due.
     private var dueAt: Moment?
@@ -50,22 +49,21 @@ package struct PlanPacer {
     package mutating func step(_ event: Event, at now: Moment, time: Timestamp) -> [Effect] {
         switch event {
         case .changed: isDue = true
-        case .changedInFullTurn:
-            if !isDue, rest == nil { rest = .beginning }
-            isDue = true
         case .turnEnded:
             guard isReady else { return [] }
-            isDue = false
+            (isDue, isBusy) = (false, true)
             return [.plan(isAfterClockJump: hasClockJumped(to: time, at: now))]
         case .planned(let plan):
             dueAt = plan.wakeAt.map { now + Self.delay(until: $0, from: time) }
-            isDue = isDue || plan.isPartial
-            isProposing = !plan.isEmpty
+            isBusy = !plan.isEmpty
             if plan.lookedTasks >= PlanLimits.lookedTasks / 2 { rest = .beginning }
-            return nextWake(after: now)
-        case .postponed: dueAt = now + Self.retryPause
+            // Only a change that came meanwhile is planned in this turn.
+            let effects: [Effect] = isReady ? [.awaitEndOfTurn] : []
+            isDue = isDue || plan.isPartial
+            return effects + nextWake(after: now)
+        case .postponed: (isBusy, dueAt) = (false, now + Self.retryPause)
         case .proposalEnded(let isApplied):
-            isProposing = false
+            isBusy = false
             // The planner remembers what it planned for, so the next plan repeats a refused one.
             if !isApplied { dueAt = now + Self.retryPause }
         case .wake:
@@ -79,7 +77,7 @@ package struct PlanPacer {
         return (isReady ? [.awaitEndOfTurn] : []) + nextWake(after: now)
     }
 
-    private var isReady: Bool { isDue && !isProposing && rest == nil }
+    private var isReady: Bool { isDue && !isBusy && rest == nil }
 
     private func nextWake(after now: Moment) -> [Effect] {
         switch rest {

@@ -5,7 +5,7 @@ import Store
 /// What `Readers` needs of the whole cluster, whichever secret it is asked about.
 ///
 /// Making it reads every service and user. It holds no store, so it can be kept from one page of a report to the next.
-package struct AccessIndex {
+package struct AccessIndex: Sendable {
     package let time: Timestamp
     let shared: (now: SharedData, ever: SharedData)
     private(set) var roots: [(stack: String, Allowance)] = []

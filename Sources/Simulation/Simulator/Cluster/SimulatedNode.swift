@@ -54,6 +54,7 @@ final class SimulatedNode: SimulatedLife {
         sizes.snapshotEntries = snapshotEntries
         // Small, so that segments are started, covered and reused; a user's largest value still fits.
         sizes.segmentBytes = 262_144
+        sizes.tasksOnLoop = 4
         logSizes = sizes
         super.init(host)
     }

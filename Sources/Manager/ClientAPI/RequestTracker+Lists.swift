@@ -1,0 +1,56 @@
+import ManagerState
+import Model
+import Reporting
+import Store
+import Wire
+
+// MARK: - Lists, which may be read off the loop
+
+extension RequestTracker {
+    mutating func listPage(_ asked: OpenRequest, _ view: some RequestView) {
+        keepRequest(asked, as: .listing)
+        guard !isListing else { return listers.append(asked.number) }
+        isListing = true
+        let (store, zones, observed, time) = (view.store, view.zones, view.observations, view.wallClock)
+        let (request, asker) = (asked.request, asked.asker(view))
+        let isAdministrator = (try? Rights.of(request.actor, in: store, at: time) == nil) == true
+        let access = isAdministrator ? accessIndex(for: request, view) : nil
+        effects.append(
+            .list(asked.number) {
+                Result { () throws(Failure) in
+                    try RequestPlanner(store, zones: zones, for: Rights.of(request.actor, in: store, at: time))
+                        .readList(request, observed, asked: asker, access: access)
+                }
+            })
+    }
+
+    mutating func pageListed(_ number: Number, _ page: Result<Reply, Failure>, _ view: some RequestView) {
+        isListing = false
+        if let asked = takeRequest(number) {
+            switch page {
+            case .success(let page):
+                if case .reportSecrets? = asked.request.operation, page.nextPage == .none { reportAccess = nil }
+                answerWithPage(asked, page, view)
+            case .failure(let failure): refuseRequest(asked, failure, view)
+            }
+        }
+        // Meanwhile a client may have left, or lost its rights.
+        while !isListing, !listers.isEmpty {
+            guard let next = takeRequest(listers.removeFirst()), view.backlog(of: next.replyTo.channel) != nil else {
+                continue
+            }
+            answerFromStore(next, view)
+        }
+    }
+
+    /// `nil`: the request is no report. An index from before the last seconds belongs to a report that was given up.
+    private mutating func accessIndex(for request: Request, _ view: some RequestView) -> AccessIndex? {
+        guard case .reportSecrets? = request.operation else { return nil }
+        let now = view.wallClock
+        let isRecent = reportAccess.map { $0.time <= now && now < $0.time.adding(milliseconds: 10_000) } == true
+        if !isRecent || request.page == .first || request.page == .none {
+            reportAccess = AccessIndex(view.store, at: now)
+        }
+        return reportAccess
+    }
+}
