@@ -388,10 +388,9 @@ if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
     let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
     // These read options, or wait for a person or another program, and call the optimised modules for their work.
     let plain: Set = [
-        "conclave", "conclaved", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Compose",
-        "Consumers", "ContainerRunning", "Containers", "DockerAPI", "DockerSpecs", "GatewayRunning", "Gateways",
-        "GrantRunning", "HookRunning", "HostChecks", "HostNetworking", "Provisioning", "Registries", "StoreAPIs",
-        "SwarmMove", "VolumePlugin", "WebTokens",
+        "conclaved", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Consumers", "ContainerRunning",
+        "Containers", "GatewayRunning", "Gateways", "GrantRunning", "HookRunning", "HostChecks", "HostNetworking",
+        "Provisioning", "Registries", "StoreAPIs", "SwarmMove", "VolumePlugin", "WebTokens",
     ]
     // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
     let forSize = [
