@@ -6,8 +6,8 @@ package struct LogSizes: Sendable {
     package var snapshotEntries: UInt64 = 10_000
     /// The size of one segment; any entry fits.
     package var segmentBytes = LogLimits.segmentBytes
-    /// A plan or a list takes about 15 ms with so many tasks.
-    package var tasksOnLoop = 1024
+    /// A plan or a list takes about 20 ms with so many tasks.
+    package var tasksOnLoop = 512
 
     package init() {}
 }
