@@ -59,22 +59,75 @@ public struct Secret: Message {
     /// Ascending; empty until a driver has given the first value.
     public var versions: [StoredVersion] = []
     @Boxed public var standing: Standing?
-    @Boxed public var rotation: RotationStatus?
+    @inlinable public var rotation: RotationStatus? {
+        get { if case .detailed(let details) = rare { details.rotation } else { nil } }
+        set { if newValue != rotation { rare.details.rotation = newValue } }
+    }
     /// The name of the secret whose driver gives this one its values; empty: none does. Level 9.
-    public var head = ""
+    @inlinable public var head: String {
+        get { if case .detailed(let details) = rare { details.head } else { "" } }
+        set { if newValue != head { rare.details.head = newValue } }
+    }
     /// For a seed: the last version with which a driver or a hook has succeeded, which is never pruned. Level 11.
-    public var workingSeedVersion: UInt64 = 0
+    @inlinable public var workingSeedVersion: UInt64 {
+        get { if case .detailed(let details) = rare { details.workingSeedVersion } else { 0 } }
+        set { if newValue != workingSeedVersion { rare.details.workingSeedVersion = newValue } }
+    }
     /// The names in its options, present and past, that are services. Level 11.
-    public var boundServices: [BoundService] = []
+    @inlinable public var boundServices: [BoundService] {
+        get { if case .detailed(let details) = rare { details.boundServices } else { [] } }
+        set { if newValue != boundServices { rare.details.boundServices = newValue } }
+    }
     /// Absent: no check has found anything wrong, and none was asked for. Level 11.
-    @Boxed public var lastCheck: CredentialCheck?
+    @inlinable public var lastCheck: CredentialCheck? {
+        get { if case .detailed(let details) = rare { details.lastCheck } else { nil } }
+        set { if newValue != lastCheck { rare.details.lastCheck = newValue } }
+    }
     /// Set for the certificate authority's keys, which no task and no other program gets.
-    @Boxed public var authority: AuthorityState?
+    @inlinable public var authority: AuthorityState? {
+        get { if case .detailed(let details) = rare { details.authority } else { nil } }
+        set { if newValue != authority { rare.details.authority = newValue } }
+    }
     /// It holds a URL for notifications, and is given to nothing else. Level 12.
-    public var isOfNotifications = false
+    @inlinable public var isOfNotifications: Bool {
+        get { if case .detailed(let details) = rare { details.isOfNotifications } else { false } }
+        set { if newValue != isOfNotifications { rare.details.isOfNotifications = newValue } }
+    }
     /// The users who have chosen its driver's or hook's settings since an administrator last accepted them. Level 12.
-    public var authors: [DriverAuthor] = []
+    @inlinable public var authors: [DriverAuthor] {
+        get { if case .detailed(let details) = rare { details.authors } else { [] } }
+        set { if newValue != authors { rare.details.authors = newValue } }
+    }
     public var unknown = UnknownFields()
+
+    @frozen @usableFromInline
+    struct Details: FieldGroup {
+        @usableFromInline @Boxed var rotation: RotationStatus?
+        @usableFromInline var head = ""
+        @usableFromInline var workingSeedVersion: UInt64 = 0
+        @usableFromInline var boundServices: [BoundService] = []
+        @usableFromInline @Boxed var lastCheck: CredentialCheck?
+        @usableFromInline @Boxed var authority: AuthorityState?
+        @usableFromInline var isOfNotifications = false
+        @usableFromInline var authors: [DriverAuthor] = []
+
+        @usableFromInline
+        init() {}
+
+        @usableFromInline
+        mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+            try coder.message(6, "rotation", &_rotation)
+            try coder.string(7, "head", &head)
+            try coder.uint64(8, "working_seed_version", &workingSeedVersion)
+            try coder.messages(9, "bound_services", &boundServices)
+            try coder.message(10, "last_check", &_lastCheck)
+            try coder.message(11, "authority", &_authority)
+            try coder.bool(12, "is_of_notifications", &isOfNotifications)
+            try coder.messages(13, "authors", &authors)
+        }
+    }
+
+    @usableFromInline var rare = RareFields<Details>.usual
 
     @inlinable
     public init() {}
@@ -86,14 +139,7 @@ public struct Secret: Message {
         try coder.message(3, "spec", &_spec)
         try coder.messages(4, "versions", &versions)
         try coder.message(5, "standing", &_standing)
-        try coder.message(6, "rotation", &_rotation)
-        try coder.string(7, "head", &head)
-        try coder.uint64(8, "working_seed_version", &workingSeedVersion)
-        try coder.messages(9, "bound_services", &boundServices)
-        try coder.message(10, "last_check", &_lastCheck)
-        try coder.message(11, "authority", &_authority)
-        try coder.bool(12, "is_of_notifications", &isOfNotifications)
-        try coder.messages(13, "authors", &authors)
+        try rare.fields(&coder)
         try coder.unknown(&unknown)
     }
 }

@@ -12,75 +12,75 @@ public struct StoredVersion: Message {
     public var actor: Actor?
     /// A config's content; empty for a secret.
     @inlinable public var data: Bytes {
-        get { if case .detailed(let details) = storage { details.data } else { Bytes() } }
-        set { if newValue != data { details.data = newValue } }
+        get { if case .detailed(let details) = rare { details.data } else { Bytes() } }
+        set { if newValue != data { rare.details.data = newValue } }
     }
     /// At most 256 bytes.
     @inlinable public var note: String {
-        get { if case .detailed(let details) = storage { details.note } else { "" } }
-        set { if newValue != note { details.note = newValue } }
+        get { if case .detailed(let details) = rare { details.note } else { "" } }
+        set { if newValue != note { rare.details.note = newValue } }
     }
     /// As the user gave it, or the expiry of the certificate in the value; 0: never.
     @inlinable public var expires: Timestamp {
-        get { if case .detailed(let details) = storage { details.expires } else { .zero } }
-        set { if newValue != expires { details.expires = newValue } }
+        get { if case .detailed(let details) = rare { details.expires } else { .zero } }
+        set { if newValue != expires { rare.details.expires = newValue } }
     }
     /// How a manager generated the value, such as `password:32`; empty: a user gave it.
     @inlinable public var recipe: String {
-        get { if case .detailed(let details) = storage { details.recipe } else { "" } }
-        set { if newValue != recipe { details.recipe = newValue } }
+        get { if case .detailed(let details) = rare { details.recipe } else { "" } }
+        set { if newValue != recipe { rare.details.recipe = newValue } }
     }
     /// The public half of a generated key pair; 32 bytes.
     @inlinable public var publicKey: Bytes {
-        get { if case .detailed(let details) = storage { details.publicKey } else { Bytes() } }
-        set { if newValue != publicKey { details.publicKey = newValue } }
+        get { if case .detailed(let details) = rare { details.publicKey } else { Bytes() } }
+        set { if newValue != publicKey { rare.details.publicKey = newValue } }
     }
     /// Absent without hooks.
     @inlinable public var hook: HookStatus? {
-        get { if case .detailed(let details) = storage { details.hook } else { nil } }
-        set { if newValue != hook { details.hook = newValue } }
+        get { if case .detailed(let details) = rare { details.hook } else { nil } }
+        set { if newValue != hook { rare.details.hook = newValue } }
     }
     /// Its last rollout was rolled back. Level 6.
     @inlinable public var rolledBack: Bool {
-        get { if case .detailed(let details) = storage { details.rolledBack } else { false } }
-        set { if newValue != rolledBack { details.rolledBack = newValue } }
+        get { if case .detailed(let details) = rare { details.rolledBack } else { false } }
+        set { if newValue != rolledBack { rare.details.rolledBack = newValue } }
     }
     /// A compromised node may have held it. Level 6.
     @inlinable public var exposed: Bool {
-        get { if case .detailed(let details) = storage { details.exposed } else { false } }
-        set { if newValue != exposed { details.exposed = newValue } }
+        get { if case .detailed(let details) = rare { details.exposed } else { false } }
+        set { if newValue != exposed { rare.details.exposed = newValue } }
     }
     /// The entry that last completed it together with versions of other secrets or configs; 0: none did. Level 6.
     @inlinable public var set: Index {
-        get { if case .detailed(let details) = storage { details.set } else { .zero } }
-        set { if newValue != set { details.set = newValue } }
+        get { if case .detailed(let details) = rare { details.set } else { .zero } }
+        set { if newValue != set { rare.details.set = newValue } }
     }
     /// The version that it replaced in that entry.
     @inlinable public var replaced: UInt64 {
-        get { if case .detailed(let details) = storage { details.replaced } else { 0 } }
-        set { if newValue != replaced { details.replaced = newValue } }
+        get { if case .detailed(let details) = rare { details.replaced } else { 0 } }
+        set { if newValue != replaced { rare.details.replaced = newValue } }
     }
     /// Present if the content is a template. Level 9.
     @inlinable public var template: TemplateNames? {
-        get { if case .detailed(let details) = storage { details.template } else { nil } }
-        set { if newValue != template { details.template = newValue } }
+        get { if case .detailed(let details) = rare { details.template } else { nil } }
+        set { if newValue != template { rare.details.template = newValue } }
     }
     /// Absent unless a driver gave the value.
     @inlinable public var obtained: Obtained? {
-        get { if case .detailed(let details) = storage { details.obtained } else { nil } }
-        set { if newValue != obtained { details.obtained = newValue } }
+        get { if case .detailed(let details) = rare { details.obtained } else { nil } }
+        set { if newValue != obtained { rare.details.obtained = newValue } }
     }
     /// When warnings about the expiry of the version's certificates start, based on their own lifetimes; 0: not known.
     /// Level 11.
     @inlinable public var certificateWarning: Timestamp {
-        get { if case .detailed(let details) = storage { details.certificateWarning } else { .zero } }
-        set { if newValue != certificateWarning { details.certificateWarning = newValue } }
+        get { if case .detailed(let details) = rare { details.certificateWarning } else { .zero } }
+        set { if newValue != certificateWarning { rare.details.certificateWarning = newValue } }
     }
     public var unknown = UnknownFields()
 
     /// Most versions have none of these. Behind one pointer, they halve the room of a version and the cost of its copy.
     @frozen @usableFromInline
-    struct Details: Equatable, Sendable {
+    struct Details: FieldGroup {
         @usableFromInline var data = Bytes()
         @usableFromInline var note = ""
         @usableFromInline var expires = Timestamp.zero
@@ -95,6 +95,10 @@ public struct StoredVersion: Message {
         @usableFromInline @Boxed var obtained: Obtained?
         @usableFromInline var certificateWarning = Timestamp.zero
 
+        @usableFromInline
+        init() {}
+
+        @usableFromInline
         mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
             try coder.bytes(5, "data", &data)
             try coder.string(6, "note", &note)
@@ -112,20 +116,7 @@ public struct StoredVersion: Message {
         }
     }
 
-    @frozen @usableFromInline
-    enum Storage: Equatable, Sendable {
-        case usual
-        /// Never with the defaults alone, so that equal versions compare as equal.
-        indirect case detailed(Details)
-    }
-
-    @usableFromInline var storage = Storage.usual
-
-    /// Makes all of them, so the getters above avoid it.
-    @usableFromInline var details: Details {
-        get { if case .detailed(let details) = storage { details } else { Details() } }
-        set { storage = newValue == Details() ? .usual : .detailed(newValue) }
-    }
+    @usableFromInline var rare = RareFields<Details>.usual
 
     @inlinable
     public init() {}
@@ -136,10 +127,7 @@ public struct StoredVersion: Message {
         try coder.uint64(2, "created", &created)
         try coder.bytes(3, "sealed", &sealed)
         try coder.message(4, "actor", &actor)
-        // A walk that only reads must store nothing.
-        var walked = details
-        try walked.fields(&coder)
-        if walked != details { details = walked }
+        try rare.fields(&coder)
         try coder.unknown(&unknown)
     }
 }
