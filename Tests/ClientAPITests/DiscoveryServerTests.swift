@@ -133,7 +133,7 @@ import Wire
         manager.presences[.m3] = .awaited
         manager.observed[TaskID(high: 3, low: 0)] = nil
         #expect(ask(.listTasks(ListTasks())).map(\.failure) == [.statesAreUnknown])
-        manager.advance(by: DiscoveryLimits.settlingTime)
+        manager.advance(by: TaskReports.settlingTime)
         #expect(ask(.listTasks(ListTasks())).flatMap(\.taskStates) == [.running, .unspecified, .running])
     }
 

@@ -22,6 +22,22 @@ import Wire
         #expect(bench.confirm() == [.answer] && configNames == ["meanwhile"] && bench.isTrackerEmpty)
     }
 
+    @Test(arguments: [Operation.getStatus(GetStatus()), .listServices(ListObjects()), .listTasks(ListTasks())])
+    func `a new leader counts tasks once their nodes have reported, or are late`(operation: Operation) throws {
+        let team = try Team()
+        let bench = team.bench
+        let task = try team.startTask(of: "shop_web")
+        let node = try #require(team.store.task(task)).nodeID
+        bench.setLeader(.m1)
+        #expect(bench.ask(operation) { $0.timeoutMilliseconds = 2000 } == [.confirm] && bench.confirm() == [.answer])
+        #expect(bench.ask(operation) == [] && bench.tick(after: .seconds(1)) == [])
+        bench.manager.presences[node] = .registered(address: "", nil)
+        #expect(bench.tick() == [.confirm] && bench.confirm() == [.answer])
+
+        bench.manager.presences[node] = .awaited
+        #expect(bench.ask(operation) == [] && bench.tick(after: .seconds(2)) == [.confirm])
+    }
+
     @Test func `lists are read one at a time, each from the store as it is when its turn comes`() {
         bench.holdsLists = true
         #expect(bench.ask(.configs()) { $0.stale = true } == [.list])

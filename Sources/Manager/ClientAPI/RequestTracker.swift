@@ -119,6 +119,8 @@ package struct RequestTracker {
     var listers: [Number] = []
     /// Kept between the pages of a report, or each page would read every service and user.
     var reportAccess: AccessIndex?
+    /// `nil`: no leader has been known yet.
+    var reports: TaskReports?
     private var lastNumber: Number = 0
     private var isStopped = false
 
@@ -143,6 +145,7 @@ package struct RequestTracker {
         case .memberRemoved(let number, let failure): memberRemoved(number, failure, view)
         case .channelClosed(let channel): takeBackForwards { stream, _ in stream.channel == channel }
         case .leaderChanged:
+            reports = TaskReports(leaderSince: view.now)
             // A leader that is stopped or cut off keeps its channel, and would never answer.
             let leader = view.leader
             takeBackForwards { _, asked in asked.forwardedTo != leader }

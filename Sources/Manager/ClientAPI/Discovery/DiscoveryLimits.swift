@@ -14,8 +14,6 @@ enum DiscoveryLimits {
     static let burstBytes = 4 * Page.bytes
     /// The fixed cost of an answer, which is added to its size.
     static let answerBytes = 4 * 1024
-    /// How long a new leader withholds states that agents have yet to report. Those that can reach it take less.
-    static let settlingTime = Duration.seconds(3)
     /// How long a node waits for a page. A proxy is better served by its gateway's last view than by a timeout.
     static let pageTimeout = Duration.seconds(3)
     /// Changes are gathered for this long, so that a busy log does not cost a turn of every watcher for each entry.

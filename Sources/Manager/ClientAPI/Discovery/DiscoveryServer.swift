@@ -35,7 +35,7 @@ package struct DiscoveryServer {
         var resting: [Question] = []
     }
 
-    private let settled: Moment
+    private let reports: TaskReports
     private var askers: [ChannelID: Asker] = [:]
     /// The links that have due questions, in the order of their turns.
     private var turns: [ChannelID] = []
@@ -44,7 +44,7 @@ package struct DiscoveryServer {
     private var allowance: (bytes: Int, at: Moment)
 
     package init(at now: Moment) {
-        settled = now + DiscoveryLimits.settlingTime
+        reports = TaskReports(leaderSince: now)
         allowance = (DiscoveryLimits.burstBytes, now)
     }
 
@@ -169,13 +169,12 @@ extension DiscoveryServer {
         return replies
     }
 
-    /// The running state is not stored, so a new leader would show a running task as assigned, and a proxy would drop
-    /// it. Such a task gets no state at all, and the asking node fills in what it last saw.
+    /// A proxy would drop a running task that is shown as assigned. A task whose node has not reported therefore gets
+    /// no state at all, and the asking node fills in what it last saw.
     private func readPage(for question: Question, _ view: some RequestView) throws(Failure) -> Reply {
         let isAwaited = { (node: NodeID) in node != .none && view.presence(of: node) == .awaited }
         switch question.request.operation {
-        case .listTasks, .listServices:
-            if view.now < settled, view.store.nodes.contains(where: { isAwaited($0.0) }) { throw .statesAreUnknown }
+        case .listTasks, .listServices: if reports.areAwaited(view) { throw .statesAreUnknown }
         default: break
         }
         var page = try RequestPlanner(view.store, zones: view.zones).readList(
