@@ -37,6 +37,7 @@ struct ReadsTests {
         try cluster.must("m1", "exec", "app.1", "cat", "/run/secrets/db")
         #expect(try cluster.ask("secret wait --level read --timeout 1s db").code == 8)
         #expect(try reads() == ["v1"] && credentials() == "prepared prepared .")
+        #expect(try cluster.ask("secret report --format {{.Name}}:{{.Findings}}").lines == ["db:[]"])
 
         cluster.kill("m1")
         try cluster.start("m1")
@@ -49,5 +50,11 @@ struct ReadsTests {
         #expect(try rotate().code == 0 && reads() == ["v2"])
         try cluster.must("m1", "secret", "retire", "db")
         #expect(try credentials() == "retired retired prepared .")
+
+        // The task may have opened v3 while no daemon ran, and a later version does not settle that.
+        cluster.kill("m1")
+        try cluster.start("m1")
+        #expect(try eventually { try reads() == ["v2, then unknown"] })
+        #expect(try rotate().code == 0 && reads() == ["v2, then unknown"])
     }
 }

@@ -10,7 +10,11 @@ struct OpenedVersions: Sendable {
 
     func stamp(_ line: inout HeldVersion, showing version: UInt64) {
         (line.opened, line.openedAt) = last[line.source] ?? (0, .zero)
-        line.isWatched = version != 0 && (line.opened == version || watched[line.source] == version)
+        line.isWatched = isKnown(line.source, showing: version)
+    }
+
+    private func isKnown(_ source: Source, showing version: UInt64) -> Bool {
+        version != 0 && (last[source]?.version == version || watched[source] == version)
     }
 
     /// Takes over an earlier agent's line. What was opened while no agent ran is not known.
@@ -18,7 +22,13 @@ struct OpenedVersions: Sendable {
         if line.opened != 0 { last[line.source] = (line.opened, line.openedAt) }
     }
 
-    mutating func noteShown(_ version: SourceVersion) { if !isBlind { watched[version.source] = version.version } }
+    /// A new file does not tell whether the one before was opened, so a doubt lasts until the next open.
+    ///
+    /// - Parameter earlier: the version that the running task saw until now; `nil`: the task has not started.
+    mutating func noteShown(_ version: SourceVersion, after earlier: UInt64?) {
+        let isWatched = !isBlind && earlier.map { isKnown(version.source, showing: $0) } != false
+        watched[version.source] = isWatched ? version.version : nil
+    }
 
     mutating func noteOpen(of version: SourceVersion, at time: Timestamp) {
         last[version.source] = (version.version, time)

@@ -291,7 +291,7 @@ package struct TaskLedger: Sendable {
                 line.fault = nil
                 line.swapped = time
                 line.atStart = atStart
-                if isWatched { opens.noteShown(version) }
+                if isWatched { opens.noteShown(version, after: atStart ? nil : old?.version ?? 0) }
                 if atStart, variables.contains(source) { opens.noteOpen(of: version, at: time) }
             } else if line.stage == .failed, line.attempt < version.attempt {
                 if line.atStart || line.verified == .zero {

@@ -57,7 +57,7 @@ package struct SecretReporter {
 
         let inUse = store.versionsInUse(of: secret) + [rotation.origin].compactMap(\.self)
         if inUse.count > 2,
-            store.pinnedVersions(of: secret.source).contains(where: { $0 < rotation.origin?.number ?? 0 })
+            store.pinnedVersions(of: secret.source).contains(where: { $0 != 0 && $0 < rotation.origin?.number ?? 0 })
         {
             findings.insert(.olderPinned)
         }

@@ -313,7 +313,7 @@ extension ReplicatedStore {
         indexes.tasks.heldVersions[source]?.keys.contains { $0 != 0 } ?? false
     }
 
-    /// The versions that a service pins, or that a live task pins or keeps for life.
+    /// The versions that a service pins, or that a live task pins or keeps for life; 0 if one of them follows.
     package func pinnedVersions(of source: Source) -> Set<UInt64> {
         var pinned: Set<UInt64> = []
         func collect(_ spec: TaskSpec?) {
