@@ -241,6 +241,18 @@ struct VolumeTests {
         #expect(world.nodeNumbers == [2])
     }
 
+    @Test func `a successor that has no room beside the old task is not advised to give up the data`() {
+        var spec = World.database()
+        spec.task?.placement = Placement { $0.maxReplicas = 1 }
+        spec.update?.order = .startFirst
+        var world = settled(spec)
+        world.forceRun()
+        world.settle()
+        #expect(
+            world.waitingReason == "volume data is on node n2, which can't take the task beside the old one "
+                + "(max replicas per node limit exceed); fix that, or use --update-order stop-first")
+    }
+
     @Test func `start-first on a task's own volume, and options for a volume that exists, get warnings`() {
         var world = settled()
         world.editSpec { $0.update?.order = .startFirst }

@@ -121,8 +121,11 @@ struct Scheduler {
         switch affinity.demand {
         case .blocked(let fault): return .failure(Obstacle(fault: fault))
         case .node(let home, let volume):
-            return tryNode(home.id, for: task).mapError { refusals in
-                Obstacle(fault: VolumeFinder.refusal(by: home, of: volume, refusals.fault.reason, refusals.reasons))
+            let last = slots(of: task).lastPlaced[task.slot]?.value
+            let isBeside = last.map { $0.isActive && $0.desired == .running && $0.nodeID == home.id } == true
+            return tryNode(home.id, for: task).mapError {
+                Obstacle(
+                    fault: VolumeFinder.refusal(by: home, of: volume, $0.fault.reason, $0.reasons, isBeside: isBeside))
             }
         case .none, .unknown: break
         }

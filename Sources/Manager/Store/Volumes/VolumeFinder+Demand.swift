@@ -68,12 +68,16 @@ extension VolumeFinder {
     }
 
     /// Why a task waits although its volume's node takes tasks.
-    package static func refusal(by node: Node, of volume: String, _ reason: FaultReason, _ why: String) -> Fault {
-        Fault(
-            reason,
-            text:
-                "\(PlaceName(volume)) is on node \(node.name), which can't take the task (\(why)); fix that, or \(waysOut(volume))"
-        )
+    ///
+    /// - Parameter isBeside: the task that it replaces still runs there.
+    package static func refusal(by node: Node, of volume: String, _ reason: FaultReason, _ why: String, isBeside: Bool)
+        -> Fault
+    {
+        let rest =
+            isBeside
+            ? "beside the old one (\(why)); fix that, or use --update-order stop-first"
+            : "(\(why)); fix that, or \(waysOut(volume))"
+        return Fault(reason, text: "\(PlaceName(volume)) is on node \(node.name), which can't take the task \(rest)")
     }
 
     /// Only a first start is held back: backup containers have a place mounted for years.
