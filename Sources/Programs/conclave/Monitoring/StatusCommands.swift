@@ -124,7 +124,7 @@ enum StatusCommands {
             (
                 "Log",
                 "commit \(status.commit), applied \(status.applied), snapshot \(status.snapshot), "
-                    + "\(Quantities.bytes(Int64(clamping: status.logBytes))) on this disk"
+                    + "\(Quantities.bytes(Int64(clamping: status.logBytes))) of entries on this disk"
             ),
         ]
         if status.level > 0 { head.append(("Feature level", levelText(status))) }
@@ -251,7 +251,7 @@ enum StatusCommands {
             return status.leader == .none ? "unknown while there is no leader" : "known only to the leader"
         }
         let count = status.survivableFailures
-        if count < 0 { return "none: too few of \(voters.count) managers are reachable and healthy to accept changes" }
+        if count < 0 { return "none: too few of \(voters.count) managers are reachable and healthy" }
         return "\(count) of \(voters.count) managers"
             + (voters.count == 2 ? "; add a third manager to survive the loss of one" : "")
     }

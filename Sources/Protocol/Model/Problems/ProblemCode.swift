@@ -29,7 +29,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A manager does not answer the leader.
     /// - Remedy: [Bring it back, or replace it](../Users/Failures/ManagerLost.md).
     case managerUnreachable = "manager-unreachable"
-    /// A manager can't store changes.
+    /// A manager has no room for changes, or for a snapshot.
     /// - Remedy: [Free disk space](../Users/Failures/DiskFull.md).
     case managerDiskFull = "manager-disk-full"
     /// A manager has lost part of its log, and the leader is sending that part again.
