@@ -75,7 +75,11 @@ extension LogWriter {
         growing = nil
         do throws(FileError) {
             if stored == 0 { try files.create(name, bytes: isAwaited ? 0 : segmentBytes) }
-            if stored > 0 || isAwaited { try files.reserveZeros(stored..<segmentBytes, in: name) }
+            if isAwaited {
+                try files.reserveZeros(stored..<segmentBytes, in: name)
+            } else if stored > 0 {
+                try files.writeZeros(stored..<segmentBytes, to: name)
+            }
             try files.sync(name)
             try files.syncFolder()
         } catch {
