@@ -212,8 +212,7 @@ let targets: [Target] = [
     program(
         "Tools/Benchmarks/bench", "Bytes", "Client", "ContainerRunning", "Containers", "Cryptography", "DaemonTools",
         "HTTP", "Identity", "Link", "Linux", "Logging", "Membership", "Model", "Platform", "Sealing", "Text",
-        "Transport",
-        "Wire", "Worker"),
+        "Transport", "Wire", "Worker"),
     program("Tools/Checks/arrows"),
     module("Tools/Checks/expectations/Library", named: "Expectations"),
     program("Tools/Checks/expectations/Program", "Expectations", named: "expectations"),

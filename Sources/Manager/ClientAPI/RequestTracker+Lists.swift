@@ -13,8 +13,7 @@ extension RequestTracker {
         isListing = true
         let (store, zones, observed, time) = (view.store, view.zones, view.observations, view.wallClock)
         let (request, asker) = (asked.request, asked.asker(view))
-        let isAdministrator = (try? Rights.of(request.actor, in: store, at: time) == nil) == true
-        let access = isAdministrator ? accessIndex(for: request, view) : nil
+        let access = accessIndex(for: request, view)
         effects.append(
             .list(asked.number) {
                 Result { () throws(Failure) in
@@ -43,10 +42,13 @@ extension RequestTracker {
         }
     }
 
-    /// `nil`: the request is no report. An index from before the last seconds belongs to a report that was given up.
+    /// `nil`: the request is no administrator's report. An index from before the last seconds belongs to a report that was
+    /// given up.
     private mutating func accessIndex(for request: Request, _ view: some RequestView) -> AccessIndex? {
-        guard case .reportSecrets? = request.operation else { return nil }
         let now = view.wallClock
+        guard case .reportSecrets? = request.operation,
+            (try? Rights.of(request.actor, in: view.store, at: now) == nil) == true
+        else { return nil }
         let isRecent = reportAccess.map { $0.time <= now && now < $0.time.adding(milliseconds: 10_000) } == true
         if !isRecent || request.page == .first || request.page == .none {
             reportAccess = AccessIndex(view.store, at: now)

@@ -23,7 +23,7 @@ package final class Leadership {
     /// How far each other manager has purged its disk, by its last report.
     var purged: [NodeID: Index] = [:]
     private var planner: LockedPlanner
-    /// When the planner first planned.
+    /// `Planner.begun`, for the loop, which must not wait for the planner's lock.
     private(set) var planningBegun: Timestamp?
     /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
     package var reportViolation: ((String) -> Void)?
