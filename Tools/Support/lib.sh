@@ -28,8 +28,10 @@ need_packages() {
         printf '#!/bin/sh\n# Made by Conclave, for a moment.\nexit 101\n' | as_root tee $policy >/dev/null
         as_root chmod 755 $policy
     }
+    # A new machine often installs its updates just now, and holds the lock.
     # shellcheck disable=SC2086
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+        -o DPkg::Lock::Timeout=600 $missing >/dev/null
     code=$?
     [ $made = yes ] && as_root rm -f $policy
     [ $code -eq 0 ] || fail "apt-get could not install:$missing"
