@@ -130,6 +130,7 @@ import Wire
     }
 
     @Test func `a new leader waits for reports, and then gives an unheard task no state`() {
+        manager.leadingSince = manager.now
         manager.presences[.m3] = .awaited
         manager.observed[TaskID(high: 3, low: 0)] = nil
         #expect(ask(.listTasks(ListTasks())).map(\.failure) == [.statesAreUnknown])

@@ -28,9 +28,10 @@ import Wire
         let bench = team.bench
         let task = try team.startTask(of: "shop_web")
         let node = try #require(team.store.task(task)).nodeID
-        bench.setLeader(.m1)
-        #expect(bench.ask(operation) { $0.timeoutMilliseconds = 2000 } == [.confirm] && bench.confirm() == [.answer])
-        #expect(bench.ask(operation) == [] && bench.tick(after: .seconds(1)) == [])
+        bench.manager.leadingSince = bench.manager.now
+        #expect(bench.ask(operation) { $0.timeoutMilliseconds = 1500 } == [])
+        #expect(bench.tick(after: .milliseconds(500)) == [.confirm] && bench.confirm() == [.answer])
+        #expect(bench.ask(operation) == [] && bench.tick(after: .milliseconds(500)) == [])
         bench.manager.presences[node] = .registered(address: "", nil)
         #expect(bench.tick() == [.confirm] && bench.confirm() == [.answer])
 

@@ -83,8 +83,6 @@ final class RequestBench {
         }
         manager.addNode(4)
         setLeader(leader)
-        // The leader is not new.
-        tracker.reports = nil
     }
 
     var isTrackerEmpty: Bool {

@@ -11,6 +11,8 @@ package final class TestManager: ManagerView {
     package var now = Moment(milliseconds: 1000)
     package var wallClock = Timestamp(seconds: 1_800_000_000)
     package var isLeading = true
+    /// Set by the tests of a new leader.
+    package var leadingSince: Moment?
     package var leader: NodeID?
     package var isLed = true
     package var members = Configuration(voters: [MemberID(1)])

@@ -9,20 +9,16 @@ import Wire
 
 extension RequestTracker {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
+        // The wait must leave the client time for an election before it, and for the answer.
+        if TaskReports.areAwaited(by: asked.request, patience: asked.request.effectiveTimeout / 3, view) {
+            return keepWaiting(asked, because: .statesAreUnknown)
+        }
         switch asked.request.operation {
-        case .getStatus where awaitsReports(asked, view), .listServices where awaitsReports(asked, view),
-            .listTasks where awaitsReports(asked, view):
-            keepWaiting(asked, because: .statesAreUnknown)
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
         case .previewChange: leadChange(asked, view)
         case _ where !asked.request.isChange && asked.request.route == .leader: confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
         }
-    }
-
-    /// A client with a short timeout gets what is known, rather than a failure.
-    private func awaitsReports(_ asked: OpenRequest, _ view: some RequestView) -> Bool {
-        reports?.areAwaited(view) == true && asked.request.effectiveTimeout > TaskReports.settlingTime * 3
     }
 
     private mutating func leadChange(_ asked: OpenRequest, _ view: some RequestView) {

@@ -9,6 +9,8 @@ import Wire
 /// The parts of a manager that only requests need, beside its `ManagerView`.
 package protocol RequestView: ManagerView {
     var observations: Observations { get }
+    /// `nil`: this manager does not lead.
+    var leadingSince: Moment? { get }
     /// The time zones of schedules; `nil`: only UTC.
     var zones: (any ZoneDatabase)? { get }
     /// The cluster as its leader sees it.
@@ -119,8 +121,6 @@ package struct RequestTracker {
     var listers: [Number] = []
     /// Kept between the pages of a report, or each page would read every service and user.
     var reportAccess: AccessIndex?
-    /// `nil`: no leader has been known yet.
-    var reports: TaskReports?
     private var lastNumber: Number = 0
     private var isStopped = false
 
@@ -145,7 +145,6 @@ package struct RequestTracker {
         case .memberRemoved(let number, let failure): memberRemoved(number, failure, view)
         case .channelClosed(let channel): takeBackForwards { stream, _ in stream.channel == channel }
         case .leaderChanged:
-            reports = TaskReports(leaderSince: view.now)
             // A leader that is stopped or cut off keeps its channel, and would never answer.
             let leader = view.leader
             takeBackForwards { _, asked in asked.forwardedTo != leader }

@@ -15,6 +15,7 @@ package final class Leadership {
     package private(set) var dispatcher: Dispatcher
     unowned let manager: Manager
     let environment: any Environment
+    let begun: Moment
     var reconciler = Reconciler()
     let reconcilerEffects = EffectQueue<Reconciler.Effect>()
     var renewals: Renewals
@@ -50,6 +51,7 @@ package final class Leadership {
     init(_ manager: Manager) {
         self.manager = manager
         environment = manager.environment
+        begun = manager.now
         dispatcher = Dispatcher(
             lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
             generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)

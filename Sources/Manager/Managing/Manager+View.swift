@@ -19,6 +19,7 @@ extension Manager: RequestView {
     package var wallClock: Timestamp { environment.time.wallClock }
 
     package var isLeading: Bool { leadership != nil }
+    package var leadingSince: Moment? { leadership?.begun }
     package var leader: NodeID? { member.store.nodeID(of: member.leader) }
     /// A manager that may not stand for election can remember a leader that is long gone.
     package var isLed: Bool { leader != nil && member.consensus.hearsLeader }

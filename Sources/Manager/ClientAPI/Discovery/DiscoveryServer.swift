@@ -35,7 +35,6 @@ package struct DiscoveryServer {
         var resting: [Question] = []
     }
 
-    private let reports: TaskReports
     private var askers: [ChannelID: Asker] = [:]
     /// The links that have due questions, in the order of their turns.
     private var turns: [ChannelID] = []
@@ -43,10 +42,7 @@ package struct DiscoveryServer {
     private var watchWakeAt: Moment?
     private var allowance: (bytes: Int, at: Moment)
 
-    package init(at now: Moment) {
-        reports = TaskReports(leaderSince: now)
-        allowance = (DiscoveryLimits.burstBytes, now)
-    }
+    package init(at now: Moment) { allowance = (DiscoveryLimits.burstBytes, now) }
 
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event, _ view: some RequestView) -> [Effect] {
@@ -173,10 +169,7 @@ extension DiscoveryServer {
     /// no state at all, and the asking node fills in what it last saw.
     private func readPage(for question: Question, _ view: some RequestView) throws(Failure) -> Reply {
         let isAwaited = { (node: NodeID) in node != .none && view.presence(of: node) == .awaited }
-        switch question.request.operation {
-        case .listTasks, .listServices: if reports.areAwaited(view) { throw .statesAreUnknown }
-        default: break
-        }
+        if TaskReports.areAwaited(by: question.request, view) { throw .statesAreUnknown }
         var page = try RequestPlanner(view.store, zones: view.zones).readList(
             question.request, view.observations, asked: question.node)
         guard case .tasks(var list)? = page.result else { return page }
