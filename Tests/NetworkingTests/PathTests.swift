@@ -78,6 +78,14 @@ import Wire
         #expect(lose(percent: 0, during: 2640..<2710, &generator) == [])
     }
 
+    @Test mutating func `a path that is repaired in the middle of a turn is not lossy`() {
+        var generator = SplitMix(seed: 1)
+        #expect(run(0...70) { $0.port == HostNames.ingressProbePort }.map(\.reason) == [.pathBroken])
+        #expect(run(75...110, losing: Self.isFar).count == 1)
+        #expect(lose(percent: 100, during: 115..<116, &generator) == [])
+        #expect(lose(percent: 0, during: 125..<200, &generator) == [])
+    }
+
     @Test(arguments: [
         ("", true), ("ct state established,related accept", true),
         ("meta mark & 0x00800000 != 0x00000000 accept", true),

@@ -12,6 +12,8 @@ package struct PathWatch: Sendable {
         var received: UInt64?
         /// As of the last turn that has looked for causes.
         var breaks: [PathBreak] = []
+
+        func isBroken(at now: UInt64) -> Bool { now >= since + PathWatch.patienceSeconds }
     }
 
     /// By the peer's number; 0: the host's own steps.
@@ -65,7 +67,8 @@ package struct PathWatch: Sendable {
         let breaks = Dictionary(grouping: survey.breaks, by: \.number)
         let keys = Dictionary(survey.peers.map { ($0.number, Base64.text($0.publicKey)) }) { first, _ in first }
         if hasSearched { lastSearch = now }
-        for peer in survey.peers {
+        // What a broken path loses says nothing about its link, also in the turn in which it is repaired.
+        for peer in survey.peers where failing[peer.number]?.isBroken(at: now) != true {
             if let (sent, lost) = survey.loss(to: peer.number) {
                 losses.noteTurn(to: peer, sent: sent, lost: lost, at: now)
             }
@@ -85,7 +88,7 @@ package struct PathWatch: Sendable {
     }
 
     package func faults(at now: UInt64) -> [Fault] {
-        let broken = failing.sorted { $0.key < $1.key }.map(\.value).filter { now >= $0.since + Self.patienceSeconds }
+        let broken = failing.sorted { $0.key < $1.key }.map(\.value).filter { $0.isBroken(at: now) }
         return PathBreak.faults(of: broken.flatMap(\.breaks)) + losses.faults
     }
 }
