@@ -109,7 +109,7 @@ extension ConsensusSimulation {
     }
 
     /// Whether some undamaged voter has all committed entries, and a log at least as long as any that was lost,
-    /// including `lost`. Members in doubt can then elect that voter.
+    /// including `lost`. Members in doubt can then elect that voter, if its own log tells it that it is one.
     private func hasSurvivingCopy(_ lost: LogPosition, without member: MemberID) -> Bool {
         let newest = Index(UInt64(settled.count - 1))
         var farthest = lost
@@ -124,7 +124,7 @@ extension ConsensusSimulation {
             let other = MemberID(UInt64(at + 1))
             return other != member && disk.hardState.doubt == nil && hosts[at].core?.doubt == nil
                 && disk.position >= farthest && disk.holds(newest, term: settled[settled.count - 1])
-                && configuration.value.voters.contains(other)
+                && configuration.value.voters.contains(other) && disk.configuration.voters.contains(other)
         }
     }
 }
