@@ -6,8 +6,8 @@ import shlex
 from cluster import DETACHED, booted, expect, need, within
 
 TANG = f"setsid socat TCP-LISTEN:7500,fork,reuseaddr EXEC:'/usr/libexec/tangd keys' {DETACHED} echo $! >tang.pid"
-# The kernel's resource manager, which would free the TPM's memory, is not in between.
-TCTI = "export TPM2TOOLS_TCTI=swtpm:port=2321; tpm2_flushcontext -t;"
+# The kernel's resource manager, which would free the TPM's memory and let programs share it, is not in between.
+TCTI = "exec 9>/run/tpm.lock; flock 9; export TPM2TOOLS_TCTI=swtpm:port=2321; tpm2_flushcontext -t;"
 
 
 class Managers:
@@ -35,7 +35,8 @@ class Managers:
         self.start(host)
         self.cluster.run(host, f"echo {self.key} | conclave swarm unlock")
         encrypt = f"head -c 32 /dev/urandom | base64 | clevis encrypt {pin} >{self.home(host)}/unlock.jwe"
-        self.cluster.must(host, f"{TCTI if self.has_tpm else ''} {encrypt}; conclave swarm unlock-command")
+        self.cluster.must(host, f"{TCTI if self.has_tpm else ''} {encrypt}")
+        self.cluster.must(host, "conclave swarm unlock-command")
 
     def cut_power(self):
         for host in self.cluster.hosts:
