@@ -59,6 +59,29 @@ struct RecoveryTests {
         #expect(isThrough)
     }
 
+    @Test func `a start that is killed, and a power cut in the next one, lose nothing`() throws {
+        let bench = Bench()
+        let entries = Bench.entries(1...3)
+        try bench.open().writer.append(LogBatch(hardState: HardState(term: Term(1)), entries: entries))
+        let counted = bench.disk.copy()
+        _ = try bench.open(counted)
+        // Each start ends before one of its last syncs, which are those of the pages.
+        let steps = counted.syncs - 4..<counted.syncs
+        for (first, second) in steps.flatMap({ first in steps.map { (first, $0) } }) {
+            for seed in 0..<30 as Range<UInt64> {
+                let disk = bench.disk.copy()
+                for syncs in [first, second] {
+                    disk.clearFailures()
+                    disk.failsAtSync = disk.syncs + syncs
+                    _ = try? bench.open(disk)
+                }
+                var generator = SplitMix(seed: seed)
+                disk.crash(&generator)
+                #expect(try bench.open(disk).log.entries == entries, "syncs \(first) and \(second), seed \(seed)")
+            }
+        }
+    }
+
     @Test func `segments that damage made void are kept until the doubt has ended`() throws {
         let bench = try written().bench
         let names = try segments(bench.disk)

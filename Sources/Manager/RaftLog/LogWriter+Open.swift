@@ -203,14 +203,13 @@ extension LogWriter {
         }
     }
 
-    /// Recreates a missing bounds page, empty, so that the next write finds its file. The tail is synced as it was
-    /// found, since one of its pages is written next.
+    /// Recreates missing pages, empty, so that the next write finds its file. The others are synced as they were found:
+    /// the newer page of a pair may be only in the cache, and the older one is overwritten next.
     private func completePages(_ names: [String]) throws(LogError) {
-        if names.contains(TailFile.name) {
-            try withFileErrors(TailFile.name) { () throws(FileError) in try files.sync(TailFile.name) }
-        } else {
-            try makeTail()
+        for name in [TailFile.name] + Bounds.names where names.contains(name) {
+            try withFileErrors(name) { () throws(FileError) in try files.sync(name) }
         }
+        if !names.contains(TailFile.name) { try makeTail() }
         for name in Bounds.names where !names.contains(name) {
             try withFileErrors(name) { () throws(FileError) in
                 try files.create(name, bytes: LogLimits.pageBytes)
