@@ -181,9 +181,12 @@ package final class MemberSimulation {
         for _ in 0..<(world.below(8) == 0 ? 60 : 1 + world.below(6)) { proposeChange(at: leader) }
     }
 
-    /// Voters become learners, and learners voters, often several at once.
+    /// Voters become learners, and learners voters, often several at once. While a log is damaged and the leader can't
+    /// know it, nothing changes: that member's vote must not become needed.
     private func changeMembers(at leader: SimulatedMember) {
-        guard let configuration = leader.member?.consensus.configuration else { return }
+        guard let configuration = leader.member?.consensus.configuration, !members.contains(where: \.isDamaged) else {
+            return
+        }
         var requests = configuration.learners.filter { _ in world.below(2) == 0 }.map { MemberChange.makeVoter($0) }
         var count = configuration.voters.count + requests.count
         for voter in configuration.voters where count > 1 && world.below(4) == 0 {
