@@ -412,6 +412,10 @@ import Wire
         #expect(ended?.started == Timestamp(seconds: 900))
         bench.dispatcher = bench.another()
         #expect(register(.failed, at: 1000, since: 10)?.started == .zero)
+        // It registers while it runs, with a clock that is ahead.
+        bench.dispatcher = bench.another()
+        #expect(register(.running, at: 990, since: 700_000)?.since == Timestamp(seconds: 990))
+        #expect(register(.failed, at: 1000, since: 700_100, started: 700_000)?.started == Timestamp(seconds: 900))
     }
 
     @Test mutating func `reports of a task that has ended are not kept`() {

@@ -84,22 +84,23 @@ extension Dispatcher {
         _ status: inout TaskStatus, _ task: StoredTask, _ known: TaskStatus?, isNew: Bool, _ time: Timestamp
     ) {
         let asReported = status
+        let earliest = (task.isTakenBack ? task.meta?.created : task.status?.since) ?? .zero
         status.since = time
         if let known, known.state == status.state {
             status.since = known.since
         } else if !isNew, status.state >= .running, asReported.since != .zero {
-            let earliest = task.isTakenBack ? task.meta?.created : task.status?.since
-            status.since = min(max(asReported.since, earliest ?? .zero), time)
+            status.since = min(max(asReported.since, earliest), time)
         }
         status.started = .zero
         guard status.state.hasEnded else { return }
         // The task's running time decides whether it was healthy, also for a later leader.
-        if let known, known.state == .running {
-            status.started = known.since
-        } else if asReported.started != .zero {
+        if asReported.started != .zero {
             let ran = asReported.since.rawValue - min(asReported.started.rawValue, asReported.since.rawValue)
             status.started = Timestamp(rawValue: status.since.rawValue - min(ran, status.since.rawValue))
         }
+        // What this leader knows is too late if it comes from the registration of a node whose clock is ahead.
+        guard let known, known.state == .running else { return }
+        status.started = min(known.since, max(status.started.unlessZero ?? known.since, earliest))
     }
 
     mutating func answerReport(
