@@ -96,13 +96,13 @@ class Cluster:
             f"--constraint node.hostname=={host} {options} {program}",
         )
 
-    def deploy(self):
+    def deploy(self, options=""):
         """Two services in one network, on m1 and w1, each with a port."""
         self.must("outside", f"TASK=outside setsid {IMAGE}/start {DETACHED}")
         self.must("m1", "conclave network create --driver overlay net")
         self.servers = {"back": ("m1", 81), "front": ("w1", 82)}
         for name, (host, port) in self.servers.items():
-            self.serve(name, host, f"--network net -p {port}:80 -p {port}:80/udp")
+            self.serve(name, host, f"--network net -p {port}:80 -p {port}:80/udp {options}")
         self.expect_traffic("at the start")
 
     def failed_requests(self):

@@ -110,7 +110,8 @@ def upgrade():
     """nodes of 0.8.0 are upgraded one by one under established connections"""
     current = Path(os.environ.get("CONCLAVE_BIN", TOP / ".build/debug")).resolve()
     with booted(programs=earlier_programs(), m1="docker", w1="podman", w2="none") as cluster:
-        cluster.deploy()
+        # A query is lost while the name responder is replaced, and the stand-in gives up before the usual retry.
+        cluster.deploy("--env RES_OPTIONS=timeout:1")
         cluster.must(
             "m1", f"conclave service create --name echo -p 8080:80 --constraint node.hostname==w1 standin {ECHO}"
         )

@@ -82,6 +82,8 @@ final class NetworkHelper {
             guard let self, self.pid == pid else { return }
             process = nil
             _ = unsafe unlink(recordPath)
+            // Queries are lost until an outdated process has a successor. If that fails, the next pass says why.
+            if signature != self.signature { try? startProcess() }
             ended()
         }
     }
