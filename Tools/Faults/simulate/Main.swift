@@ -14,7 +14,7 @@ import Simulator
 ///     simulate --networks [--seed N] [--seeds N] [--seconds N] networks and ports come and go, for N seconds of faults
 ///     simulate --grants [--seed N] [--seeds N] [--seconds N]   grants and consumers come and go, for N seconds of faults
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
-///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
+///     simulate --refusals [--seed N] [--seeds N]               a node dies or arrives while all disks are full
 ///     simulate --sick-nodes [--seed N] [--seeds N]             changes are made while engines are dead and disks are full
 ///     simulate --volumes [--seed N] [--seeds N]                databases that are slow to stop go through trouble
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
@@ -29,17 +29,18 @@ struct Main {
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks | --grants] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes | --volumes)
                  [--seed N] [--seeds N] [--trace]
-               simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
+               simulate --refusals [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
+        With whole daemons, --managers N sets the number of managers; 0 leaves it to the scenario.
         """
 
     static func main() {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
-            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6, "--key-crash": 0,
+            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 0, "--episodes": 6, "--key-crash": 0,
             "--days": 365,
         ]
         var kind = ""
@@ -67,6 +68,7 @@ struct Main {
             if name == "--fault" || name == "--key-crash" { kind = name }
         }
         let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
+        let managers = options["--managers"]! == 0 ? nil : Int(min(options["--managers"]!, 7))
         switch kind {
         case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--containers": runContainers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
@@ -79,77 +81,79 @@ struct Main {
             }
         case "--cluster":
             let seconds = options["--seconds"]!
-            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--seconds \(seconds)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.run(seconds: seconds)
             }
         case "--rollouts":
             let seconds = options["--seconds"]!
-            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--seconds \(seconds)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.rotateSecrets(seconds: seconds)
             }
         case "--lost-node":
-            runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
+            runCluster(seeds, kind, "", managers: managers, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
                 try simulation.loseNode()
             }
         case "--networks":
             let seconds = options["--seconds"]!
-            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--seconds \(seconds)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runNetworks(seconds: seconds)
             }
         case "--grants":
             let seconds = options["--seconds"]!
-            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--seconds \(seconds)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runGrants(seconds: seconds)
             }
         case "--absence":
-            runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {
+            runCluster(seeds, kind, "", managers: managers ?? 5, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.replaceOthers()
             }
         case "--slow-disks":
-            runCluster(seeds, kind, "", managers: 3, isTraced: isTraced) {
+            runCluster(seeds, kind, "", managers: managers ?? 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.electOnSlowDisks()
             }
         case "--sick-nodes":
-            runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
+            runCluster(seeds, kind, "", managers: managers, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
                 try simulation.changeUnderSickNodes()
             }
         case "--volumes":
-            runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
+            runCluster(seeds, kind, "", managers: managers, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
                 try simulation.keepDataThroughTrouble()
             }
         case "--refusals":
-            let managers = Int(min(max(options["--managers"]!, 1), 7))
-            runCluster(seeds, kind, "--managers \(managers)", managers: managers, isTraced: isTraced) {
+            runCluster(seeds, kind, "", managers: managers ?? 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.refuseNews()
             }
         case "--team":
             let rounds = options["--episodes"]!
-            runCluster(seeds, kind, "--episodes \(rounds)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--episodes \(rounds)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.tryForCanaries(rounds: Int(rounds))
             }
         case "--years":
             let episodes = options["--episodes"]!
-            runCluster(seeds, kind, "--episodes \(episodes)", isTraced: isTraced) {
+            runCluster(seeds, kind, "--episodes \(episodes)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.liveForYears(episodes: Int(episodes))
             }
         case "--greed":
             let requests = options["--requests"]!
-            runCluster(seeds, kind, "--requests \(requests)", managers: 3, isTraced: isTraced) {
+            runCluster(seeds, kind, "--requests \(requests)", managers: managers ?? 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runGreedScenario(requests: Int(requests))
             }
         case "--key-crash":
             let step = Int(clamping: options[kind]!)
-            runCluster(seeds, "\(kind) \(step)", "", managers: 3, isTraced: isTraced) {
+            runCluster(seeds, "\(kind) \(step)", "", managers: managers ?? 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.rotateKeys(crashingAt: step)
             }
@@ -158,7 +162,7 @@ struct Main {
                 print(usage)
                 exit(2)
             }
-            runCluster(seeds, "\(kind) \(workItem.rawValue)", "", managers: 3, isTraced: isTraced) {
+            runCluster(seeds, "\(kind) \(workItem.rawValue)", "", managers: managers ?? 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.survive(faultIn: workItem)
             }
@@ -237,7 +241,7 @@ struct Main {
     }
 
     private static func runCluster(
-        _ seeds: Range<UInt64>, _ kind: String, _ length: String, managers: Int? = nil, isTraced: Bool,
+        _ seeds: Range<UInt64>, _ kind: String, _ length: String, managers: Int?, isTraced: Bool,
         _ run: (ClusterSimulation) throws(ClusterSimulation.Failure) -> Void
     ) {
         var pace = Pace()
@@ -245,7 +249,7 @@ struct Main {
         var rollouts: [String: Int] = [:]
         var cases: [String: Int] = [:]
         for seed in seeds {
-            LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length)")
+            LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length) --managers \(managers ?? 0)")
             let simulation = ClusterSimulation(seed: seed, managers: managers)
             simulation.isTraced = isTraced
             do throws(ClusterSimulation.Failure) {

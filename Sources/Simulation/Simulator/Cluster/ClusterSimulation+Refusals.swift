@@ -14,7 +14,7 @@ extension ClusterSimulation {
     package func refuseNews() throws(Failure) {
         load = .updates
         thinking = 4_000_000
-        try startCluster("--refusals --seed \(seed) --managers \(managers.count)")
+        try startCluster("--refusals --seed \(seed)")
         try advance(
             for: 60, until: { users.allSatisfy { $0.services.count == 2 } }, else: { "there are no services" })
         switch seed % 3 {

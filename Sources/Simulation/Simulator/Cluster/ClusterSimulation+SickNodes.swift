@@ -98,7 +98,14 @@ extension ClusterSimulation {
         }
         try advance(
             for: 120, until: { [.completed, .paused, .rollbackStarted, .rollbackCompleted].contains(status.state) },
-            else: { "F1: the update does not end" })
+            else: {
+                let tasks = leaderStore.tasks.map(\.value).filter { !$0.hasEnded }
+                let states = tasks.map { task in
+                    let node = leaderStore.node(task.nodeID)?.name ?? "no node"
+                    return "\(task.name) on \(node) is \(task.state), and should be \(task.desired)"
+                }
+                return "F1: the update does not end (\(status.message)): \(states)"
+            })
         guard status.state == .completed else { throw failure("F1: a good update ends as: \(status.message)") }
     }
 

@@ -43,6 +43,7 @@ package final class ClusterSimulation {
     /// Whether there are no current or recent faults, so every request must be answered at the first attempt.
     private(set) var isCalm = false
     private var repetition = ""
+    private let wantedManagers: Int?
     private var story: [String] = []
     private var firstFault: String?
     private let log = LogLines()
@@ -71,6 +72,7 @@ package final class ClusterSimulation {
     /// - Parameter managers: the number of managers; by default the seed decides.
     package init(seed: UInt64, managers wanted: Int? = nil) {
         self.seed = seed
+        wantedManagers = wanted
         world = SimulatedWorld(seed: seed)
         thinking = world.pick([200_000, 1_000_000, 4_000_000])
         let managerCount = wanted ?? world.pick([1, 3, 3, 3, 5])
@@ -118,7 +120,7 @@ package final class ClusterSimulation {
     ///
     /// - Parameter words: the arguments of `Tools/simulate` that reproduce the run.
     func startCluster(_ words: String) throws(Failure) {
-        repetition = "Tools/simulate \(words)"
+        repetition = "Tools/simulate \(words) --managers \(wantedManagers ?? 0)"
         for node in nodes { boot(node) }
         try formCluster()
         for user in users { user.planFirstRequest() }
