@@ -131,6 +131,11 @@ func `dead engines and full disks roll back no good change`(seed: Int) {
     #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).changeUnderSickNodes() }
 }
 
+/// In this seed the manager holds the cluster at the lowest level.
+@Test func `updates end while the cluster is still at an early level`() {
+    #expect(throws: Never.self) { try ClusterSimulation(seed: 864_861_377, managers: 1).changeUnderSickNodes() }
+}
+
 @Test(arguments: Effort.seeds(1...3))
 func `rollouts keep to their batches, come back whole and outlive their leaders`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))

@@ -111,9 +111,7 @@ package final class Leadership {
             default: concernsPlanner = true
             }
         }
-        if manager.store.level >= FeatureLevel.networks,
-            changes.contains(where: { $0.object.kind != .secret }) || dispatcher.lagsSilently(behind: manager.store)
-        {
+        if changes.contains(where: { $0.object.kind != .secret }) || dispatcher.lagsSilently(behind: manager.store) {
             stepDispatcher(.objectsChanged(changes.map(\.object)))
         }
         stepDiscovery(.storeChanged)
