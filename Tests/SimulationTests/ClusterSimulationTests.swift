@@ -55,21 +55,11 @@ func `a seed reproduces a whole cluster run, event for event`(seed: Int) throws 
 }
 
 /// More seeds by `Tools/simulate --slow-disks`.
-@Test(arguments: Effort.seeds(2...4))
+@Test(arguments: Effort.seeds(1...3))
 func `managers whose disks take seconds for a write elect a leader and keep it`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
     try simulation.electOnSlowDisks()
     #expect(simulation.replaced == 1)
-}
-
-@Test func `a late answer to an earlier registration does not lengthen a manager's lease`() throws {
-    try withKnownIssue("an answer does not say which registration it belongs to") {
-        let simulation = ClusterSimulation(seed: 1, managers: 3)
-        try simulation.electOnSlowDisks()
-        #expect(simulation.replaced == 1)
-    } matching: {
-        "\($0)".contains("D2: ")
-    }
 }
 
 /// The seed picks the news: a death, a worker's join, or a manager's. More by `Tools/simulate --refusals`.

@@ -272,6 +272,24 @@ import Wire
         #expect(!bench.agent.holdsLease(at: Moment(milliseconds: 3_800)))
     }
 
+    @Test func `a late answer to an earlier registration gives no lease, and the right answer is still taken`() {
+        var bench = Bench()
+        _ = bench.step(.started(adopted: [], managers: [Bench.manager(1)]))
+        _ = bench.step(.connected)
+        bench.now = bench.now + Agent.answerTimeout
+        #expect(bench.step(.wake).names == ["hangUp"])
+        bench.now = bench.now + .seconds(60)
+        _ = bench.step(.wake)
+        _ = bench.step(.connected)
+        var registered = Registered { ($0.session, $0.leaseMilliseconds, $0.number) = (bench.session, 3_000, 1) }
+        #expect(bench.step(.registered(registered)).names == [])
+        #expect(bench.step(bench.assignment(1, .complete, [])).names == [])
+        #expect(!bench.agent.holdsLease(at: bench.now))
+        (registered.session, registered.number) = (SessionID(high: 7, low: 7), 2)
+        _ = bench.step(.registered(registered))
+        #expect(bench.agent.holdsLease(at: bench.now))
+    }
+
     @Test func `a heartbeat comes shortly before a third of the lease is over, at a different moment for each agent`() {
         var moments: Set<UInt64> = []
         for seed in 1...50 as ClosedRange<UInt64> {

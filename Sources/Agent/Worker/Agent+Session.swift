@@ -14,7 +14,9 @@ extension Agent {
         nextHeartbeat = nil
         asked = now
         answerDue = now + Self.answerTimeout
+        registration += 1
         var register = Register()
+        register.number = registration
         register.previous = lastSession
         register.description = description
         register.sealKey = sealKey
@@ -31,8 +33,10 @@ extension Agent {
 
     mutating func registrationAnswered(_ answer: Registered, at now: Moment, _ effects: inout [Effect]) {
         guard session == .registering, answer.session != .none else { return hangUpOnViolation(at: now, &effects) }
-        session = .active(answer.session)
         lastSession = answer.session
+        // A manager's link outlives a hang-up. The lease in a late answer began long before `asked` (D2).
+        guard answer.number == registration || answer.number == 0 else { return }
+        session = .active(answer.session)
         backOff = Self.firstPause
         // A new session begins with a complete assignment; the last session's numbers no longer apply.
         applied = 0

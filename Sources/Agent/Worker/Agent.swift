@@ -168,6 +168,8 @@ package struct Agent {
     /// When the lease is believed to end; `nil`: there is none.
     package internal(set) var lapse: Moment?
     var asked = Moment.zero
+    /// The number of the last `Register`.
+    var registration: UInt64 = 0
     var nextHeartbeat: Moment?
     var answerDue: Moment?
     /// Whether the description changed since the last `Register`.

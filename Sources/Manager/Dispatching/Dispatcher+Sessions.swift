@@ -44,6 +44,7 @@ extension Dispatcher {
         let managers = listManagers(store)
         let answer = Registered {
             $0.session = session.id
+            $0.number = register.number
             $0.leaseMilliseconds = lease.milliseconds
             $0.managers = managers
         }

@@ -14,6 +14,8 @@ public struct Register: Message {
     public var held: [HeldVersion] = []
     /// Absent: the node holds no folders, or does not know its demands yet.
     public var demands: GrantDemands?
+    /// Counts the agent's registrations, from 1.
+    public var number: UInt64 = 0
 
     @inlinable
     public init() {}
@@ -25,6 +27,7 @@ public struct Register: Message {
         try coder.messages(4, "tasks", &tasks)
         try coder.messages(5, "held", &held)
         try coder.message(6, "demands", &demands)
+        try coder.uint64(7, "number", &number)
         coder.dropUnknown()
     }
 }
@@ -37,6 +40,8 @@ public struct Registered: Message {
     public var leaseMilliseconds: UInt64 = 0
     public var managers: [ManagerAddress] = []
     public var clusterID = ClusterID.none
+    /// That of the `Register` that is answered; 0: the leader or the agent is older than 0.10.0.
+    public var number: UInt64 = 0
 
     @inlinable
     public init() {}
@@ -46,6 +51,7 @@ public struct Registered: Message {
         try coder.uint64(2, "lease_ms", &leaseMilliseconds)
         try coder.messages(3, "managers", &managers)
         try coder.bytes(4, "cluster_id", &clusterID)
+        try coder.uint64(5, "number", &number)
         coder.dropUnknown()
     }
 }
