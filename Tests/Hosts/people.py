@@ -11,10 +11,8 @@ NOBODY = 65534
 
 class Person:
     def __init__(self, cluster, name, home=None, **variables):
-        self.cluster, self.name = cluster, name
+        self.cluster, self.name, self.variables = cluster, name, variables
         self.home = home or f"/srv/{name}"
-        # Rigs that run at the same time share /tmp but not their process IDs, after which a proxy names its socket.
-        self.variables = {"XDG_RUNTIME_DIR": str(self.home), **variables}
         cluster.must("outside", f"install -d -m 700 -o {NOBODY} {self.home}")
 
     @classmethod

@@ -37,6 +37,24 @@ struct GatewayClientsTests {
 struct GatewayRequestsTests {
     @Test func `the socket admits operators and names them`() throws { try expectGatewayCases("admission") }
 
+    @Test func `a proxy removes only dead sockets, also from a folder that other PID namespaces share`() throws {
+        let cluster = try TestCluster("proxies")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        let proxy = "\(productsFolder.path)/conclave --host unix://\(cluster.socket("m1")) proxy --"
+        let script = """
+            cd $XDG_RUNTIME_DIR/conclave
+            python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("docker-dead.sock")'
+            touch -d yesterday docker-*
+            unshare --pid --fork --mount-proc \(proxy) true
+            [ ! -e docker-dead.sock ]
+            curl --silent --unix-socket ${DOCKER_HOST#unix://} http://docker/_ping
+            """
+        let ran = try cluster.conclave(
+            "m1", arguments: ["proxy", "--", "sh", "-ec", script], environment: ["XDG_RUNTIME_DIR": cluster.base.path])
+        #expect(ran.lines == ["OK"], "\(ran.all)")
+    }
+
     @Test func `bad input costs other clients nothing`() throws { try expectGatewayCases("inputs") }
 
     @Test func `updates keep what Docker's JSON can't say`() throws { try expectGatewayCases("specs") }

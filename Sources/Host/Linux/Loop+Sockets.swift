@@ -64,13 +64,17 @@ extension Loop: Sockets {
     private static func bind(_ path: String) -> Descriptor {
         let descriptor = unsafe cl_unix_listen(path)
         guard descriptor == -EADDRINUSE else { return descriptor }
-        let probe = unsafe cl_unix_connect(path)
-        if probe >= 0 { Glibc.close(probe) }
-        // A socket file that refuses connections has no listener. Any other file refuses them too.
-        guard probe == -ECONNREFUSED else { return descriptor }
+        guard refusesConnections(path) else { return descriptor }
         guard (try? LinuxFiles().status(path))?.kind == .socket else { return -EEXIST }
         unsafe unlink(path)
         return unsafe cl_unix_listen(path)
+    }
+
+    /// True for a socket file that has no listener, and for any other kind of file.
+    package static func refusesConnections(_ path: String) -> Bool {
+        let probe = unsafe cl_unix_connect(path)
+        if probe >= 0 { Glibc.close(probe) }
+        return probe == -ECONNREFUSED
     }
 
     @discardableResult

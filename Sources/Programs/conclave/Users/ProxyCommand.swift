@@ -30,7 +30,8 @@ enum ProxyCommand {
         session.dropConnection()
         let command = session.parsed.arguments
         let given = session.parsed.text("listen").map { $0.hasPrefix("unix://") ? String($0.dropFirst(7)) : $0 }
-        let name = command.isEmpty ? "docker" : "docker-\(getpid())"
+        // Containers may share the folder, so a process ID is neither unique nor a sign of life.
+        let name = command.isEmpty ? "docker" : "docker-\(UInt32.random(in: 0...UInt32.max))"
         let path = if let given { given } else { try socketPath(named: name) }
         guard path.hasPrefix("/") else { throw session.invalid(path, "listen", "give an absolute path") }
         let gateway = [
@@ -78,9 +79,10 @@ enum ProxyCommand {
                 .invalid, "\(folder) is not a folder of this account alone", try: "--listen with another path")
         }
         for old in (try? LinuxFiles().list(folder)) ?? [] where old.hasPrefix("docker-") {
-            guard let pid = Int32(old.dropFirst(7).prefix(while: \.isNumber)), pid == getpid() || kill(pid, 0) != 0
-            else { continue }
-            _ = unsafe unlink("\(folder)/\(old)")
+            let path = "\(folder)/\(old)"
+            // A new socket refuses connections for a moment too.
+            guard unsafe lstat(path, &status) == 0, status.st_mtim.tv_sec < time(nil) - 60 else { continue }
+            if Loop.refusesConnections(path) { _ = unsafe unlink(path) }
         }
         return "\(folder)/\(name).sock"
     }
