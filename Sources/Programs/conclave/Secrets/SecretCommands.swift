@@ -232,7 +232,8 @@ enum SecretCommands {
 
             TASKS shows how many running tasks have a secret's current version, out of all running tasks that use the \
             secret. The filter node=NODE lists the secrets that a node ever held. For a secret that the cluster \
-            rotates, ROTATED and NEXT show the last and the next rotation.
+            rotates, ROTATED and NEXT show the last and the next rotation. A driver's first value counts as one here, \
+            and so does a run that found the same value; secret report shows when the value changed.
             """,
         flags: [
             Flags.filter(["id": [], "label": [], "name": [.secrets], "node": [.nodes]]), Flags.listFormat, Flags.full,
