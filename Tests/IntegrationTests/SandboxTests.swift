@@ -29,7 +29,7 @@ struct SandboxTests {
         _ = try eventually {
             shown = try cluster.must(
                 "m1", "service", "ps", "--no-trunc", "--format", "{{.CurrentState}} {{.Error}}", service)
-            return ["Running", "Rejected", "Failed"].contains { shown.contains($0) }
+            return ["Running", "Rejected", "Failed", "the disk is full"].contains { shown.contains($0) }
         }
         return shown
     }
@@ -203,12 +203,16 @@ struct SandboxTests {
         defer { cluster.tearDown() }
         try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,mode=700 state w1/state")
         try cluster.form(managers: ["m1"], workers: ["w1"])
-        var shown = ""
-        for blocks in 1...12 where !shown.contains("Running") {
+        var (shown, blocks) = ("", 1)
+        for _ in 1...24 where !shown.contains("Running") {
             try cluster.shell("cd w1/state; ! cat /dev/zero >fill; truncate -s -\(4 * blocks)K fill")
             try create("web", ["--constraint=node.role==worker", "--restart-condition=none"] + Self.sleep, in: cluster)
             shown = try outcome(of: "web", in: cluster)
-            #expect(shown.contains("Running") || shown.contains("No space left"), "\(blocks) blocks: \(shown)")
+            // The last round's fault can reach the leader late, and keep this task off the node. Then the round is repeated.
+            if !shown.contains("no suitable node (the disk is full") {
+                #expect(shown.contains("Running") || shown.contains("No space left"), "\(blocks) blocks: \(shown)")
+                blocks += 1
+            }
             try cluster.shell("rm w1/state/fill")
             try cluster.must("m1", "service", "rm", "web")
             let tasks = cluster.folder("w1").appending(path: "state/tasks").path
