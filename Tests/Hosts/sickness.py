@@ -125,9 +125,10 @@ def rotate(cluster):
     cluster.must("m1", f"conclave service create -q --name checked {options} {check} standin sh -c '{line}'")
     cluster.must("m1", "echo something-else | conclave secret update --monitor 100ms --wait pin -")
     for name, expected in [("kept", "| was ***"), ("adopted", "can't be shown"), ("checked", "not shown")]:
-        within(30, f"{name} ends", lambda name=name: cluster.run("m1", f"conclave exec {name} touch /tmp/end")[1])
         asking = f"conclave service ps --cause {name}"
-        within(30, f"{name} has failed", lambda asking=asking: cluster.run("m1", f"{asking} 2>&1 | grep cause:")[0])
+        # The program's end may cut the exec short, so its exit code says nothing.
+        line = f"conclave exec {name} touch /tmp/end || true; {asking} 2>&1 | grep cause:"
+        within(30, f"{name} has failed", lambda line=line: cluster.run("m1", line)[0])
         said = cluster.must("m1", asking)
         expect(expected in said and VALUE not in said, f"a replaced value is not shown: {name}", said)
         if name == "kept":
