@@ -7,14 +7,15 @@ import Testing
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct CrashTests {
     @Test(arguments: Effort.seeds([1] as [UInt64]))
-    func `every acknowledged secret survives the death of all managers, twenty times`(seed: UInt64) throws {
+    func `every acknowledged secret survives the death of all managers, time after time`(seed: UInt64) throws {
         let cluster = try TestCluster("crash")
         defer { cluster.tearDown() }
         let managers = ["m1", "m2", "m3"]
         try cluster.form(managers: managers)
         var acknowledged: Set<String> = []
         var generator = SplitMix(seed: seed)
-        for round in 0..<20 {
+        let rounds = Effort.current == .quick ? 4 : 20
+        for round in 0..<rounds {
             // A client at each manager creates secrets until its manager dies.
             let clients = try managers.map { node in
                 try Running(
@@ -41,7 +42,7 @@ struct CrashTests {
             let names = try self.names(cluster)
             #expect(acknowledged.isSubset(of: names), "round \(round): lost \(acknowledged.subtracting(names))")
         }
-        #expect(acknowledged.count >= 100)
+        #expect(acknowledged.count >= 5 * rounds)
     }
 
     @Test func `a lone manager that was suspended gives up no task`() throws {

@@ -97,6 +97,11 @@ class Parts(unittest.TestCase):
         parts = [plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS]]
         self.assertEqual([part.get("StoreTests.sampled(seed:)") for part in parts], [None, "quick", "full"])
 
+    def test_a_test_that_takes_minutes_runs_only_with_the_further_seeds(self):
+        self.enterContext(mock.patch.object(plan, "SOAK_TESTS", ["plain"]))
+        parts = [plan.efforts_in(scope, LISTED) for scope in [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.SEEDS]]
+        self.assertEqual([part.get(LISTED[0]) for part in parts], [None, None, "full"])
+
     def test_a_chosen_test_keeps_the_effort_of_the_environment(self):
         [step] = plan.Plan(["SickNode"], plan.Scope.PLAIN).test_steps()
         self.assertEqual(step.command[: len(plan.BUNDLE)], plan.BUNDLE)
@@ -118,7 +123,7 @@ class Parts(unittest.TestCase):
 class Repository(unittest.TestCase):
     def test_each_listed_suite_and_test_is_found_in_the_source(self):
         source = "".join(path.read_text() for path in ROOT.glob("Tests/*Tests/*.swift"))
-        for name in [f"struct {suite}Tests " for suite in plan.MAIN_JOB] + plan.HEAVY_TESTS:
+        for name in [f" {suite}Tests " for suite in plan.MAIN_JOB + plan.HEAVY] + plan.HEAVY_TESTS + plan.SOAK_TESTS:
             self.assertTrue(name in source, name)
 
 

@@ -18,16 +18,16 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
-# The suites that need --all: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
-HEAVY = [*BOOTED, "NetworkFaults", "NetworkPages", "SickNode", "Database", "FaultMix", "VolumePages"]
-HEAVY += ["DataSafety", "ComposeStories", "ComposeProject"]
-HEAVY += ["GatewayClients", "GatewayDiscovery", "GatewayReplay", "GatewayPages"]
-HEAVY += ["ConsumerFaults", "ConsumerPages", "TaskSocket"]
-HEAVY += ["Containers", "ContainerTargets", "Variables", "Engine", "KeyCrash", "ContainerPages", "BrokenRuntime"]
-HEAVY += ["Import", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
-HEAVY += ["ShippedDrivers", "StackLogins", "Race", "Logs", "NetworkIsolation", "Team", "Issuers", "ManualSite"]
-HEAVY += ["Lifetime", "KeyRotation", "Sizes", "Notify"]
-# Single tests that need --all, in suites that otherwise do not.
+# The suites of --rest: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
+# They begin in this order, so a suite that takes long belongs near the top.
+HEAVY = ["Team", *BOOTED, "ShippedDrivers", "NetworkFaults", "GatewayReplay", "Containers", "Database"]
+HEAVY += ["ContainerPages", "GatewayClients", "Engine", "Roles", "ContainerTargets", "Web", "Locking", "StackLogins"]
+HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "Logs", "Lifetime", "GatewayDiscovery", "ConsumerPages"]
+HEAVY += ["NetworkPages", "ForeignNoise", "VolumePages", "ConsumerFaults", "TaskSocket", "RotationPages", "KeyCrash"]
+HEAVY += ["Race", "Notify", "Variables", "KeyRotation", "ProgramPages", "Interface", "ComposeStories", "Verification"]
+HEAVY += ["SickNode", "Import", "ManualSite", "BrokenRuntime", "ComposeProject", "Client", "GatewayPages", "Sizes"]
+HEAVY += ["FaultMix"]
+# Single tests of --rest, in suites that otherwise run earlier. Those that only compute run beside the release build.
 HEAVY_TESTS = [
     "a stack of containers and processes is deployed, updated and removed",
     "a seed reproduces a whole cluster run, event for event",
@@ -38,13 +38,26 @@ HEAVY_TESTS = [
     "a task runs until its node has the next image, or the time is up",
     "updates that no node takes cost one replica in all",
     "long refusals are remembered in abridged form",
+    "a cluster under faults keeps acknowledged changes, sends values only where needed, and settles",
+    "rollouts keep to their batches, come back whole and outlive their leaders",
+    "tasks stay with their volumes, write alone, keep their order and return to what worked",
+]
+# Tests that take minutes, and are left to --seeds. CI runs another case of the same feature.
+SOAK_TESTS = [
+    "lintian finds no error",
+    "a problem is reported before anything is changed, and an interrupted or failed run can be run again",
+    "MariaDB goes from a Compose file to a rotating login in three commands, and both databases are backed up",
+    "a rotator makes and removes logins",
+    "Ansible and the library for Python get back what they put",
+    "Traefik loses no request",
+    "a stack moves with its data, its file restarts nothing, and it goes back as it was",
 ]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
 MAIN_JOB = ["Article", "NetworkStacks"]
 # Modules and suites that always run with all their seeds and cases.
 THOROUGH = ["Fuzz", *HEAVY]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Releases", "Watchdog", "Problems", "Roles", "Locking"]
+LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Releases", "Watchdog", "Problems"]
 LONGEST += ["Runners", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
@@ -109,7 +122,11 @@ def is_in_suites(test: str, suites: list[str]) -> bool:
 
 
 def is_heavy(test: str) -> bool:
-    return is_in_suites(test, HEAVY) or any(is_named(test, name) for name in HEAVY_TESTS)
+    return is_in_suites(test, HEAVY) or any(is_named(test, name) for name in HEAVY_TESTS + SOAK_TESTS)
+
+
+def is_for_soak(test: str) -> bool:
+    return any(is_named(test, name) for name in SOAK_TESTS)
 
 
 def is_thorough(test: str) -> bool:
@@ -141,9 +158,9 @@ def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
         case Scope.PLAIN:
             return {test: first_effort(test) for test in listed if not is_heavy(test)}
         case Scope.REST:
-            return {test: first_effort(test) for test in listed if is_heavy(test)}
+            return {test: first_effort(test) for test in listed if is_heavy(test) and not is_for_soak(test)}
         case Scope.SEEDS:
-            return remaining_efforts(listed)
+            return remaining_efforts(listed) | dict.fromkeys(filter(is_for_soak, listed), "full")
         case Scope.ALL:
             return dict.fromkeys(listed, "")
 
@@ -170,7 +187,7 @@ class Plan:
         self.words = words
         self.scope = scope
         self.has_checks = not words and scope not in (Scope.REST, Scope.SEEDS)
-        self.has_heavy_steps = scope in (Scope.REST, Scope.ALL)
+        self.has_heavy_steps = scope in (Scope.REST, Scope.SEEDS, Scope.ALL)
         self.isolation = isolation()
         filters = [word for word in words if word not in ("torture", "fuzzers")]
         self.patterns = [pattern_of(word) for word in filters] if words else [re.compile("")]
