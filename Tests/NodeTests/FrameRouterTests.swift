@@ -116,6 +116,7 @@ private final class ObligingHost: ManagerHost {
     let lacksRoomForKeyring = false
     let addressBook = AddressBook()
     func levelRaised(to level: UInt32) {}
+    func leaderFound() {}
     func rememberManagers(_ managers: [ManagerAddress]) {}
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void) {
         done(nil)

@@ -54,6 +54,13 @@ func `a seed reproduces a whole cluster run, event for event`(seed: Int) throws 
     #expect(first.digest == second.digest)
 }
 
+/// The seed picks the kind of loss. More by `Tools/simulate --lost-leader`.
+@Test(arguments: Effort.seeds([2, 3, 4]))
+func `no other node loses its lease when the leader is lost`(seed: Int) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
+    #expect(throws: Never.self) { try simulation.loseLeader() }
+}
+
 /// More seeds by `Tools/simulate --slow-disks`.
 @Test(arguments: Effort.seeds(1...3))
 func `managers whose disks take seconds for a write elect a leader and keep it`(seed: Int) throws {

@@ -324,6 +324,21 @@ import Wire
         #expect(pause() <= Agent.firstPause)
     }
 
+    @Test func `a leader that falls silent is asked last, and a redirect to it lengthens no pause`() {
+        var bench = Bench()
+        bench.activate()
+        func dialled() -> String? {
+            bench.now = bench.now + .milliseconds(Agent.longestPause)
+            for case .dial(let manager) in bench.step(.wake) { return manager.address }
+            return nil
+        }
+        let managers = [1, 2, 3].map(Bench.manager)
+        _ = bench.step(.redirected(Redirect { ($0.leader, $0.managers) = (managers[1], managers) }))
+        #expect(dialled() == managers[1].address && bench.agent.backOff == Agent.firstPause)
+        _ = bench.step(.lost)
+        #expect(dialled() == managers[2].address)
+    }
+
     @Test func `a redirected agent dials the leader at once, and the other managers if it does not answer`() {
         var bench = Bench()
         bench.activate()

@@ -67,9 +67,10 @@ extension Agent {
         leader = redirect.leader
         updateManagers(redirect.managers, &effects)
         effects.append(.hangUp)
+        let pause = backOff
         connectionLost(at: now, &effects)
-        // A leader that is known is dialled at once.
-        if leader != nil { redial = now }
+        // A leader that is known is dialled at once. No pause was made, so the next one is no longer.
+        if leader != nil { (redial, backOff) = (now, pause) }
     }
 
     /// The peer broke the protocol. That is input, not a bug: end the connection.
@@ -107,6 +108,7 @@ extension Agent {
         if let leader {
             target = leader
             self.leader = nil  // Tried once; if it does not answer, the other managers are asked.
+            putLast(target.nodeID)
         } else if !managers.isEmpty {
             target = managers[candidate % managers.count]
             candidate = (candidate + 1) % managers.count
@@ -115,7 +117,13 @@ extension Agent {
             return
         }
         session = .dialling
+        dialled = target.nodeID
         effects.append(.dial(target))
+    }
+
+    /// Makes the other managers come first in the next search: one that has fallen silent would take much of a lease.
+    private mutating func putLast(_ manager: NodeID) {
+        if let place = managers.firstIndex(where: { $0.nodeID == manager }) { candidate = place + 1 }
     }
 
     mutating func handleDeadlines(at now: Moment, _ effects: inout [Effect]) {
@@ -157,6 +165,7 @@ extension Agent {
         guard !fresh.isEmpty, fresh != managers else { return }
         managers = fresh
         candidate = 0
+        putLast(dialled)
         effects.append(.remember(fresh))
     }
 

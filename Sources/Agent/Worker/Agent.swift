@@ -162,6 +162,8 @@ package struct Agent {
     var managers: [ManagerAddress] = []
     var candidate = 0
     var leader: ManagerAddress?
+    /// The manager that was dialled last.
+    var dialled = NodeID.none
     var backOff: UInt64 = Agent.firstPause
     var redial: Moment?
     var lease: Duration = .zero

@@ -213,6 +213,14 @@ final class LocalNode {
         agent?.linkLost()
     }
 
+    /// Spares the agent the wait for an answer from the former leader.
+    func leaderFound() {
+        parts.environment.time.atEndOfTurn { [weak self] in
+            guard let self, !isStopped, let heardLeader, heardLeader != channel?.node ?? awaited else { return }
+            restartSession()
+        }
+    }
+
     /// Whether the leader has registered this node, and answers it.
     var hasSession: Bool { agent?.isActive == true }
 
@@ -358,7 +366,9 @@ extension LocalNode: ManagerHost {
 // MARK: - The agent's link
 
 extension LocalNode: AgentLink {
-    func dialManager(_ manager: ManagerAddress) {
+    func dialManager(_ guess: ManagerAddress) {
+        // Asking a manager that is lost would take much of a lease.
+        let manager = identity.managers.first { $0.nodeID == heardLeader } ?? guess
         channel = nil
         programs = nil
         // The agent of a promoted node may know only managers that are gone; its own manager knows the present ones.

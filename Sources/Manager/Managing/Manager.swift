@@ -23,6 +23,8 @@ package protocol ManagerHost: AnyObject {
     /// Whether the last write of the keyring failed for lack of space.
     var lacksRoomForKeyring: Bool { get }
     func rememberManagers(_ managers: [ManagerAddress])
+    /// Consensus has named a leader.
+    func leaderFound()
     /// Changes the keyring, on disk first and then in the holder. `done` is not called once the manager has lost its role.
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void)
     /// The cluster works at a level that earlier versions can't read.
@@ -361,7 +363,10 @@ extension Manager: MemberEvents {
         }
         reportedFull = []
         stepRequests(.leaderChanged)
-        if leader != .none { requestAlarm.wakeAt(now + Self.openingTime) }
+        if leader != .none {
+            requestAlarm.wakeAt(now + Self.openingTime)
+            host?.leaderFound()
+        }
         leadIfReady()
     }
 

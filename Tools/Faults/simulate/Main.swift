@@ -10,6 +10,7 @@ import Simulator
 ///     simulate --containers [--seed N] [--seeds N] [--seconds N] a node's containers, for N seconds of faults
 ///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for N seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
+///     simulate --lost-leader [--seed N] [--seeds N]            the leader is lost, and no other node may lose its lease
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --networks [--seed N] [--seeds N] [--seconds N] networks and ports come and go, for N seconds of faults
 ///     simulate --grants [--seed N] [--seeds N] [--seconds N]   grants and consumers come and go, for N seconds of faults
@@ -29,7 +30,7 @@ struct Main {
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks | --grants] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes | --volumes)
                  [--seed N] [--seeds N] [--trace]
-               simulate --refusals [--seed N] [--seeds N] [--trace]
+               simulate (--refusals | --lost-leader) [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
@@ -54,7 +55,7 @@ struct Main {
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
-                "--sick-nodes", "--volumes", "--team",
+                "--sick-nodes", "--volumes", "--team", "--lost-leader",
             ]
             .contains(name) {
                 kind = name
@@ -95,6 +96,11 @@ struct Main {
             runCluster(seeds, kind, "", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.loseNode()
+            }
+        case "--lost-leader":
+            runCluster(seeds, kind, "", managers: managers ?? 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.loseLeader()
             }
         case "--networks":
             let seconds = options["--seconds"]!

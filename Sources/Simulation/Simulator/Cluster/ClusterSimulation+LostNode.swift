@@ -54,6 +54,23 @@ extension ClusterSimulation {
         try settle()
     }
 
+    /// Loses the leader. Every other node must find the next one before its lease ends.
+    package func loseLeader() throws(Failure) {
+        load = .newSecrets
+        thinking = 4_000_000
+        try startCluster("--lost-leader --seed \(seed)")
+        let moment = world.now + 2_000_000 + world.below(2_000_000)
+        while world.now < moment { try advance() }
+        guard let leader = managers.first(where: { $0.daemon?.leadership != nil }) else {
+            throw failure("there is no leader")
+        }
+        lose(leader, Loss.allCases[Int(seed % 3)])
+        try advanceSeconds(8)
+        for node in nodes where node !== leader && (node.unleasedAt >= moment || node.leaseEnd <= world.now) {
+            throw failure("\(node.host.name) has lost its lease with the leader")
+        }
+    }
+
     private func lose(_ node: SimulatedNode, _ loss: Loss) {
         noteInStory("\(node.host.name) is lost: its \(loss)")
         switch loss {
