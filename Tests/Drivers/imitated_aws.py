@@ -31,6 +31,9 @@ class Moto(Case):
         server = ThreadedMotoServer("127.0.0.1", 5555, verbose=False)
         server.start()
         unittest.addModuleCleanup(server.stop)
+        # Moto loads a service at its first request, which can take longer than the driver waits.
+        client("secretsmanager").list_secrets()
+        client("ssm").describe_parameters()
 
     def setUp(self):
         self.options = {"address": ADDRESS, "plain_http": "true", "region": REGION, "access_key_id": KEY_ID}
