@@ -204,7 +204,7 @@ struct SandboxTests {
         try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,mode=700 state w1/state")
         try cluster.form(managers: ["m1"], workers: ["w1"])
         var (shown, blocks) = ("", 1)
-        for _ in 1...24 where !shown.contains("Running") {
+        for _ in 1...24 where blocks <= 12 && !shown.contains("Running") {
             try cluster.shell("cd w1/state; ! cat /dev/zero >fill; truncate -s -\(4 * blocks)K fill")
             try create("web", ["--constraint=node.role==worker", "--restart-condition=none"] + Self.sleep, in: cluster)
             shown = try outcome(of: "web", in: cluster)
