@@ -422,11 +422,7 @@ extension RequestTracker {
     }
 
     private mutating func sendLastReply(_ asked: OpenRequest, _ reply: Reply) {
-        if let code = reply.failure?.code, !asked.isForwarded,
-            [.unavailable, .timedOut, .unknownOutcome].contains(code)
-        {
-            counts.unserved += 1
-        }
+        if reply.failure?.leavesOutcomeUnknown == true, !asked.isForwarded { counts.unserved += 1 }
         effects.append(.reply(reply, to: asked.replyTo, isLast: true))
     }
 

@@ -185,7 +185,7 @@ final class SwarmImport {
             report(object, "copied")
         } catch {
             reportFailed(object, error)
-            guard ![.unavailable, .timedOut, .notLeader, .unknownOutcome, .locked].contains(error.code) else {
+            guard !error.leavesOutcomeUnknown, ![.notLeader, .locked].contains(error.code) else {
                 throw Failure(
                     error.code, "the import has stopped", try: "the same command again, which copies the rest")
             }

@@ -137,7 +137,7 @@ enum RoleCommands {
     /// A manager that demotes itself may become a worker, and hang up, before the leader's answer has reached it.
     private static func demoteNode(_ node: Node, _ session: Session) throws(Failure) {
         do throws(Failure) { try changeRole(of: node, to: .worker, session) } catch {
-            guard [.unavailable, .unknownOutcome].contains(error.code) else { throw error }
+            guard error.leavesOutcomeUnknown else { throw error }
             session.dropConnection()
             guard let own = try? session.client().localStatus(), own.nodeID == node.id, own.role == .worker
             else { throw error }

@@ -43,7 +43,7 @@ struct PieceUpload {
 
     /// Cancels the upload by overstating its number of pieces, so that the cluster drops it.
     func discardPieces(after failure: Failure? = nil) {
-        guard deploy.pieces > 0, failure?.code != .unavailable, failure?.code != .timedOut else { return }
+        guard deploy.pieces > 0, failure?.leavesOutcomeUnknown != true else { return }
         var end = deploy
         end.pieces = .max
         _ = try? session.askDaemon(.deployStack(end))

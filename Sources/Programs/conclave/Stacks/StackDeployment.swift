@@ -415,9 +415,4 @@ struct StackDeployment {
         }
         return value
     }
-
-}
-
-extension Failure {
-    fileprivate var leavesOutcomeUnknown: Bool { [.unavailable, .timedOut, .unknownOutcome].contains(code) }
 }

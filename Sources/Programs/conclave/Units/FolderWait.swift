@@ -30,7 +30,7 @@ struct FolderWait {
         var lastReason = ""
         while true {
             do throws(Failure) { return try claimFolder(client, waiting: min(Self.attempt, limit)) } catch {
-                let isPassing = [.unavailable, .locked, .timedOut, .unknownOutcome].contains(error.code)
+                let isPassing = error.leavesOutcomeUnknown || error.code == .locked
                 if isPassing, let folder = keptFolder { return folder }
                 let reason = [error.message, error.why].filter { !$0.isEmpty }.joined(separator: ": ").printable
                 ServiceManager.notify("STATUS=\(reason)")

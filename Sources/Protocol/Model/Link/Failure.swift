@@ -127,6 +127,9 @@ extension Failure {
     package static let unexpected = Failure(
         .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")
 
+    /// Whether the cluster gave no verdict, so that the request may have taken effect or not.
+    package var leavesOutcomeUnknown: Bool { [.unavailable, .timedOut, .unknownOutcome].contains(code) }
+
     package static func unknownOutcome(why: String) -> Failure {
         Failure(
             .unknownOutcome, "it is not known whether this was done", why: why,
