@@ -213,14 +213,6 @@ final class LocalNode {
         agent?.linkLost()
     }
 
-    /// Spares the agent the wait for an answer from the former leader.
-    func leaderFound() {
-        parts.environment.time.atEndOfTurn { [weak self] in
-            guard let self, !isStopped, let heardLeader, heardLeader != channel?.node ?? awaited else { return }
-            restartSession()
-        }
-    }
-
     /// Whether the leader has registered this node, and answers it.
     var hasSession: Bool { agent?.isActive == true }
 
@@ -341,6 +333,14 @@ extension LocalNode: LinksEvents {
 extension LocalNode: ManagerHost {
     func haltProcess(_ failure: Failure) { onFatal(failure) }
     var lacksRoomForKeyring: Bool { writer.lacksRoomForKeyring }
+
+    /// Spares the agent the wait for an answer from the former leader.
+    func leaderFound() {
+        parts.environment.time.atEndOfTurn { [weak self] in
+            guard let self, !isStopped, let heardLeader, heardLeader != channel?.node ?? awaited else { return }
+            restartSession()
+        }
+    }
 
     func levelRaised(to level: UInt32) {
         guard identity.version < NodeIdentity.version(atLevel: level) else { return }
