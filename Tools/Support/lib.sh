@@ -8,6 +8,15 @@ as_root() {
     if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+# A new machine often fetches its lists just now. `apt-get update` can't wait for their lock, so it is tried for ten minutes.
+update_package_lists() {
+    for _ in $(seq 600); do
+        said=$(as_root env LC_ALL=C apt-get update -qq 2>&1) && return 0
+        case $said in *"Could not get lock"*) sleep 1 ;; *) break ;; esac
+    done
+    fail "apt-get update failed: $said"
+}
+
 # Installs the named Debian packages that are missing, without starting any of their services.
 need_packages() {
     missing=""
@@ -19,7 +28,7 @@ need_packages() {
     [ -z "$missing" ] && return 0
     say "installing from Debian:$missing"
     command -v apt-get >/dev/null || fail "these packages are missing and there is no apt-get:$missing"
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -qq >&2 || fail "apt-get update failed"
+    update_package_lists
     policy=/usr/sbin/policy-rc.d made=no
     # A policy file left by an interrupted run would keep all of this machine's services from starting.
     grep -qs '^# Made by Conclave' $policy && as_root rm -f $policy
