@@ -30,10 +30,8 @@ HEAVY += ["FaultMix"]
 # Single tests of --rest, in suites that otherwise run earlier. Those that only compute run beside the release build.
 HEAVY_TESTS = [
     "a stack of containers and processes is deployed, updated and removed",
-    "a seed reproduces a whole cluster run, event for event",
     "daemons that crash on one object start in safe mode, report it, and allow its removal",
     "a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns",
-    "all keys are rotated under load, whichever step a manager crashes after",
     "in a year of schedules no credential is retired in use, and none is forgotten",
     "a task runs until its node has the next image, or the time is up",
     "updates that no node takes cost one replica in all",
@@ -51,6 +49,20 @@ SOAK_TESTS = [
     "Ansible and the library for Python get back what they put",
     "Traefik loses no request",
     "a stack moves with its data, its file restarts nothing, and it goes back as it was",
+    "the jobs for GitHub and GitLab deploy from the client's image",
+    "no allowance leads further than it says, and a leaver is really gone",
+    "a deploy that waits names the cause of each usual mistake",
+    "systemd brings the daemon back after a hang, a read-only disk and a late address",
+    "the pages on logins in stacks work, and the logins survive their servers' troubles",
+    "aws reads from moto, and curl signs as botocore does",
+    "a store's values reach nginx in stages, and a deployer's driver stays off the host",
+    "a local network survives the upgrade and each update, and moves as a whole",
+    "strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks",
+    "the recordings of a real Swarm replay",
+    "a shop in the middle of a rotation gives the picture for the README",
+    "no restricted field gets a canary, and only a job with the right token logs in",
+    "a seed reproduces a whole cluster run, event for event",
+    "all keys are rotated under load, whichever step a manager crashes after",
 ]
 # The main job in real containers over real networks: the only suites of the plain run that --quick leaves out.
 MAIN_JOB = ["Article", "NetworkStacks"]
