@@ -29,6 +29,25 @@ struct ReplacementTests {
         #expect(world.nodeNumbers.count == 1)
     }
 
+    @Test(arguments: [(FeatureLevel.volumes - 1, UpdateOrder.stopFirst), (FeatureLevel.own, .startFirst)])
+    func `a single replica that returns waits until its slot has room`(level: UInt32, order: UpdateOrder) {
+        var world = World(engines: 2, level: level)
+        world.create(World.spec(.stubborn, update: World.config(monitor: 500, order: order)))
+        world.settle()
+        // With start-first, this leaves two tasks that don't stop.
+        world.forceRun()
+        world.settle()
+        let old = world.store.allTasks.filter { !$0.hasEnded }
+        for replicas: UInt64 in [0, 1] {
+            world.scale(replicas)
+            world.settle()
+        }
+        #expect(old.count == (order == .startFirst ? 2 : 1) && world.maxInOnePosition == old.count)
+        world.finish(old, as: .shutdown)
+        world.settle()
+        #expect(world.running.map(\.name) == ["web.1"])
+    }
+
     @Test func `a successor waits for the orphan of a node that has returned, unless it goes to that node`() {
         var world = settled(order: .stopFirst)
         for number: UInt64 in [1, 2] { world.set(number, .down) }

@@ -204,14 +204,15 @@ extension Orchestrator {
         // Adds no more slots than fit into a batch: the rest follow in the next one.
         while wanted.count < min(limit, held.count + PlanLimits.changes) {
             let occupied = positions[next]
-            // A single replica keeps its name, and with that its unnamed volumes.
-            let isReused = occupied?.isVacant == true || count == 1 && !hasSlotVolumes(service)
+            // The scheduler holds a stop-first task back for the one that is stopping, and start-first allows two (P1).
+            let hasRoom = occupied?.stopping.count == 1 && view.store.level >= FeatureLevel.volumes
+            let isReused = occupied?.isVacant == true || count == 1 && hasRoom && !hasSlotVolumes(service)
             if occupied == nil || occupied?.isLeaving == true && isReused {
                 // The slot counts as new: its earlier tasks are ignored.
                 positions[next] = Occupied(next)
                 wanted.append(next)
-            } else if occupied?.isLeaving == true, hasSlotVolumes(service) {
-                // Another number would mean other volumes, so the slot waits until its last task has ended.
+            } else if occupied?.isLeaving == true, count == 1 || hasSlotVolumes(service) {
+                // Another number would mean other volumes, unnamed ones too, so the slot waits for its tasks to end.
                 wanted.append(next)
             }
             next.slot += 1
