@@ -129,7 +129,8 @@ private struct Storm {
 }
 
 @Suite struct PlanningSimulationTests {
-    @Test(arguments: Effort.seeds(1...12 as ClosedRange<UInt64>))
+    /// The last seed puts a spec on trial while the only old task can't be replaced yet.
+    @Test(arguments: Effort.seeds(Array(UInt64(1)...12) + [680_938_310]))
     func `replicas converge, a position never has more tasks than its order allows, and no plan breaks a rule`(
         seed: UInt64
     ) {

@@ -119,7 +119,7 @@ struct UpdateSupervisor {
         var decision = begun
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
-        decision.awaitsTasks = isRunning || !dirty.isEmpty
+        decision.awaitsTasks = isRunning || !dirty.isEmpty || decision.isOnTrial
         if isRunning, let verdict = failureProgress(positions, stages, decision.batches) {
             decision.progress = verdict
             return decision
