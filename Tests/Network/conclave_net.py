@@ -158,8 +158,9 @@ class Names(Case):
                 greedy.sendto(query("many"), RESPONDER)
             modest.sendto(query("web"), RESPONDER)
             self.assertEqual(modest.recv(512)[-4:], bytes([10, 0, 0, 2]))
-        patient.sendall(struct.pack("!H", len(query("web"))) + query("web"))
-        self.assertEqual(patient.recv(512)[-4:], bytes([10, 0, 0, 2]))
+            # In every round, since a connection that is idle for ten seconds is closed.
+            patient.sendall(struct.pack("!H", len(query("web"))) + query("web"))
+            self.assertEqual(patient.recv(512)[-4:], bytes([10, 0, 0, 2]))
 
 
 class Ports(Case):
