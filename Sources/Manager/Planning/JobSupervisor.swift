@@ -116,7 +116,7 @@ struct JobSupervisor {
     /// After a restore, a global run waits until every node has either registered or been marked down.
     private var awaitsNodes: Bool {
         service.spec?.global != nil
-            && view.store.allNodes.contains { $0.status?.mayHoldLease == true && $0.status?.state != .ready }
+            && view.store.allNodes.compactMap(\.status).contains { $0.mayHoldLease && $0.state != .ready }
     }
 }
 
