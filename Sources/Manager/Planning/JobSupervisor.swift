@@ -114,6 +114,7 @@ struct JobSupervisor {
     }
 
     /// After a restore, a global run waits until every node has either registered or been marked down.
+    /// Reading `status` twice in one closure crashes Swift 6.3 in the build of `Tools/fuzz`.
     private var awaitsNodes: Bool {
         service.spec?.global != nil
             && view.store.allNodes.compactMap(\.status).contains { $0.mayHoldLease && $0.state != .ready }
