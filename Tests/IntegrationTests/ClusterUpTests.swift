@@ -25,7 +25,13 @@ struct ClusterUpTests {
             0,
             #"mkdir spy && printf '#!/bin/sh\necho "$*" >>arguments; exec /usr/bin/ssh "$@"' >spy/ssh && chmod +x spy/ssh"#
         )
+        // One host is fetching apt's lists, until a little after that has got in the way.
+        let fetching = try hosts.start(
+            3,
+            "apt-get update -o APT::Update::Pre-Invoke::='until grep -qs Could.not.get.lock /var/tmp/conclave.*/l*; do sleep 0.2; done; sleep 3'"
+        )
         #expect(try hosts.must(0, "PATH=$PWD/spy:$PATH \(up)").contains("The cluster is healthy, with 3 managers"))
+        #expect(eventually(within: 20) { !fetching.isRunning })
         try hosts.must(0, "grep -q 'swarm join' arguments && ! grep -q CNCLT arguments")
         try hosts.must(
             1,

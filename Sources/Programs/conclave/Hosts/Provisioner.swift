@@ -263,7 +263,8 @@ final class Provisioner {
         }
     }
 
-    /// apt writes to a file, so that an interruption of ssh can't end it halfway.
+    /// apt writes to a file, so that an interruption of ssh can't end it halfway. A new machine often fetches apt's lists
+    /// just now, and `apt-get update` has no option to wait for their lock.
     private static func installScript(_ version: String) -> String {
         #"""
         export DEBIAN_FRONTEND=noninteractive LC_ALL=C
@@ -279,7 +280,12 @@ final class Provisioner {
         repair() {
             dpkg-query --show --showformat '${Status}' conclave | grep reinstreq && dpkg --force-confold --install conclave.deb
             dpkg --force-confold --configure --pending
-            apt-get update
+            for _ in $(seq 300); do
+                apt-get update >lists 2>&1
+                grep -q 'Could not get lock' lists || break
+                sleep 1
+            done
+            cat lists
         }
         { install || { repair; install; }; } >log 2>&1 || { tail -n 8 log >&2; exit 1; }
         """#
