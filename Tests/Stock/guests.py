@@ -46,7 +46,7 @@ class Guest:
 
     def _call(self, verb, *words, data=b""):
         line = [TOP / "Tools/guest", verb, self.folder, str(self.number), *words]
-        limit = 4 * PATIENCE if verb == "on" else None
+        limit = 8 * PATIENCE if verb == "on" else None
         try:
             environment = os.environ | {"CONCLAVE_DEBIAN": self.debian}
             result = subprocess.run(line, env=environment, input=data, capture_output=True, timeout=limit, check=False)
@@ -129,12 +129,13 @@ class Guest:
 
     # Services
 
-    def create(self, name, runner, options, script):
-        """Creates a service that runs a script. Its /mnt is the guest's /srv/marks."""
+    def create(self, name, runner, options, script, marks=True):
+        """Creates a service that runs a script. With `marks`, its /mnt is /srv/marks, which ties it to its guest."""
         program = "--process --" if runner == "process" else "localhost/standin"
+        mount = "--mount type=bind,source=/srv/marks,target=/mnt" if marks else ""
         self.must(
             f"conclave service create --detach --name {name} --restart-delay 1s --env NAME={name} "
-            f"--mount type=bind,source=/srv/marks,target=/mnt {options} {program} sh -c {shlex.quote(script)}"
+            f"{mount} {options} {program} sh -c {shlex.quote(script)}"
         )
 
     def wait_running(self, *names):

@@ -43,7 +43,8 @@ def two_hosts(manager, worker):
 
 def serve(manager, name, runner, options):
     environment = "--env 'TASK={{.Service.Name}}@{{.Node.Hostname}}' --env TCP=8080 --env UDP=8080"
-    manager.create(name, runner, f"{environment} {options}", f"exec {'/srv/image' * (runner == 'process')}/start")
+    script = f"exec {'/srv/image' * (runner == 'process')}/start"
+    manager.create(name, runner, f"{environment} {options}", script, marks=False)
 
 
 def deploy(manager, worker):
