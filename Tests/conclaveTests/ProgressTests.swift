@@ -331,3 +331,21 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     shown.tasks[0].task?.status?.state = .running
     #expect(shown.progress().lines.map(\.reason) == [""])
 }
+
+@Test(arguments: [UpdateState.unspecified, .updating], [true, false])
+func `an update does not show the earlier spec's trouble as its own`(state: UpdateState, hasRetry: Bool) {
+    var shown = Shown(replicas: 3, update: state)
+    if hasRetry {
+        shown.add(1, .pending, revision: Index(5))
+        shown.tasks[0].task?.failures = 1
+        shown.tasks[0].task?.startAfter = Timestamp(seconds: 2)
+    }
+    shown.add(1, .failed, desired: .shutdown, error: "task: non-zero exit (3)", revision: Index(5))
+    shown.add(2, .pending, error: "no suitable node", revision: Index(5))
+    shown.add(3, .running, revision: Index(5))
+    #expect(shown.progress().lines.map(\.text) == ["pending", "pending", "running"])
+    #expect(shown.progress().hint == "")
+    // A rollback shows how the abandoned spec has failed.
+    shown.service.service?.updateStatus = UpdateStatus { $0.state = .rollbackStarted }
+    #expect(shown.progress().lines.map(\.reason) == ["task: non-zero exit (3)", "no suitable node", ""])
+}

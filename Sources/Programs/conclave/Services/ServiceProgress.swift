@@ -67,9 +67,16 @@ struct ServiceProgress {
         let current = Self.decisive(tasks, service, total: total)
         let numbers = Self.lineNumbers(of: current, total: total)
         let names = Self.nodeNames(in: tasks)
+        let status = service.updateStatus ?? UpdateStatus()
         for task in current {
             if Self.hasConverged(task.task, service) { done += 1 }
             var line = Self.line(of: task, total: total, tasks, names, now: now)
+            // A task of the earlier spec stands here until its successor exists. Its trouble is not the new spec's.
+            if [.unspecified, .updating].contains(status.state), line.state != .running, !line.reason.isEmpty,
+                task.task.map(service.isCurrent) == false
+            {
+                line = Line(head: line.head, state: .pending, reason: "")
+            }
             if line.reason.isEmpty, Self.awaitsPull(task.task, service) {
                 line.reason = "its node is pulling the new image"
             }
@@ -79,7 +86,6 @@ struct ServiceProgress {
             if let number = numbers[task.task?.slot ?? 0] { line.head = "\(number)/\(max(total, current.count))" }
             lines.append(line)
         }
-        let status = service.updateStatus ?? UpdateStatus()
         let isWhole = done == total && current.count == done
         let cause =
             status.state == .rollbackCompleted ? Self.rollbackCause(service, tasks) : Self.cause(status, tasks)
