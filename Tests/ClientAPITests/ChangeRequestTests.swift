@@ -117,6 +117,27 @@ import Wire
         #expect(bench.step(.confirmed(refused, isCurrent: true)) == [.answer])
     }
 
+    @Test func `a deposed leader that catches up during the confirmation does not send its old refusal`() {
+        #expect(bench.ask(.deleteConfig(.named("c"))) == [.confirm])
+        bench.setLeader(.m2)
+        bench.manager.addConfig("c")
+        #expect(bench.confirm() == [.forward(over: 2)])
+    }
+
+    @Test func `a refusal is decided again if the store moves during its confirmation`() {
+        #expect(bench.ask(.deleteConfig(.named("c"))) == [.confirm])
+        bench.manager.addConfig("c")
+        #expect(bench.confirm() == [.propose])
+    }
+
+    @Test func `the second refusal stands, however busy the store is`() {
+        #expect(bench.ask(.deleteConfig(.named("c"))) == [.confirm])
+        bench.manager.addConfig("a")
+        #expect(bench.confirm() == [.confirm])
+        bench.manager.addConfig("b")
+        #expect(bench.confirm() == [.fail(.notFound)])
+    }
+
     // MARK: Abandoned proposals
 
     @Test(arguments: [(true, "too few managers"), (false, "the leader's disk is full")])

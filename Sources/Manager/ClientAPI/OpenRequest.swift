@@ -45,6 +45,10 @@ struct OpenRequest {
     var reason: Failure?
     /// The full disks that the leader named when it last could not serve the request.
     var leadersObstacle = ""
+    /// The store's index when this manager, as the leader, last began to decide a change or a preview.
+    var decidedAt: Index?
+    /// Whether the store is known to hold everything that was committed before the request came.
+    var isConfirmed = false
     /// Whether this manager filled in `request.known`.
     var isKnownOwn = false
     /// Whether the client may not read contents, and so no hashes of them.

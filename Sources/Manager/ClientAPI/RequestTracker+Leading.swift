@@ -23,6 +23,7 @@ extension RequestTracker {
 
     private mutating func leadChange(_ asked: OpenRequest, _ view: some RequestView) {
         var (asked, rights) = (asked, Rights?.none)
+        asked.decidedAt = view.store.index
         do throws(Failure) { rights = try admitUser(of: &asked, view) } catch {
             return confirmLeader(for: asked, then: .refuse(error))
         }
@@ -225,13 +226,15 @@ extension RequestTracker {
     }
 
     mutating func readConfirmed(_ number: Number, _ isCurrent: Bool, _ view: some RequestView) {
-        guard let asked = takeRequest(number), case .confirming(let sequel) = asked.state else { return }
+        guard var asked = takeRequest(number), case .confirming(let sequel) = asked.state else { return }
         guard isCurrent else { return keepWaiting(asked) }
+        let wasConfirmed = exchange(&asked.isConfirmed, with: true)
+        // The store is current now, but a verdict from before it moved may be one that a deposed leader has reached.
+        if !wasConfirmed, let index = asked.decidedAt, index != view.store.index { return retryRequest(asked, view) }
         switch sequel {
         case .read: answerFromStore(asked, view)
         case .showStatus:
             // The manager of the user's connection cuts the status, after it has added its own part.
-            var asked = asked
             do throws(Failure) { _ = try admitUser(of: &asked, view) } catch {
                 return refuseRequest(asked, error, view)
             }
