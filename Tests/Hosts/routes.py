@@ -152,6 +152,21 @@ def inmates():
         expect(cluster.run("m1", "conclave exec inm1.1 nslookup -type=a matem1.")[0] == 0, "Docker's names work")
 
 
+def own_port():
+    """a task in an overlay and a local network reaches its own published port, whichever has its default route"""
+    with booted(m1="docker", w1="podman") as cluster:
+        cluster.must("m1", "conclave network create --subnet 10.21.0.0/24 -d overlay wide")
+        cluster.must("m1", "conclave network create --subnet 10.25.0.0/24 -d bridge near")
+        for host, address, port in (("m1", "10.0.0.11", 8001), ("w1", "10.0.0.12", 8002)):
+            name = f"on-{host}"
+            cluster.serve(name, host, f"--network wide --network near --cap-add NET_ADMIN -p {port}:80")
+            within(60, f"{name} runs", lambda name=name: cluster.run("m1", f"conclave exec {name}.1 true")[0])
+            for gateway in ("10.21.0.1", "10.25.0.1"):
+                route = f"while ip route del default 2>/dev/null; do :; done; ip route add default via {gateway}"
+                ask = f"conclave exec {name}.1 sh -c '{route}; timeout 3 busybox wget -qO- {address}:{port}'"
+                within(20, f"{name} reaches itself through {gateway}", lambda ask=ask: cluster.run("m1", ask)[0])
+
+
 def old_conntrack():
     """a conntrack that can't read a list, under a steady UDP client"""
     stand_in = (

@@ -82,6 +82,8 @@ extension RuleSet {
               ct status dnat oifname . ip saddr @sources snat ip to ip daddr map @gateways
               ct status dnat oifname . ip saddr @visitors snat ip to ip daddr map @gateways
               oifname @links ct status dnat ct original ip daddr != @networks ip saddr @networks snat ip to ip daddr map @gateways
+              # A task that calls its own port through a local network could not answer itself through that one.
+              oifname @links ct status dnat iifname "\(HostNames.localPrefix)*" snat ip to ip daddr map @gateways
               oifname \(ingress) fib saddr type local snat ip to \(plan.address)
               oifname \(ingress) ip saddr @networks snat ip to \(plan.address)
               oifname \(ingress) ct mark . ip saddr @hosts snat ip to \(plan.address)
