@@ -19,6 +19,7 @@ final class SimulatedMember: SimulatedLife {
     var keys = LogKeys([SimulatedMember.logKey(1)])
     /// Whether the running process is rotating its log key.
     var isRotating = false
+    private var wasOnlyVoter = false
     // The state at the last check.
     var steps: UInt64 = 0
     var index = Index.zero
@@ -137,6 +138,14 @@ final class SimulatedMember: SimulatedLife {
     /// Stops the member cleanly.
     func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stopMember($0) }, done) }
 
+    /// Whether a damaged log could make the member take itself for the only voter, and so refuse to start: it was that
+    /// once, and its tail does not name another member yet.
+    var mayForgetOthers: Bool {
+        guard wasOnlyVoter, let tail = host.files.disk.content("\(Self.state)/log/tail") else { return false }
+        // Bytes 136 to 143 of each page count the members that it names, with this one.
+        return [0, LogLimits.pageBytes].contains { tail.dropFirst($0 + 136).prefix(8).allSatisfy { $0 < 2 } }
+    }
+
     /// Corrupts the log while the member is down: often at a truncation record, since the records before and after it
     /// contradict each other.
     func damageCutOrLog() {
@@ -229,7 +238,10 @@ extension SimulatedMember: MemberEvents {
         return near
     }
 
-    func entryApplied(_ applied: Applied) {}
+    func entryApplied(_ applied: Applied) {
+        if member?.consensus.configuration.isOnlyVoter(id) == true { wasOnlyVoter = true }
+    }
+
     func storeRestored() { simulation.installs += 1 }
     func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {}
 
