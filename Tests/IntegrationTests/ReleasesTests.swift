@@ -16,7 +16,7 @@ struct ReleasesTests {
     /// The feature level of each release's state; `FirstLevelTests` has level 1.
     private static let levels: [String: UInt32] = [
         "0.1.0": 3, "0.2.0": 4, "0.3.0": 5, "0.4.0": 6, "0.5.0": 7, "0.6.0": 8, "0.7.0": 9, "0.8.0": 10,
-        "0.9.0": 11,
+        "0.9.0": 11, "0.10.0": 12,
     ]
     private let managers = ["m1", "m2", "m3"]
 
