@@ -36,6 +36,8 @@ public struct RecordExec: Message {
 
 extension Command {
     /// The lowest level that a member needs to apply this command, in a cluster of any level.
+    ///
+    /// There is no `default`: a new command that got the lowest level by oversight would reach managers that can't read it.
     package var level: UInt32 {
         switch self {
         case .bootstrap(let bootstrap): bootstrap.cluster?.level ?? 0
@@ -47,7 +49,11 @@ extension Command {
         case .undoDeploy: FeatureLevel.provenSpecs
         case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks
-        default: FeatureLevel.lowest
+        case .createSecret, .updateSecret, .removeSecret, .createConfig, .updateConfig, .removeConfig,
+            .createService, .updateService, .removeService, .changeTasks, .stagePiece, .publishStack,
+            .steerRollout, .hookResult, .addNode, .updateNode, .removeNode, .renewNode, .observeNodes,
+            .approveMember, .rotateToken, .turnKeys, .changeCluster, .noteBackup:
+            FeatureLevel.lowest
         }
     }
 }
