@@ -82,7 +82,7 @@ extension Daemon {
     private func newAddress(for identity: NodeIdentity) -> Advertising.Choice? {
         guard settings.advertise.isEmpty else { return try? advertised("") }
         guard identity.ownsAddress, !isOwnAddress(identity.address) else { return nil }
-        let manager = settings.peers.first?.address ?? identity.managers.first { $0.nodeID != identity.nodeID }?.address
+        let manager = settings.peers.first?.address ?? identity.otherManagers.first?.address
         // Without a route the network may only be late, and the address that is left may be a container bridge's.
         guard let host = manager.flatMap({ SocketAddress($0)?.host }),
             let routed = environment.sockets.source(toward: host),

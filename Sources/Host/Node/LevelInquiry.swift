@@ -67,7 +67,7 @@ extension Daemon {
             return done(nil)
         }
         let book = AddressBook(overrides: settings.peers)
-        let others = identity.managers.filter { $0.nodeID != identity.nodeID }.flatMap { manager in
+        let others = identity.otherManagers.flatMap { manager in
             (book.overrides(for: manager) + [manager.address]).compactMap { text in
                 SocketAddress(text).map { (name: text, address: $0) }
             }

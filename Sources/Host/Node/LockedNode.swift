@@ -50,7 +50,7 @@ final class LockedNode {
     }
 
     private var peerSlot: KeySlot? { slots.first { $0.kind == .peers && $0.proof.count == 32 } }
-    private var others: [ManagerAddress] { identity.managers.filter { $0.nodeID != identity.nodeID } }
+    private var others: [ManagerAddress] { identity.otherManagers }
 
     /// The node's state, for `status`.
     var state: String {

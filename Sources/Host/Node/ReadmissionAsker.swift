@@ -32,7 +32,7 @@ final class ReadmissionAsker {
         self.file = file
         self.environment = environment
         localKey = key
-        addresses = identity.managers.filter { $0.nodeID != identity.nodeID }.flatMap {
+        addresses = identity.otherManagers.flatMap {
             book.overrides(for: $0) + [$0.address]
         }
     }

@@ -14,7 +14,7 @@ import Store
 package final class Recovery {
     /// The state that the manager's log and snapshots still hold.
     package struct Found {
-        fileprivate var store: ReplicatedStore
+        package fileprivate(set) var store: ReplicatedStore
         /// The last usable entry.
         package let last: LogPosition
         /// The first damaged position, in words; `nil`: nothing is damaged.
@@ -96,15 +96,13 @@ package final class Recovery {
         let store = salvage.store
         let rows = store.allNodes.filter { $0.member != .none && $0.id != identity.nodeID }
         // The part of the log that added these managers may be lost.
-        let known = identity.managers.filter { manager in
-            manager.nodeID != identity.nodeID && !rows.contains { $0.id == manager.nodeID }
-        }
+        let known = identity.otherManagers.filter { manager in !rows.contains { $0.id == manager.nodeID } }
         let others = (rows.map(\.name) + known.map(\.address)).sorted()
         return Found(
             store: store, last: LogPosition(term: store.term, index: store.index),
             damage: salvage.damage.map { "\($0.file) is damaged or missing at byte \($0.offset)" },
             reached: salvage.reached, others: others,
-            isAlone: !identity.managers.contains { $0.nodeID != identity.nodeID })
+            isAlone: identity.otherManagers.isEmpty)
     }
 
     /// Makes this manager a cluster of one, with the state that was found. A crash midway leaves the old state or the

@@ -45,6 +45,22 @@ extension Failure {
                 """)
     }
 
+    /// A manager that once led alone has lost the part of its log that added the other managers.
+    ///
+    /// What is left of its log makes it the only voter, so it would elect itself beside the others' leader.
+    init(damaged file: String, at offset: Int, forgetting others: [String], stateDirectory: String) {
+        self.init(
+            .integrity, "\(file) is damaged at byte \(offset)",
+            why: """
+                what is left of the log does not show the other managers (\(others.joined(separator: ", "))) as \
+                voters, so this manager can't repair it from them
+                """,
+            try: """
+                if they have a leader, move \(stateDirectory) away and join this manager again. Only if they are lost \
+                for good, or never finished joining: conclaved recover --force-new-cluster --state-dir \(stateDirectory)
+                """)
+    }
+
     init(halt: Consensus.Halt) {
         switch halt {
         case .level(let index, let needs):

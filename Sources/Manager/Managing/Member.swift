@@ -95,11 +95,14 @@ package final class Member {
 
     /// Recovers a member from its folders; synchronous, at the start of the process or of the membership.
     ///
-    /// - Parameter hasBegun: whether the log was opened before.
+    /// - Parameters:
+    ///   - otherManagers: the names of the managers that the node's identity lists beside itself.
+    ///   - hasBegun: whether the log was opened before.
     /// - Throws: `Failure` of code `integrity` for a log that can't be used, with the file and advice.
     package static func open(
         environment: any Environment, logger: Logger, identity: LogIdentity, keys: LogKeys, stateDirectory: String,
-        initialConfiguration: Configuration?, hasBegun: Bool = false, segmentBytes: Int = LogLimits.segmentBytes
+        initialConfiguration: Configuration?, otherManagers: [String] = [], hasBegun: Bool = false,
+        segmentBytes: Int = LogLimits.segmentBytes
     ) throws(Failure) -> Member {
         do throws(LogError) {
             let log = LogFolder(environment.files, "\(stateDirectory)/log")
@@ -116,6 +119,8 @@ package final class Member {
             return Member(
                 environment: environment, logger: logger, identity: identity, keys: keys, recovered: recovered,
                 snapshots: snapshots, stateDirectory: stateDirectory, initialConfiguration: initialConfiguration)
+        } catch .lost(let file, let offset) where !otherManagers.isEmpty {
+            throw Failure(damaged: file, at: offset, forgetting: otherManagers, stateDirectory: stateDirectory)
         } catch {
             throw Failure(logError: error, stateDirectory: stateDirectory)
         }

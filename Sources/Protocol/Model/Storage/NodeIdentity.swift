@@ -46,6 +46,9 @@ public struct NodeIdentity: Message {
     /// its snapshots for damaged.
     package static func version(atLevel level: UInt32) -> UInt32 { currentVersion + level - FeatureLevel.lowest }
 
+    /// The managers that this node knows of, apart from itself.
+    package var otherManagers: [ManagerAddress] { managers.filter { $0.nodeID != nodeID } }
+
     @inlinable
     public init() {}
 
