@@ -64,6 +64,33 @@ struct CrashTests {
         }
     }
 
+    @Test(arguments: 0..<12)
+    func `a power cut at any step after space was reserved loses no acknowledged batch`(steps: Int) throws {
+        for seed in UInt64(0)..<5 {
+            var generator = SplitMix(seed: seed)
+            let bench = Bench()
+            let (writer, _) = try bench.open()
+            var acknowledged: [Entry] = []
+            var term: UInt64 = 1
+            bench.disk.operationsAfterReserving = steps
+            // If no space is ever reserved, the run ends on a full disk instead.
+            bench.disk.capacity = 100 * bench.segmentBytes
+            let tried = run(bench, writer, &acknowledged, &term, &generator)
+            try #require(bench.disk.hasFailed)
+            bench.disk.crash(&generator)
+
+            let (next, log) = try bench.open()
+            #expect(log.damage == nil, "seed \(seed)")
+            #expect([acknowledged, tried.attempt].contains(log.entries), "seed \(seed)")
+            // The log goes on through whatever is left of the reserved space.
+            let first = log.lastIndex.rawValue + 1
+            let more = Bench.entries(first...first + 40, term: term, bytes: 4000)
+            try next.append(LogBatch(hardState: HardState(term: Term(term)), entries: more))
+            bench.disk.crash(&generator)
+            #expect(try bench.open().log.entries == log.entries + more, "seed \(seed)")
+        }
+    }
+
     @Test func `the next start stores a batch that a failing disk accepted but never stored`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()

@@ -11,3 +11,11 @@ func `managers agree on their stores, and acknowledged changes survive every dis
     try simulation.run(seconds: 10)
     #expect(simulation.acknowledged > 0)
 }
+
+/// Each run ends with these two scenes, where its hosts allow them.
+@Test func `the faults reach a reserved segment, and a former sole voter that must join again`() throws {
+    let simulation = MemberSimulation(seed: 1)
+    try simulation.run(seconds: 1)
+    #expect(simulation.cutReservations > 0)
+    #expect(simulation.rejoined > 0)
+}

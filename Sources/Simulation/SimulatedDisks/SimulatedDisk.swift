@@ -70,6 +70,8 @@ package final class SimulatedDisk: SegmentFiles {
     /// Whether a failed `sync` drops its pending writes, as on Linux: running processes still read the data, but it is
     /// never stored.
     package var forgetsUnsynced = false
+    /// The calls that still succeed after the next reservation of space; every later one fails. `nil`: no limit.
+    package var operationsAfterReserving: Int?
 
     package init() {}
 
@@ -97,6 +99,7 @@ package final class SimulatedDisk: SegmentFiles {
         failsAt = nil
         failsAtSync = nil
         renamesLeft = nil
+        operationsAfterReserving = nil
         forgetsUnsynced = false
     }
 
@@ -214,7 +217,7 @@ package final class SimulatedDisk: SegmentFiles {
             guard offset <= unreadable.lowerBound, end >= unreadable.upperBound else { throw .unreadable }
             file.unreadable = nil
         }
-        try reserveSpace(max(0, end - file.content.count))
+        try takeSpace(max(0, end - file.content.count))
         unsafe file.content.write(data, at: offset)
         writtenBytes += data.count
         recordPendingWrite(file, offset..<end, isZero: unsafe SparseContent.isZero(data))
@@ -235,15 +238,18 @@ package final class SimulatedDisk: SegmentFiles {
         file.pending = []
     }
 
-    package func resize(_ file: File, _ bytes: Int) throws(FileError) {
+    /// Extends a file as `fallocate` does: the new bytes read as zeros, although none is written. A power cut before the next
+    /// sync leaves any size between the old and the new one. A disk that fills up keeps what it has allocated.
+    package func reserve(_ file: File, through end: Int) throws(FileError) {
         try countOperation()
-        let old = file.content.count
-        try reserveSpace(max(0, bytes - old))
-        file.content.resize(bytes)
-        guard bytes < old else { return recordPendingWrite(file, old..<bytes, isZero: true) }
-        // A truncation is durable at once: no caller depends on a finer model.
-        file.stored = file.content
-        file.pending = []
+        let start = file.content.count
+        guard end > start else { return }
+        let reached = start + min(end - start, freeBytes)
+        try takeSpace(reached - start)
+        file.content.resize(reached)
+        recordPendingWrite(file, start..<reached, isZero: true)
+        if let operationsAfterReserving { failsAt = failsAt ?? operations + operationsAfterReserving }
+        if reached < end { throw .full }
     }
 
     /// Synchronises the names in one folder of a disk of paths.
@@ -268,12 +274,16 @@ package final class SimulatedDisk: SegmentFiles {
         try countOperation()
         if let refused, name.contains(refused) { throw .full }
         precondition(names[name] == nil, "\(name) exists")
-        try reserveSpace(bytes)
+        try takeSpace(bytes)
         let file = File()
         names[name] = file
         changes.append(.create(name, file))
         file.content.resize(bytes)
         recordPendingWrite(file, 0..<bytes, isZero: true)
+    }
+
+    package func reserveZeros(_ range: Range<Int>, in name: String) throws(FileError) {
+        try reserve(try file(name), through: range.upperBound)
     }
 
     package func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {
@@ -327,7 +337,7 @@ package final class SimulatedDisk: SegmentFiles {
     /// Free bytes.
     package var freeBytes: Int { max(0, capacity - usedBytes) }
 
-    private func reserveSpace(_ bytes: Int) throws(FileError) {
+    private func takeSpace(_ bytes: Int) throws(FileError) {
         if bytes > 0, bytes > freeBytes { throw .full }
         usedBytes += bytes
     }

@@ -199,7 +199,7 @@ struct Main {
 
     private static func runMembers(_ seeds: Range<UInt64>, seconds: UInt64, isTraced: Bool) {
         var pace = Pace()
-        var totals = (acknowledged: 0, crashes: 0, torn: 0, damages: 0, installs: 0, turns: 0)
+        var totals = (acknowledged: 0, crashes: 0, torn: 0, damages: 0, installs: 0, turns: 0, cut: 0, rejoined: 0)
         for seed in seeds {
             LastWords.set("repeat: Tools/simulate --members --seed \(seed) --seconds \(seconds)")
             let simulation = MemberSimulation(seed: seed)
@@ -212,6 +212,8 @@ struct Main {
             totals.damages += simulation.damages
             totals.installs += simulation.installs
             totals.turns += simulation.keyRotations
+            totals.cut += simulation.cutReservations
+            totals.rejoined += simulation.rejoined
         }
         print(totals)
         pace.finish()

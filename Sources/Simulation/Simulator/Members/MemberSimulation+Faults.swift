@@ -155,7 +155,7 @@ extension MemberSimulation {
     /// all are sound, so that each entry still has a copy.
     func mayLose(_ node: SimulatedMember) -> Bool {
         let others = members.filter { $0 !== node }.map(\.member)
-        guard let member = node.member, !isOnlyVoter(member), !node.mayForgetOthers else { return false }
+        guard let member = node.member, !isOnlyVoter(member), replacement == nil else { return false }
         if SimulatedLife.isSpare(member, beside: others) { return true }
         let configuration = member.consensus.configuration
         return !configuration.isJoint && member.consensus.doubt == nil

@@ -12,6 +12,8 @@ extension MemberSimulation {
         try checkProgressWithout(world.pick(members))
         try chaseSnapshots(by: world.pick(members))
         try loseEnd(of: world.pick(members))
+        try cutPowerWhileReserving()
+        try forgetOtherVoters()
         if seed.isMultiple(of: 8) { try loseAllSnapshots() }
     }
 
@@ -74,6 +76,45 @@ extension MemberSimulation {
         damages += 1
         noteInStory("\(node.host.name) loses its power, and the end of its log")
         node.damageEndAfterPowerCut()
+        heal()
+        try settle()
+    }
+
+    /// Writes arrive faster than spare segments are made, so a member reserves one; then its power fails, before or after
+    /// the first records are in that space.
+    private func cutPowerWhileReserving() throws(ClusterSimulation.Failure) {
+        let candidates = members.filter(\.host.files.canReserve)
+        guard !candidates.isEmpty else { return }
+        let node = world.pick(candidates)
+        // A start drops the spares that a busy log has kept.
+        node.kill()
+        heal()
+        try settle()
+        noteInStory("\(node.host.name) will lose its power after it has reserved a segment")
+        node.host.failDisk(afterReserving: Int(world.pick([0, 0, 1, 2, 3, 5, 8])), .power)
+        for _ in 0..<3 where node.host.diskFault != nil {
+            if let leader { for _ in 0..<100 { proposeChange(at: leader) } }
+            try pass(milliseconds: 100)
+        }
+        if node.host.diskFault == nil { cutReservations += 1 }
+        heal()
+        try settle()
+    }
+
+    /// The leader is the only voter for a while, and then gets peers. It loses every record of them, and must not start.
+    private func forgetOtherVoters() throws(ClusterSimulation.Failure) {
+        guard members.count >= 3, let first = leader else { return }
+        let others = members.filter { $0 !== first }.map(\.id)
+        first.changeMembers(others.map { .addLearner($0) })
+        try pass(milliseconds: 1000)
+        guard first.member?.consensus.configuration.isOnlyVoter(first.id) == true else { return }
+        let ordinal = first.lastOrdinal
+        first.changeMembers(others.map { .makeVoter($0) })
+        try pass(milliseconds: 1000)
+        guard mayLose(first) else { return }
+        damages += 1
+        noteInStory("\(first.host.name) loses its tail, and the records that made the others voters")
+        first.damageTailAndRecords(after: ordinal)
         heal()
         try settle()
     }

@@ -36,6 +36,8 @@ package final class MemberSimulation {
     private let roundsPerRotation: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
+    /// The earlier and the new ID of a host that joins again, until every member knows of the change.
+    var replacement: (old: MemberID, new: MemberID)?
 
     // Observations so far, for the checks.
     var leaders: [Term: Int] = [:]
@@ -52,6 +54,10 @@ package final class MemberSimulation {
     package internal(set) var installs = 0
     /// Rotations of a log key that finished.
     package internal(set) var keyRotations = 0
+    /// Members that refused to start, and joined again.
+    package internal(set) var rejoined = 0
+    /// Power cuts that came right after a spare segment was reserved.
+    package internal(set) var cutReservations = 0
 
     /// A client's request, with its outcome once that is known.
     private final class KnownRequest {
@@ -166,12 +172,15 @@ package final class MemberSimulation {
     private func planLoad() {
         world.plan(after: 2000 + world.below(200_000)) { [self] in
             if !isHealed { generateLoad() }
+            continueReplacement()
             for member in members where member.tornEnd != nil { checkSegments(of: member) }
             planLoad()
         }
     }
 
     var leader: SimulatedMember? { members.first { $0.member?.consensus.hasCommittedOwnTerm == true } }
+
+    func member(_ id: MemberID) -> SimulatedMember? { members.first { $0.id == id } }
 
     private func generateLoad() {
         if world.below(4) == 0 { requestRead(at: world.pick(members)) }
@@ -184,9 +193,8 @@ package final class MemberSimulation {
     /// Voters become learners, and learners voters, often several at once. While a log is damaged and the leader can't
     /// know it, nothing changes: that member's vote must not become needed.
     private func changeMembers(at leader: SimulatedMember) {
-        guard let configuration = leader.member?.consensus.configuration, !members.contains(where: \.isDamaged) else {
-            return
-        }
+        guard replacement == nil, !members.contains(where: \.isDamaged) else { return }
+        guard let configuration = leader.member?.consensus.configuration else { return }
         var requests = configuration.learners.filter { _ in world.below(2) == 0 }.map { MemberChange.makeVoter($0) }
         var count = configuration.voters.count + requests.count
         for voter in configuration.voters where count > 1 && world.below(4) == 0 {
@@ -286,6 +294,7 @@ package final class MemberSimulation {
                 return "\(member.host.name) knows other members"
             }
         }
+        if let replacement { return "member \(replacement.old) is not replaced yet" }
         if openRequests > 0 { return "\(openRequests) requests are not answered" }
         for id in versions.keys.sorted() {
             let held = leader.store.secrets[id]?.newest?.number ?? 0

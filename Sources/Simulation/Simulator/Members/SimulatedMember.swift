@@ -10,16 +10,16 @@ import Wire
 
 /// One manager's `Member` on its host, across stops and starts.
 final class SimulatedMember: SimulatedLife {
-    let id: MemberID
+    private(set) var id: MemberID
     private(set) var member: Member?
-    private let initialConfiguration: Configuration
+    /// `nil` for a member that has joined later.
+    private var initialConfiguration: Configuration?
     unowned let simulation: MemberSimulation
     private var channels: [Int: SimulatedChannel] = [:]
     /// The keyring on disk.
     var keys = LogKeys([SimulatedMember.logKey(1)])
     /// Whether the running process is rotating its log key.
     var isRotating = false
-    private var wasOnlyVoter = false
     // The state at the last check.
     var steps: UInt64 = 0
     var index = Index.zero
@@ -33,6 +33,10 @@ final class SimulatedMember: SimulatedLife {
     var isDamaged = false
     /// The newest segment at the last corruption: any later segment continues after the damage.
     private var newestWhenDamaged: String?
+    /// Whether the member was ever the only voter, so that a damaged log may show it as that again.
+    private var wasOnlyVoter = false
+    /// Whether the last start has ended with the advice to join again.
+    private var isRefusingToStart = false
 
     static let cluster = ClusterID(high: 1, low: 1)
     /// Small, so that segments are started, covered and reused all the time.
@@ -43,6 +47,10 @@ final class SimulatedMember: SimulatedLife {
         self.initialConfiguration = initialConfiguration
         id = MemberID(UInt64(host.place + 1))
         super.init(host)
+        makeFolders()
+    }
+
+    private func makeFolders() {
         for folder in ["/var", "/var/lib", Self.state, "\(Self.state)/log", "\(Self.state)/snapshots"] {
             do throws(SystemError) { try host.files.makeDirectory(folder, mode: 0o700) } catch {
                 preconditionFailure("\(error)")
@@ -54,6 +62,7 @@ final class SimulatedMember: SimulatedLife {
 
     func boot() {
         guard process == nil else { return }
+        if isRefusingToStart { joinAgain() }
         let process = startProcess()
         let identity = LogIdentity(
             cluster: Self.cluster, member: id, incarnation: Incarnation(high: 3, low: id.rawValue))
@@ -64,6 +73,7 @@ final class SimulatedMember: SimulatedLife {
                 let member = try Member.open(
                     environment: process, logger: simulation.logger(host.name), identity: identity, keys: keys,
                     stateDirectory: Self.state, initialConfiguration: initialConfiguration,
+                    otherManagers: simulation.members.filter { $0 !== self }.map(\.host.name),
                     segmentBytes: Self.segmentBytes)
                 self.member = member
                 simulation.checkStart(self, member.consensus)
@@ -85,7 +95,7 @@ final class SimulatedMember: SimulatedLife {
     /// the damage. The next boot succeeds, and reports what it found.
     func bootThroughKills() {
         var syncs = 0
-        while process == nil, newestSegment == newestWhenDamaged {
+        while process == nil, newestSegment == newestWhenDamaged, !isRefusingToStart {
             host.failDisk(after: syncs, .kill)
             boot()
             if hasVanished { forget() }
@@ -93,6 +103,24 @@ final class SimulatedMember: SimulatedLife {
         }
         host.cancelDiskFault()
         boot()
+    }
+
+    /// Follows the advice of a member that refused to start: its host begins on an empty disk, as another member.
+    private func joinAgain() {
+        simulation.noteInStory("\(host.name) joins again")
+        losePower()
+        host.files.erase()
+        makeFolders()
+        id = simulation.replaceMember(id)
+        initialConfiguration = nil
+        keys = keys.withoutOlder
+        index = .zero
+        durable = LogPosition()
+        lost = nil
+        tornEnd = nil
+        isDamaged = false
+        wasOnlyVoter = false
+        isRefusingToStart = false
     }
 
     private var newestSegment: String? {
@@ -138,14 +166,6 @@ final class SimulatedMember: SimulatedLife {
     /// Stops the member cleanly.
     func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stopMember($0) }, done) }
 
-    /// Whether a damaged log could make the member take itself for the only voter, and so refuse to start: it was that
-    /// once, and its tail does not name another member yet.
-    var mayForgetOthers: Bool {
-        guard wasOnlyVoter, let tail = host.files.disk.content("\(Self.state)/log/tail") else { return false }
-        // Bytes 136 to 143 of each page count the members that it names, with this one.
-        return [0, LogLimits.pageBytes].contains { tail.dropFirst($0 + 136).prefix(8).allSatisfy { $0 < 2 } }
-    }
-
     /// Corrupts the log while the member is down: often at a truncation record, since the records before and after it
     /// contradict each other.
     func damageCutOrLog() {
@@ -174,13 +194,24 @@ final class SimulatedMember: SimulatedLife {
         for record in all[last...] { flip(record.file, at: record.offset) }
     }
 
+    /// The ordinal of the last record in the log.
+    var lastOrdinal: UInt64 { records.last?.ordinal ?? 0 }
+
+    /// Corrupts the tail and every record after `ordinal`, so that the log shows only what it held then.
+    func damageTailAndRecords(after ordinal: UInt64) {
+        losePower()
+        noteDamage()
+        for record in records where record.ordinal > ordinal { flip(record.file, at: record.offset) }
+        for page in [0, LogLimits.pageBytes] { flip("tail", at: page + 112) }
+    }
+
     private func noteDamage() {
         isDamaged = true
         newestWhenDamaged = newestSegment
     }
 
-    private func flip(_ segment: String, at offset: Int) {
-        host.files.disk.flip("\(Self.state)/log/\(segment)", at: offset, mask: 1)
+    private func flip(_ file: String, at offset: Int) {
+        host.files.disk.flip("\(Self.state)/log/\(file)", at: offset, mask: 1)
     }
 
     private var records: [LogSurvey.Record] {
@@ -214,18 +245,17 @@ final class SimulatedMember: SimulatedLife {
 extension SimulatedMember: MemberEvents {
     func sendRaftMessage(_ message: RaftMessage) {
         simulation.noteVote(message)
-        let target = simulation.members[Int(message.to.rawValue) - 1]
+        guard let target = simulation.member(message.to) else { return }
         guard let process = target.process, process.isAlive, !world.isCut(host, target.host) else { return }
         if !simulation.isHealed, world.below(100) == 0 { return }
         world.plan(after: world.delay(message.encodedSize), in: process) { target.member?.receiveRaftMessage(message) }
     }
 
     func openSnapshotChannel(to id: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
-        let target = simulation.members[Int(id.rawValue) - 1]
-        guard let process else { return done(nil) }
+        guard let process, let target = simulation.member(id) else { return done(nil) }
         // Occasionally dialling takes as long as many entries do.
         world.plan(after: world.delay(0) * (world.below(4) == 0 ? 100 : 1), in: process) { [self] in
-            guard target.process?.isAlive == true, !world.isCut(host, target.host) else { return done(nil) }
+            guard target.id == id, target.isRunning, !world.isCut(host, target.host) else { return done(nil) }
             done(channel(to: target))
         }
     }
@@ -247,7 +277,10 @@ extension SimulatedMember: MemberEvents {
 
     func haltProcess(_ failure: Model.Failure) {
         // A failing or full disk is an expected fault: the service manager tries again.
-        if host.diskFault == nil, failure.code != .unavailable {
+        let isOfDisk = host.diskFault != nil || failure.code == .unavailable
+        if isDamaged, wasOnlyVoter, failure.advisesJoiningAgain {
+            isRefusingToStart = true
+        } else if !isOfDisk {
             simulation.recordViolation("\(host.name) can't go on: \(failure.message): \(failure.why)")
         }
         let process = process
@@ -257,81 +290,9 @@ extension SimulatedMember: MemberEvents {
     }
 }
 
-/// One end of the connection that carries snapshots between two members.
-final class SimulatedChannel: SnapshotChannel {
-    let number: UInt64
-    private(set) var isOpen = true
-    private unowned let owner: SimulatedMember
-    private weak var other: SimulatedChannel?
-    private var nextStream: UInt32
-    /// Bytes that the other end was sent and has not consumed, by stream.
-    private var lent: [UInt32: Int] = [:]
-    /// When the last frame reaches the other end.
-    private var arrival: UInt64 = 0
-
-    private static nonisolated(unsafe) var last: UInt64 = 0
-
-    private init(_ owner: SimulatedMember, isFirst: Bool) {
-        // The simulation has one thread.
-        unsafe Self.last += 1
-        number = unsafe Self.last
-        self.owner = owner
-        nextStream = isFirst ? 1 : 2
-    }
-
-    static func pair(_ one: SimulatedMember, _ two: SimulatedMember) -> (SimulatedChannel, SimulatedChannel) {
-        let (near, far) = (SimulatedChannel(one, isFirst: true), SimulatedChannel(two, isFirst: false))
-        near.other = far
-        far.other = near
-        return (near, far)
-    }
-
-    var isFull: Bool { false }
-
-    func openStream() -> UInt32 {
-        defer { nextStream += 2 }
-        return nextStream
-    }
-
-    func heldBytes(of stream: UInt32) -> Int { max(0, (lent[stream] ?? 0) - 1 << 20) }
-    func closeStream(_ stream: UInt32) { lent[stream] = nil }
-
-    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
-        guard isOpen, let other, let process = other.owner.process, process.isAlive else { return }
-        if type == .snapshotChunk { lent[stream, default: 0] += body.count }
-        let world = process.world
-        // In order, as over one connection.
-        arrival = max(arrival, world.now + world.delay(body.count))
-        world.plan(after: arrival - world.now, in: process) { [weak self, weak other] in
-            guard let self, let other, other.isOpen, let transfers = other.owner.member?.transfers else { return }
-            // A cut breaks the connection, as it eventually does on Linux.
-            if world.isCut(owner.host, other.owner.host) { return close() }
-            other.handleFrame(type, stream, body, transfers) { [weak self] in self?.lent[stream]? -= body.count }
-        }
-    }
-
-    private func handleFrame(
-        _ type: FrameType, _ stream: UInt32, _ body: Bytes, _ transfers: SnapshotTransfers,
-        consumed: @escaping () -> Void
-    ) {
-        if let offer = try? SnapshotOffer.decode(body), type == .snapshotOffer {
-            transfers.receiveOffer(offer, from: other?.owner.id ?? .none, self, stream)
-        } else if let chunk = try? SnapshotChunk.decode(body), type == .snapshotChunk {
-            transfers.receiveChunk(chunk, self, stream, consumed: consumed)
-        } else if let answer = try? SnapshotAnswer.decode(body), type == .snapshotAnswer {
-            transfers.receiveAnswer(answer, self, stream)
-        } else {
-            transfers.streamsClosed(self, stream: stream)
-        }
-    }
-
-    /// Closes both ends; each is notified in a turn of its own.
-    func close() {
-        guard isOpen else { return }
-        isOpen = false
-        if let process = owner.process, process.isAlive {
-            process.world.plan(after: 100, in: process) { [self] in owner.member?.transfers.streamsClosed(self) }
-        }
-        other?.close()
+extension Model.Failure {
+    /// Whether a person who reads this failure would join the manager again, and give up no data.
+    fileprivate var advisesJoiningAgain: Bool {
+        advice.hasPrefix("if they have a leader, move \(SimulatedLife.state) away and join this manager again.")
     }
 }

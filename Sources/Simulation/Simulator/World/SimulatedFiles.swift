@@ -17,6 +17,8 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     var places: [String: PlaceFacts] = [:]
     private var locks: Set<String> = []
     private var temporary = 0
+    /// Whether the file system has `fallocate`.
+    var canReserve = true
 
     package init() {}
 
@@ -145,7 +147,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
             if create, (try? disk.file(path)) == nil { return try disk.createEmptyFile(path) }
             return try disk.file(path)
         }
-        return SimulatedOpenFile(disk, file, path)
+        return SimulatedOpenFile(disk, file, path, canReserve: canReserve)
     }
 
     package func lock(_ path: String) throws(SystemError) -> any FileLock {
@@ -194,11 +196,13 @@ private final class SimulatedOpenFile: OpenFile, @unchecked Sendable {
     private let disk: SimulatedDisk
     private let file: SimulatedDisk.File
     private let path: String
+    private let canReserve: Bool
 
-    init(_ disk: SimulatedDisk, _ file: SimulatedDisk.File, _ path: String) {
+    init(_ disk: SimulatedDisk, _ file: SimulatedDisk.File, _ path: String, canReserve: Bool) {
         self.disk = disk
         self.file = file
         self.path = path
+        self.canReserve = canReserve
     }
 
     func size() throws(SystemError) -> UInt64 { UInt64(file.count) }
@@ -215,7 +219,13 @@ private final class SimulatedOpenFile: OpenFile, @unchecked Sendable {
         }
     }
 
-    func reserve(_ range: Range<Int>) -> Bool { false }
+    func reserve(_ range: Range<Int>) throws(SystemError) -> Bool {
+        guard canReserve else { return false }
+        try SimulatedFiles.translate("extend", path) { () throws(FileError) in
+            try disk.reserve(file, through: range.upperBound)
+        }
+        return true
+    }
 
     func sync() throws(SystemError) {
         try SimulatedFiles.translate("sync", path) { () throws(FileError) in try disk.sync(file) }

@@ -54,6 +54,8 @@ package final class SimulatedHost {
         self.name = name
         rate = Int64(world.below(401)) - 200
         beginning = world.below(1_000_000_000)
+        // On one host in four, the log has to write the zeros that it would otherwise reserve.
+        files.canReserve = !beginning.isMultiple(of: 4)
     }
 
     /// How often the host changed its address.
@@ -140,6 +142,13 @@ package final class SimulatedHost {
         guard diskFault == nil else { return }
         diskFault = fault
         files.disk.renamesLeft = count
+    }
+
+    /// Lets `count` calls succeed after the next reservation of space, and makes the disk fail then.
+    func failDisk(afterReserving count: Int, _ fault: DiskFault) {
+        guard diskFault == nil else { return }
+        diskFault = fault
+        files.disk.operationsAfterReserving = count
     }
 
     /// Lets `count` syncs of the disk succeed, and makes the next one fail.
