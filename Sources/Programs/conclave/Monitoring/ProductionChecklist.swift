@@ -21,12 +21,9 @@ struct ProductionChecklist {
                 .denied, "the list can be checked only on a manager that has a leader, and by an administrator",
                 try: "conclave status")
         }
-        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else {
-            throw .unexpected
-        }
-        let nodes = list.nodes.compactMap(\.node)
+        let nodes = try NodeCommands.allNodes(session)
         let voters = status.members.count(where: \.voter)
-        let workers = nodes.filter { $0.role == .worker && $0.status?.state == .ready }.map(\.name).sorted()
+        let workers = nodes.filter(Self.isReadyWorker).map(\.name).sorted()
         let unchecked = try Self.servicesWithoutCheck(session)
         func lack(_ words: String, unless isMet: Bool) -> String? { isMet ? nil : words }
         let failing = [
@@ -79,6 +76,13 @@ struct ProductionChecklist {
             guard item.lack == nil, let problem = failing[item.name] ?? nil else { return item }
             return Item(name: item.name, lack: problem.sentence.printable, advice: problem.advice)
         }
+    }
+
+    /// Not inlined, which would stop the optimiser of Swift 6.3.1.
+    @inline(never)
+    private static func isReadyWorker(_ node: Node) -> Bool {
+        guard node.role == .worker, let status = node.status else { return false }
+        return status.state == .ready
     }
 
     /// An image may bring its own check, which only the service's tasks show.
