@@ -11,6 +11,32 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
+/// Tests spend much of their time in these small modules, so a debug build optimises them too.
+let optimisedInTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
+
+/// Every byte passes through these modules, so a release optimises them for speed, which is SwiftPM's default.
+let optimisedForSpeed = optimisedInTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
+
+/// A release optimises all other modules for size. `Sources/Manual/Contributors/Decisions.md` has the method of the figures.
+let sizeFlags = [
+    // With -O, a module takes 10 % longer to compile.
+    "-Osize",
+    // The optimiser's time grows faster than a function's size. Without this limit, a module takes 16 % longer.
+    "-Xllvm", "-sil-inline-overall-caller-block-limit=40",
+]
+
+/// What a module or a program is compiled with.
+func settings(of name: String) -> [SwiftSetting] {
+    var settings = strict
+    if !optimisedForSpeed.contains(name) {
+        settings.append(.unsafeFlags(sizeFlags, .when(configuration: .release)))
+    }
+    if optimisedInTests.contains(name) {
+        settings.append(.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
+    }
+    return settings
+}
+
 /// The name of a target that is called after its folder.
 func lastPart(of path: String) -> String { String(path.split(separator: "/").last!) }
 
@@ -19,16 +45,18 @@ func module(
     _ path: String, _ arrows: Target.Dependency..., named name: String? = nil, exclude: [String] = [],
     plugins: [Target.PluginUsage] = []
 ) -> Target {
-    .target(
-        name: name ?? lastPart(of: path), dependencies: arrows, path: path, exclude: exclude, swiftSettings: strict,
+    let name = name ?? lastPart(of: path)
+    return .target(
+        name: name, dependencies: arrows, path: path, exclude: exclude, swiftSettings: settings(of: name),
         plugins: plugins)
 }
 
 func program(_ path: String, _ arrows: Target.Dependency..., named name: String? = nil, resources: [Resource]? = nil)
     -> Target
 {
-    .executableTarget(
-        name: name ?? lastPart(of: path), dependencies: arrows, path: path, resources: resources, swiftSettings: strict)
+    let name = name ?? lastPart(of: path)
+    return .executableTarget(
+        name: name, dependencies: arrows, path: path, resources: resources, swiftSettings: settings(of: name))
 }
 
 /// The tests of one module; `arrows` are what they need beside it.
@@ -230,6 +258,7 @@ let targets: [Target] = [
 
     module("Tests/Conformance", "Bytes", "Wire"),
     module("Tests/TestSupport", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module("Tests/TestTraits"),
     module(
         "Tests/MembershipSupport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "Model",
         "Sealing", "Store", "TestSupport", "Wire"),
@@ -272,6 +301,7 @@ let targets: [Target] = [
     tests(
         "Integration", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DaemonTools", "Identity", "Link",
         "Linux", "Managing", "Model", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport",
+        "TestTraits",
         "Text", "Wire", "WireTools", "client-example", "conclave", "conclave-driver", "conclave-gateway",
         "conclave-net", "conclave-volumes", "conclave-web", "conclaved", "wire"),
     tests(
@@ -280,8 +310,8 @@ let targets: [Target] = [
     tests("Linearizability", "Bytes", "Linearizability"),
     tests(
         "Link", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Membership", "Model", "Noise", "Sealing",
-        "TestSupport", "Wire"),
-    tests("Linux", "Bytes", "Linux", "Model", "Platform", "TestSupport"),
+        "TestSupport", "TestTraits", "Wire"),
+    tests("Linux", "Bytes", "Linux", "Model", "Platform", "TestSupport", "TestTraits"),
     tests("Logging", "Bytes", "Logging"),
     tests(
         "Managing", "Bytes", "ClientAPI", "Cryptography", "Link", "Linux", "Logging", "Managing", "Membership", "Model",
@@ -291,7 +321,7 @@ let targets: [Target] = [
         "Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport", "Model",
         "Raft", "Sealing", "Store", "TestSupport", "Wire"),
     tests("Metrics", "Metrics", "Model", "Wire"),
-    tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("Model", "Bytes", "Model", "TestSupport", "TestTraits", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
     tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Text", "Wire"),
     tests("DomainNames", "DomainNames"),
@@ -315,10 +345,11 @@ let targets: [Target] = [
         "Metrics", "Model", "Planning", "Raft", "Store", "TestSupport", "Text", "Wire", "conclave", "conclave-driver",
         "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
+    tests("Replay", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "Wire"),
     tests(
         "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
         "HostNetworking", "Linux", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles", "Supervision",
-        "TaskHelper", "TestSupport", "Text", "Wire"),
+        "TaskHelper", "TestSupport", "TestTraits", "Text", "Wire"),
     tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),
@@ -376,30 +407,4 @@ if let wanted = Context.environment["CONCLAVE_TARGETS"], !wanted.isEmpty {
     }
     package.targets.removeAll { !kept.contains($0.name) }
     package.products.removeAll { !kept.contains($0.name) }
-}
-
-// `CONCLAVE_OPTIMISE=1`, which `Tools/build` sets, spends the optimiser's time where it pays. It is off by default, since a
-// package with unsafe flags can't be another's dependency.
-if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
-    // Tests spend much of their time in these small modules, so a debug build optimises them too.
-    let inTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
-    // Every byte passes through these. Most other modules are optimised for size, which compiles a quarter faster.
-    let forSpeed = inTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
-    // These read options, or wait for a person or another program, and call the optimised modules for their work.
-    let plain: Set = [
-        "conclaved", "conclave-driver", "conclave-volumes", "conclave-web", "Causes", "Consumers", "ContainerRunning",
-        "Containers", "GatewayRunning", "Gateways", "GrantRunning", "HookRunning", "HostChecks", "HostNetworking",
-        "Provisioning", "Registries", "StoreAPIs", "SwarmMove", "VolumePlugin", "WebTokens",
-    ]
-    // Two of the optimiser's steps take time that grows faster than a function's size, and gain little outside tight loops.
-    let forSize = [
-        "-Osize", "-Xllvm", "-sil-disable-pass=loop-invariant-code-motion", "-Xllvm",
-        "-sil-inline-overall-caller-block-limit=40",
-    ]
-    for target in package.targets where target.swiftSettings != nil {
-        let level = forSpeed.contains(target.name) ? ["-O"] : plain.contains(target.name) ? ["-Onone"] : forSize
-        target.swiftSettings = strict + [.unsafeFlags(level, .when(configuration: .release))]
-        guard inTests.contains(target.name) else { continue }
-        target.swiftSettings? += [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
-    }
 }

@@ -121,7 +121,3 @@ need_engines() {
     # shellcheck disable=SC2086
     need_packages "$@" $missing
 }
-
-# Fewer compiler processes, which do not verify their own intermediate code. It saves a tenth of a debug build.
-QUICK_COMPILER="-Xswiftc -driver-batch-size-limit -Xswiftc 100 -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
-    -Xswiftc -Xfrontend -Xswiftc -sil-verify-none"
