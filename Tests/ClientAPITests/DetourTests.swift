@@ -144,6 +144,7 @@ import Wire
         #expect(team.problems(.stackNotConfined).count == 1)
         try team.must(.deleteService(DeleteObject { $0.reference = "backup" }))
         #expect(team.problems(.stackNotConfined).isEmpty)
+        try team.must(.service(Self.spec("shop_reader", mounting: Mount(.volume, "shop_data"))), as: "ann")
     }
 
     @Test func `a node learns which sources to check, and where any stack's tasks can write`() throws {

@@ -3,16 +3,20 @@ import DaemonTools
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 import WireTools
 
 /// This version starts from what each release stored, and understands what it said; `Tools/freeze` has recorded both.
-@Suite(.serialized)
+@Suite(.ownProcess, .serialized)
 struct ReleasesTests {
     static let folder = Repository.root.appending(path: "Tests/IntegrationTests/Releases")
     private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? ["none"])
         .filter { $0 != "level-1" }
+    private static let richReleases = releases.filter { release in
+        FileManager.default.fileExists(atPath: "\(folder.path)/\(release)/rich-state.tar.gz")
+    }
     /// The feature level of each release's state; `FirstLevelTests` has level 1.
     private static let levels: [String: UInt32] = [
         "0.1.0": 3, "0.2.0": 4, "0.3.0": 5, "0.4.0": 6, "0.5.0": 7, "0.6.0": 8, "0.7.0": 9, "0.8.0": 10,
@@ -107,5 +111,36 @@ struct ReleasesTests {
             try formats() == managers.map { _ in NodeIdentity.newestVersion }
         }
         #expect(try cluster.must("m3", "audit").contains("cluster.upgrade") == isOlder)
+    }
+
+    @Test(.enabled(if: isRoot, "daemons need root"), arguments: richReleases)
+    func `a release's cluster with every kind of object runs, and keeps its values, users and history`(
+        release: String
+    ) throws {
+        let network = try TestNetwork(hosts: 1, subnet: "10.0.0")
+        defer { network.tearDown() }
+        let cluster = try TestCluster("rich")
+        defer { cluster.tearDown() }
+        // The worker had a container, and can't leave the cluster until its engine is back.
+        defer { cluster.stop("w1") }
+        try cluster.shell("tar -xzf \(Self.folder.path)/\(release)/rich-state.tar.gz")
+        for (port, node) in zip(7401..., managers + ["w1"]) {
+            cluster.place(node, in: network.namespace(1), address: "127.0.0.1", port: port)
+            try cluster.start(node)
+        }
+        try cluster.waitReady("m1", managers + ["w1"])
+        try cluster.waitRunning("m1", "web", 4)
+
+        let listing = Repository.root.appending(path: "Tools/Freezing/listing").path
+        let listed = try run(listing, [productsFolder.appending(path: "conclave").path, cluster.socket("m2")])
+        #expect(listed.output == String(decoding: try bytes(release, "rich-listing.txt"), as: UTF8.self))
+        let tasks = try cluster.must("m1", "service", "ps", "-q", "--filter", "desired-state=running", "web")
+        let files = ["/run/secrets/db", "/run/configs/settings", "/run/configs/filled"]
+        let shown = try cluster.must("m1", arguments: ["exec", String(tasks.prefix { $0 != "\n" }), "cat"] + files)
+        #expect(shown == "secondworkers 8\npassword=second")
+        #expect(try cluster.must("m1", "secret", "who-can", "shop_password").contains("ann"))
+        try cluster.must("m1", "audit", "verify")
+        let key = cluster.base.path + "/backup.key"
+        try cluster.must("m1", "backup", "rehearse", "--key", key, cluster.base.path + "/cluster.backup")
     }
 }

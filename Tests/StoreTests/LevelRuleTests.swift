@@ -1,0 +1,47 @@
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Store
+
+/// Rules that depend on the feature level, and that a leader's own checks usually keep from the log. `Tools/freeze` records
+/// these entries with those of the other tests, which pins each rule for `ReplayTests`.
+struct LevelRuleTests {
+    private let node = NodeID(high: 1, low: 0)
+
+    private func makeCluster(at level: UInt32) -> Hand {
+        var hand = Hand(clustered: false)
+        var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.level = level
+        hand.run(.bootstrap(bootstrap))
+        return hand
+    }
+
+    @Test(arguments: [(FeatureLevel.places - 1, FailureCode.notFound), (FeatureLevel.places, .conflict)])
+    func `an unnamed volume can't be moved, and is known as such once nodes report it`(
+        level: UInt32, code: FailureCode
+    ) {
+        var hand = makeCluster(at: level)
+        var places = NodePlaces()
+        places.kept = [KeptVolume { $0.name = "unnamed" }]
+        let observation = NodeObservation {
+            $0.id = node
+            $0.description = NodeDescription { $0.places = places }
+        }
+        hand.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+        let move = MoveVolume {
+            $0.volume = "unnamed"
+            $0.nodeID = node
+        }
+        #expect(hand.run(.moveVolume(move)).failure?.code == code)
+    }
+
+    @Test(arguments: [FeatureLevel.steps - 1, FeatureLevel.steps])
+    func `only a one-off job may be attached to a client, once tasks can be`(level: UInt32) {
+        var hand = makeCluster(at: level)
+        var spec = hand.spec("web")
+        spec.task?.isAttached = true
+        #expect(hand.service(spec).failure?.code == (level < FeatureLevel.steps ? nil : .invalid))
+    }
+}
