@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Nodes whose addresses change.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct AddressTests {
     private let managers = ["m1", "m2", "m3"]
 

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// A quick look at what `Tools/bench age` measures at length.
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct AgeTests {
     @Test func `a daemon's stack does not grow with the lines that it logs`() throws {
         let cluster = try TestCluster("age")

@@ -1,10 +1,11 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The article "Secrets management with Docker Swarm", step by step, with real containers; then an update in place.
 @Suite(
-    .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+    .ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ArticleTests {
     /// Three nodes that share one engine; real hosts would have one each.
     private func cluster(_ name: String, _ engine: RealEngine) throws -> TestCluster {

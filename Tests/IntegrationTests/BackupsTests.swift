@@ -1,9 +1,10 @@
 import DaemonTools
 import Foundation
+import TestTraits
 import Testing
 
 /// Backups, and recovery after a loss, on real daemons.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct BackupsTests {
     @Test func `a cluster that lost all its managers is restored from a backup taken under load`() throws {
         let cluster = try TestCluster("restore")
@@ -181,12 +182,7 @@ struct BackupsTests {
         cluster.kill("m1")
         try spoilEnd(of: cluster.folder("m1").appending(path: "state/log"))
         let state = cluster.folder("m1").appending(path: "state").path
-        let refused = try run(
-            productsFolder.appending(path: "conclaved").path,
-            [
-                "--state-dir", state, "--socket", cluster.socket("m1"), "--run-dir",
-                cluster.folder("m1").appending(path: "run").path, "--listen", cluster.address("m1"),
-            ], environment: DaemonLauncher.withoutNetworking)
+        let refused = try runDaemonToItsEnd(cluster, "m1")
         #expect(refused.code == 9 && refused.errors.contains("--accept-data-loss"), "\(refused.all)")
         let done = try recover(cluster, "m1", "--accept-data-loss", "--yes")
         #expect(done.code == 0 && done.output.contains("It will continue with"), "\(done.all)")
@@ -209,10 +205,55 @@ struct BackupsTests {
         }
     }
 
+    @Test func `a former lone manager whose log has lost its peers is told to join again, and that works`() throws {
+        let cluster = try TestCluster("former")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: ["m2", "m3"])
+        try cluster.must("m1", "secret", "create", "before", "-", input: "v")
+        let log = cluster.state("m1").appending(path: "log")
+        let segment = try newestSegment(in: log)
+        let endWhileAlone = try #require(Data(contentsOf: segment).lastIndex { $0 != 0 })
+        try cluster.must("m1", "node", "promote", "m2", "m3")
+        try cluster.waitVoters(["m1", "m2", "m3"])
+        try cluster.must("m1", "secret", "create", "after", "-", input: "v")
+        cluster.stop("m1")
+        var content = try Data(contentsOf: segment)
+        content.resetBytes(in: endWhileAlone + 1..<content.count)
+        try content.write(to: segment)
+        try Data(count: 8192).write(to: log.appending(path: "tail"))
+
+        let refused = try runDaemonToItsEnd(cluster, "m1")
+        #expect(refused.code == 9)
+        #expect(refused.errors.contains("the other managers (m2, m3)"))
+        #expect(refused.errors.contains("move \(cluster.state("m1").path) away and join this manager again"))
+        #expect(!refused.errors.contains("only manager"))
+        #expect(!refused.errors.contains("--accept-data-loss"))
+
+        try FileManager.default.moveItem(at: cluster.state("m1"), to: cluster.folder("m1").appending(path: "damaged"))
+        try cluster.start("m1")
+        try cluster.join("m1", as: "manager", through: "m2")
+        try cluster.waitVoters(["m1", "m2", "m3"])
+        #expect(try cluster.must("m1", "secret", "ls", "--format", "{{.Name}}") == "after\nbefore")
+    }
+
+    /// Starts a daemon that is expected to refuse its state.
+    private func runDaemonToItsEnd(_ cluster: TestCluster, _ node: String) throws -> Finished {
+        try run(
+            productsFolder.appending(path: "conclaved").path,
+            [
+                "--state-dir", cluster.state(node).path, "--socket", cluster.socket(node), "--run-dir",
+                cluster.folder(node).appending(path: "run").path, "--listen", cluster.address(node),
+            ], environment: DaemonLauncher.withoutNetworking)
+    }
+
+    private func newestSegment(in folder: URL) throws -> URL {
+        let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasPrefix("seg-") }
+        return folder.appending(path: try #require(names.max()))
+    }
+
     /// Flips a bit in the last record of the newest segment.
     private func spoilEnd(of folder: URL) throws {
-        let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasPrefix("seg-") }
-        let file = folder.appending(path: try #require(names.max()))
+        let file = try newestSegment(in: folder)
         var content = try Data(contentsOf: file)
         let end = try #require(content.lastIndex { $0 != 0 })
         content[end - 20] ^= 1

@@ -1,6 +1,7 @@
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct BrokenRuntimeTests {
     @Test func `an engine that starts no container is not offered until it is mended`() throws {
         let rig = try Rig("runtime", ["m1": "docker"])

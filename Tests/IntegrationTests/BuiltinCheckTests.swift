@@ -1,7 +1,8 @@
 import Foundation
+import TestTraits
 import Testing
 
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct BuiltinCheckTests {
     @Test func `bad certificates are kept from running tasks, and good ones get in`() throws {
         let cluster = try TestCluster("builtin")

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Searches for known values in every place where no value may appear.
-@Suite(.serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
 struct CanaryTests {
     @Test func `no value is on a disk, in a log, on a command line or in ordinary memory`() throws {
         let cluster = try TestCluster("canary")

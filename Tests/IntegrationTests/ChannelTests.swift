@@ -5,11 +5,12 @@ import Identity
 import Model
 import Node
 import Sealing
+import TestTraits
 import Testing
 import Wire
 
 /// Connections to a real manager's port, and their cost to the manager.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct ChannelTests {
     /// A manager, and a worker whose daemon is killed so that the test can take its place.
     private func form(_ name: String) throws -> (TestCluster, Dialler) {

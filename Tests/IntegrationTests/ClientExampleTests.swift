@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The program that `Sources/Clients/Client/README.md` shows.
-@Suite struct ClientExampleTests {
+@Suite(.ownProcess) struct ClientExampleTests {
     private func text(of path: String) throws -> String {
         try String(contentsOf: Repository.root.appending(path: path), encoding: .utf8)
     }

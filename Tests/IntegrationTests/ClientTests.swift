@@ -1,10 +1,11 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 import WireTools
 
 /// A worker written in Python from `proto/` alone takes part in the cluster.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct ClientTests {
     private static let client = URL(filePath: #filePath).appending(path: "../../Client").standardized
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// `conclave cluster up` over real ssh, on hosts that have nothing yet.
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct ClusterUpTests {
     private let up = "conclave cluster up hosts.yaml"
     private let task = "pgrep --exact --full 'sleep 4242'"

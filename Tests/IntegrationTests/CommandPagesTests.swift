@@ -1,8 +1,11 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: isRoot, "hosts need root"), .enabled(if: FetchedProgram.sops != nil, "SOPS comes by micromamba"))
+@Suite(
+    .ownProcess, .enabled(if: isRoot, "hosts need root"),
+    .enabled(if: FetchedProgram.sops != nil, "SOPS comes by micromamba"))
 struct CommandPagesTests {
     @Test func `the page on SOPS, age and certbot works with those programs`() throws {
         let hosts = try WholeHosts(1)

@@ -3,12 +3,13 @@ import Compose
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Text
 import Wire
 
 /// A Compose file means what it means to Compose.
-@Suite(.enabled(if: FetchedProgram.compose != nil, "needs docker-compose from conda-forge"))
+@Suite(.ownProcess, .enabled(if: FetchedProgram.compose != nil, "needs docker-compose from conda-forge"))
 struct ComposeJudgeTests {
     // MARK: - Variables
 

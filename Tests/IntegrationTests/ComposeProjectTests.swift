@@ -1,8 +1,9 @@
 import TestSupport
+import TestTraits
 import Testing
 
 /// A Compose project on real engines, deployed from its folder without options.
-@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ComposeProjectTests {
     private static let deploy = "conclave stack deploy -q --wait"
     private static let file = """

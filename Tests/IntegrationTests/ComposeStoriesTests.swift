@@ -1,11 +1,12 @@
 import Bytes
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Compose is the judge: whatever it still has after a story, Conclave has too, or has said beforehand that it would go.
 @Suite(
-    .serialized,
+    .ownProcess, .serialized,
     .enabled(if: RealEngine.canRun && FetchedProgram.compose != nil, "needs root, docker.io and micromamba"))
 struct ComposeStoriesTests {
     private enum Event: CaseIterable {

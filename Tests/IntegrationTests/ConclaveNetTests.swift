@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// `conclave-net` by itself, with real sockets. The cases are in `Tests/Network/conclave_net.py`.
-@Suite(.enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "namespaces need root"))
 struct ConclaveNetTests {
     @Test(arguments: ["Names", "Ports"])
     func `the program serves its clients`(cases: String) throws {

@@ -1,8 +1,9 @@
 import TestSupport
+import TestTraits
 import Testing
 
 /// One story on a manager, and a worker with Docker. Each step leaves the container `app` running with the volume `db`.
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 final class ConsumerFaultsTests {
     private let hosts: ConsumerHosts
     private static let run = "docker run -d --network none --volume-driver conclave"

@@ -1,6 +1,7 @@
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: RealEngine.canRun, "Docker and Podman are needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker and Podman are needed"))
 struct ConsumerPagesTests {
     @Test func `Docker, Compose, a swarm and Podman share a password that is rotated in place`() throws {
         let hosts = try ConsumerHosts("volume-pages", ["m1": "swarm", "w1": "podman"])

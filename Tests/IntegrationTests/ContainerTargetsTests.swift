@@ -1,4 +1,5 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A daemon with an engine, a secret `k`, and host folders that must not change.
@@ -69,7 +70,7 @@ private struct TargetHost {
 
 private func secretFlags(_ targets: [String]) -> [String] { targets.map { "--secret=source=k,target=\($0)" } }
 
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ContainerTargetsTests {
     @Test(arguments: RealEngine.kinds)
     func `a container verifies a staged value, is signalled, and runs its on-change`(_ kind: String) throws {

@@ -1,9 +1,10 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Containers of real engines on real daemons.
 @Suite(
-    .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+    .ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ContainersTests {
     func cluster(_ name: String, _ engine: RealEngine) throws -> TestCluster {
         let cluster = try TestCluster(name)

@@ -1,10 +1,11 @@
 import Bytes
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Real kills: acknowledged changes survive them.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct CrashTests {
     @Test(arguments: Effort.seeds([1] as [UInt64]))
     func `every acknowledged secret survives the death of all managers, time after time`(seed: UInt64) throws {
@@ -14,7 +15,7 @@ struct CrashTests {
         try cluster.form(managers: managers)
         var acknowledged: Set<String> = []
         var generator = SplitMix(seed: seed)
-        let rounds = Effort.current == .quick ? 4 : 20
+        let rounds = 20
         for round in 0..<rounds {
             // A client at each manager creates secrets until its manager dies.
             let clients = try managers.map { node in

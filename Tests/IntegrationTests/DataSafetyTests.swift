@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// No ordinary command loses data, and nothing stops before its successor can start.
-@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct DataSafetyTests {
     private static let create = "conclave service create -q --update-monitor 100ms --init --stop-grace-period 1s"
     private static let deploy = "conclave stack deploy -q --wait -c stack.yml"

@@ -1,7 +1,10 @@
 import TestSupport
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: RealEngine.canRun && DatabaseHosts.programs != nil, "needs root, both engines and PostgreSQL"))
+@Suite(
+    .ownProcess,
+    .enabled(if: RealEngine.canRun && DatabaseHosts.programs != nil, "needs root, both engines and PostgreSQL"))
 struct DatabaseTests {
     @Test func `PostgreSQL keeps its rows and has one writer, whatever happens to it`() throws {
         let hosts = try DatabaseHosts("database", ["m1": "docker", "w1": "podman", "w2": "docker"])

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Searches the memory of workers: each holds only the values that its tasks need.
-@Suite(.serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
 struct DeliveryTests {
     @Test func `a worker that runs no task with a secret never received it`() throws {
         let cluster = try TestCluster("delivery")

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The real programs at the limits of a request, of an input and of the kernel.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and namespaces need root"))
 struct EdgesTests {
     private let conclave = productsFolder.path + "/conclave"
 

@@ -1,10 +1,12 @@
 import Bytes
 import TestSupport
+import TestTraits
 import Testing
 
 /// Several faults at once on real hosts, beside deploys and rotations; then what the cluster says is held against what
 /// is there. `Tools/soak mix` runs it, and `DatabaseTests` is its short case.
 @Suite(
+    .ownProcess,
     .enabled(
         if: Effort.current == .soak && RealEngine.canRun && DatabaseHosts.programs != nil, "Tools/soak mix runs it"))
 struct FaultMixTests {

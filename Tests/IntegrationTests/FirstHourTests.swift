@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A newcomer's first hour at a terminal: TAB, Docker's commands, a task that ends, a narrow window.
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct FirstHourTests {
     private func cluster() throws -> WholeHosts {
         let hosts = try WholeHosts(1)

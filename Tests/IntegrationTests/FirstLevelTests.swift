@@ -11,6 +11,7 @@ import RaftLog
 import Sealing
 import Storage
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 
@@ -18,7 +19,7 @@ import Wire
 @testable import Store
 
 /// This version starts from what feature level 1 stored, and does not share a log with its managers.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct FirstLevelTests {
     private let folder = ReleasesTests.folder.appending(path: "level-1").path
     private let daemon = productsFolder.appending(path: "conclaved").path

@@ -1,4 +1,5 @@
 import Foundation
+import TestTraits
 import Testing
 import WireTools
 
@@ -7,7 +8,7 @@ private let repository = URL(filePath: #filePath).appending(path: "../../..").st
 /// A Noise library that is not ours shakes hands with real daemons, in both roles, with certificates that the test
 /// makes from a manager's keyring (`Tests/Client/handshake.py`). `Identity.md` has the rules.
 @Suite(
-    .serialized, .enabled(if: isRoot, "daemons need root"),
+    .ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"),
     .enabled(if: PythonClient(root: repository).isAvailable, "PyPI can't be reached"))
 struct ForeignNoiseTests {
     /// What a manager sends a worker that it admits fully.

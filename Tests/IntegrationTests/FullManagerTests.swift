@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// The answers that a client gets from a manager whose disk is full.
-@Suite(.serialized, .enabled(if: isRoot, "mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "mounts need root"))
 struct FullManagerTests {
     private func mountDisk(of node: String, megabytes: Int, in cluster: TestCluster) throws {
         try cluster.shell("mkdir -p \(node)/state; mount -t tmpfs -o size=\(megabytes)m,mode=700 state \(node)/state")

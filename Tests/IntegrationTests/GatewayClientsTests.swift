@@ -1,5 +1,6 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Runs one file of `Tests/Gateway`.
@@ -17,14 +18,14 @@ private func canInstallAnsible() throws -> Bool {
     return try run(root + "/Tools/Support/with-pypi", [root + "/Tests/Gateway", "-c", ""]).code != 75
 }
 
-@Suite(.enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "namespaces need root"))
 struct GatewayReplayTests {
     @Test(.enabled(if: dockerRecordings.exists, "\(dockerRecordings.skipReason)"))
     func `the recordings of a real Swarm replay`() throws { try expectGatewayCases("replay") }
 }
 
 /// A host's `conclave-gateway` with Docker's real clients.
-@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "namespaces need root"))
 struct GatewayClientsTests {
     @Test func `the docker command works unmodified`() throws { try expectGatewayCases("commands") }
 
@@ -33,7 +34,7 @@ struct GatewayClientsTests {
 }
 
 /// The cases that need no container engine.
-@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "namespaces need root"))
 struct GatewayRequestsTests {
     @Test func `the socket admits operators and names them`() throws { try expectGatewayCases("admission") }
 
@@ -61,7 +62,7 @@ struct GatewayRequestsTests {
 }
 
 /// The socket in a task.
-@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "namespaces need root"))
 struct GatewayDiscoveryTests {
     @Test func `a task reads the swarm and nothing private`() throws { try expectGatewayCases("discovery") }
 
@@ -72,7 +73,7 @@ struct GatewayDiscoveryTests {
 }
 
 /// The process behind the socket in a task.
-@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct TaskSocketTests {
     @Test func `a task's gateway is confined and lives as long as the task`() throws {
         try expectGatewayCases("task_socket")

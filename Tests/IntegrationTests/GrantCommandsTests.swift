@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// `conclave grant` on real daemons, with folders that have no consumers.
-@Suite(.enabled(if: isRoot, "mounts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "mounts need root"))
 struct GrantCommandsTests {
     @Test func `a grant reaches only its nodes, and counts wherever a service would`() throws {
         let cluster = try TestCluster("grant-commands")

@@ -1,9 +1,10 @@
 import DaemonTools
 import Foundation
+import TestTraits
 import Testing
 
 /// Three hosts in network namespaces, during and after a partition.
-@Suite(.serialized, .enabled(if: isRoot, "network namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "network namespaces need root"))
 struct HostsTests {
     @Test func `the majority continues without a partitioned leader, and all managers agree once it is back`() throws {
         let network = try TestNetwork(hosts: 3)

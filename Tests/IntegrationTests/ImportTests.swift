@@ -1,7 +1,8 @@
+import TestTraits
 import Testing
 
 /// `conclave import swarm`, against a real Docker Swarm of two nodes.
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct ImportTests {
     /// All that an import could leave or change in the Swarm.
     private let swarmState = """

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// This version keeps the interface of each release, as `Tools/interface` has recorded it.
-@Suite struct InterfaceTests {
+@Suite(.ownProcess) struct InterfaceTests {
     private static let releases = Repository.root.appending(path: "Tests/IntegrationTests/Releases")
 
     private func recordedText(_ release: String) throws -> String {

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A task can read nothing that belongs to the daemons of its host.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct IsolationTests {
     /// Prints `READ path` for each readable path, `OPEN path` for each socket that accepts a connection, and the
     /// process's own capabilities. The first argument is the client; the others are paths.

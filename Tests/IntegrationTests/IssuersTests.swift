@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Certificates of the cluster's authority and by ACME, and the unlock command. `Tools/soak hosts` has the power cuts.
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct IssuersTests {
     @Test func `strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks`()
         throws

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Jobs on real daemons.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct JobsTests {
     @Test func `the page on jobs works`() throws {
         let hosts = try WholeHosts(1)

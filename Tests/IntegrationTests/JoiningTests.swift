@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Joins that are slow or cut short.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct JoiningTests {
     @Test func `a manager whose disk takes a second for each sync joins, and the command shows progress`() throws {
         let cluster = try TestCluster("slow-join")

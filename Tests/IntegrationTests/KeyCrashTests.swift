@@ -1,12 +1,13 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// A manager is killed after durable steps of a key rotation: every file that it replaces is one rename.
 ///
 /// A round waits many seconds for an election and for purges. So `SimulationTests` walks every step, and real daemons do
 /// that only in a soak.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct KeyCrashTests {
     private let managers = ["m1", "m2", "m3"]
     /// Odd, so that kills come after a file's first copy as well as after its second.

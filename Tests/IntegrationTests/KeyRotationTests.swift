@@ -1,9 +1,10 @@
 import Foundation
 import Sealing
+import TestTraits
 import Testing
 
 /// The cluster's keys are replaced while it works, and a removed value is opened by nothing that is left.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct KeyRotationTests {
     private let managers = ["m1", "m2", "m3"]
     private let rotations =

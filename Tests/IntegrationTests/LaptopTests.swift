@@ -1,10 +1,11 @@
 import DaemonTools
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// `conclave dev` and `conclave run`.
-@Suite(.serialized, .enabled(if: isRoot, "mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "mounts need root"))
 struct LaptopTests {
     private let program = productsFolder.path + "/conclave"
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Managers that leave: the membership afterwards, and cases in which leaving would end the cluster.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct LeavingTests {
     @Test func `a manager that leaves hands over and is no longer counted, and the last one needs force`() throws {
         let cluster = try TestCluster("leaving")

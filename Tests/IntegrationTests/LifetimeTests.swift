@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A cluster's life of years, on real daemons whose wall clocks jump.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct LifetimeTests {
     private let managers = ["m1", "m2", "m3"]
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Managers whose keyrings are locked, and each way to open them.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct LockingTests {
     private let managers = ["m1", "m2", "m3"]
 

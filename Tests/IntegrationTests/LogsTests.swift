@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Task logs and events on real daemons of several nodes, read through a manager that does not lead.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct LogsTests {
     @Test func `logs of all tasks on all nodes can be read and followed, and never block a task`() throws {
         let cluster = try TestCluster("logs")

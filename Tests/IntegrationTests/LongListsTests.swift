@@ -1,7 +1,8 @@
 import Foundation
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct LongListsTests {
     @Test func `lists larger than a message are answered by leader and follower`() throws {
         let cluster = try TestCluster("pages")

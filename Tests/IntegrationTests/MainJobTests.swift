@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// The main job, on real daemons: a cluster that gets a secret to a task, and a new version to the same process.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct MainJobTests {
     @Test func `three managers and two workers bring a secret to a task and change it in place`() throws {
         let cluster = try TestCluster("main")

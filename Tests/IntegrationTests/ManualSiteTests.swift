@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The manual as `Tools/site` renders it, copied elsewhere and read without a web server.
-@Suite(.serialized) final class ManualSiteTests {
+@Suite(.ownProcess, .serialized) final class ManualSiteTests {
     private let base = URL(filePath: "/tmp/conclave-test-site-\(UUID().uuidString.prefix(8))")
     private var site: URL { base.appending(path: "html") }
 

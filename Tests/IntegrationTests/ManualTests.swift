@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// What holds for all Markdown of the repository, checked without a daemon.
-@Suite struct ManualTests {
+@Suite(.ownProcess) struct ManualTests {
     private let files: [Markdown]
 
     init() throws {

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Networks and ports on real hosts when things break, when input is bad, and across an upgrade.
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct NetworkFaultsTests {
     private static let create = "conclave service create \(Rig.standInOptions)"
 

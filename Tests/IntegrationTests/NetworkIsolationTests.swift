@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// A sample of the cases of `NetworkingTests.IsolationTests` on real hosts, one with Docker and one with Podman.
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct NetworkIsolationTests {
     @Test(arguments: Effort.seeds(Effort.current == .soak ? UInt64(1)...6 : 1...1))
     func `each task reaches what the model says, and nothing else`(seed: UInt64) throws {

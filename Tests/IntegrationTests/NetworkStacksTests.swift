@@ -1,10 +1,11 @@
 import Foundation
 import Synchronization
 import TestSupport
+import TestTraits
 import Testing
 
 /// The ten stacks of `Stacks` on three hosts with both engines, seen from outside and from their tasks.
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct NetworkStacksTests {
     /// The service behind each TCP port that every node answers, and the secrets that it reads.
     private static let ports: [(port: Int, service: String, secrets: String)] = [

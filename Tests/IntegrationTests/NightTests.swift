@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// What the logs and the audit trail tell, and what clients see of a daemon that restarts or reloads.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct NightTests {
     @Test func `a follower's log tells the night, and the audit trail outlives a restart of all managers`() throws {
         let (cluster, canary) = (try TestCluster("night"), Canary())

@@ -1,7 +1,8 @@
 import Foundation
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct NodeNamesTests {
     @Test func `a second worker with the same name joins only once the first one's row is removed`() throws {
         let cluster = try TestCluster("names")

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Notifications and restores on a real daemon. `Tests/Hosts/slow.py` has the cases that take minutes.
-@Suite(.enabled(if: isRoot, "drivers need root")) struct NotifyTests {
+@Suite(.ownProcess, .enabled(if: isRoot, "drivers need root")) struct NotifyTests {
     @Test func `each receiver gets its own format, and its URL goes nowhere else`() throws {
         let hosts = try WholeHosts(1)
         defer { hosts.tearDown() }

@@ -1,8 +1,9 @@
+import TestTraits
 import Testing
 
 // The operator's tours, on hosts that have nothing but the package.
 
-@Suite(.enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "hosts need root"))
 struct OperationsTests {
     @Test func `the pages on nodes, secrets and monitoring work`() throws {
         let hosts = try BootedHosts(4)
@@ -11,7 +12,7 @@ struct OperationsTests {
     }
 }
 
-@Suite(.enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "hosts need root"))
 struct RecoveryPagesTests {
     @Test func `the pages on backups, upgrades, keys and lost managers work`() throws {
         let hosts = try BootedHosts(3)

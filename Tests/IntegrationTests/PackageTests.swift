@@ -1,9 +1,10 @@
 import CommandLine
 import Foundation
+import TestTraits
 import Testing
 
 /// The package and the tarballs under a real systemd, on a host without Swift.
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct PackageTests {
     private let install = "apt-get update -qq && apt-get install --yes -qq ./\(Packages.name(revision: 1))"
     private let service =

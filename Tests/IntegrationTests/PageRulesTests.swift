@@ -1,7 +1,8 @@
+import TestTraits
 import Testing
 
 /// The checks of the manual fail on a page that is wrong.
-@Suite struct PageRulesTests {
+@Suite(.ownProcess) struct PageRulesTests {
     /// Hosts on which the first two commands fail.
     private final class SlowHosts: Hosts {
         var commands = 0

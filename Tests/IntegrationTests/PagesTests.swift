@@ -1,8 +1,9 @@
+import TestTraits
 import Testing
 
 // The tours that need no systemd. Each suite is a process, and the suites run side by side.
 
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct FirstPagesTests {
     @Test func `the pages on scripts and on the report work`() throws {
         let hosts = try WholeHosts(1)
@@ -11,7 +12,7 @@ struct FirstPagesTests {
     }
 }
 
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct ProgramPagesTests {
     @Test func `the page for application developers works`() throws {
         let hosts = try WholeHosts(1)
@@ -26,7 +27,7 @@ struct ProgramPagesTests {
     }
 }
 
-@Suite(.enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "hosts need root"))
 struct RotationPagesTests {
     @Test func `the page on rotation works`() throws {
         let hosts = try WholeHosts(1)
@@ -35,7 +36,7 @@ struct RotationPagesTests {
     }
 }
 
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct ContainerPagesTests {
     @Test func `a stack moves over from a real Swarm, and the pages on services work`() throws {
         let hosts = try WholeHosts(1)
@@ -51,7 +52,7 @@ struct ContainerPagesTests {
     }
 }
 
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct NetworkPagesTests {
     @Test func `the pages on ports and networks work on two hosts`() throws {
         let hosts = try Rig("pages", ["m1": "docker", "w1": "docker"], flags: ["--hold-level", "6"])
@@ -65,7 +66,7 @@ struct NetworkPagesTests {
     }
 }
 
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct GatewayPagesTests {
     @Test func `the pages on Docker's clients work`() throws {
         let hosts = try WholeHosts(1)
@@ -80,7 +81,7 @@ struct GatewayPagesTests {
     }
 }
 
-@Suite(.enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct VolumePagesTests {
     @Test func `the page on volumes works, and what an engine or an image says counts`() throws {
         let hosts = try ConsumerHosts("data", ["m1": "docker", "w1": "docker"])

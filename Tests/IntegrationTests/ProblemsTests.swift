@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The list of problems on real daemons.
-@Suite(.serialized) struct ProblemsTests {
+@Suite(.ownProcess, .serialized) struct ProblemsTests {
     @Test(.enabled(if: isRoot, "sandboxes and mounts need root"))
     func `the page on problems works`() throws {
         let hosts = try WholeHosts(1)

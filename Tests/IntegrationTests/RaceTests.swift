@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Two clients at two managers make conflicting requests: one succeeds, and the other is told why it failed.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct RaceTests {
     private let roundCount = Effort.current == .soak ? 500 : 100
 

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Rollouts under programs that start slowly, finish, or refuse every value.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct ReactionsTests {
     @Test(arguments: ["none", "on-failure"])
     func `a migration that succeeds does not take a deploy's secret back`(condition: String) throws {

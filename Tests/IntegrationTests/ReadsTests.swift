@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Which version a task's own processes have opened, as a real kernel tells.
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct ReadsTests {
     @Test func `only a task's own open lets the old credential go, also across a restart of its daemon`() throws {
         let cluster = try TestCluster("reads")

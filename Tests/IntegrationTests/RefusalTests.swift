@@ -2,10 +2,11 @@ import Bytes
 import DaemonTools
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Mistakes by users and strangers: each gets its message and its exit code, and the daemons keep running.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct RefusalTests {
     @Test func `bad input is refused with its message and its code`() throws {
         let cluster = try TestCluster("refuse")

@@ -1,7 +1,8 @@
 import Foundation
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct ReturnTests {
     @Test func `a daemon that was down keeps its task, and a job that finished meanwhile is done`() throws {
         let cluster = try TestCluster("return")

@@ -1,9 +1,10 @@
 import Foundation
 import Sealing
+import TestTraits
 import Testing
 
 /// Promotion, demotion and removal, on real daemons.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct RolesTests {
     @Test func `nodes are promoted and demoted while their tasks run, down to the last manager`() throws {
         let cluster = try TestCluster("roles")

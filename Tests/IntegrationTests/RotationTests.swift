@@ -1,4 +1,5 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A program that prints its secret `db` when it starts and on HUP, and fails if that begins with `fatal`.
@@ -31,7 +32,7 @@ extension TestCluster {
     }
 }
 
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct RotationTests {
     @Test func `a good value is verified and signalled, a bad one costs nothing, and a fatal one comes back`() throws {
         let cluster = try TestCluster("rotation")

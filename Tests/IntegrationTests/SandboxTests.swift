@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// A task's access to its host: disk, keys, mounts, groups and system calls.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct SandboxTests {
     private static let sleep = ["--process", "--", "/bin/sleep", "1000000"]
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// `swarm init` and `swarm join` when an address is wrong, or a host has several.
-@Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "hosts need root"))
 struct SecondHostTests {
     private func joinLine(_ hosts: WholeHosts, _ role: String = "worker") throws -> String {
         let printed = try hosts.must(1, "conclave swarm join-token \(role)").split(separator: "\n")

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// `conclave secret report` on real daemons.
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct SecretReportTests {
     /// Reads its secrets at the start, and again on SIGHUP.
     private static let reader =

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Services on real daemons: updates and their failures, global services, the article's swap of a secret.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct ServicesTests {
     @Test func `an update that fails is rolled back, and the command says so`() throws {
         let cluster = try TestCluster("rollback")

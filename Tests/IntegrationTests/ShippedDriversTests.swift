@@ -1,5 +1,6 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Only an unreachable PyPI gives `false`: any other failure is for the test to report.
@@ -9,7 +10,7 @@ private func canInstallMoto() throws -> Bool {
 }
 
 /// `conclave-driver` against real servers: by itself, with the cases in `Tests/Drivers`, and as the pages use it.
-@Suite(.serialized, .enabled(if: isRoot, "namespaces need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "namespaces need root"))
 struct ShippedDriversTests {
     private let driver = productsFolder.path + "/conclave-driver"
 

@@ -1,7 +1,8 @@
 import TestSupport
+import TestTraits
 import Testing
 
-@Suite(.enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct SickNodeTests {
     @Test func `a dead engine is a problem, rolls back no good value, and its task verifies the value later`() throws {
         let rig = try Rig("sick", ["m1": "docker", "w1": "podman"])

@@ -3,10 +3,11 @@ import Linux
 import Model
 import Platform
 import TestSupport
+import TestTraits
 import Testing
 
 /// Requests whose parts add up to a large size, and a daemon that has crashed on a service.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct SizesTests {
     @Test func `an assignment that is larger than a connection's queue arrives, and oversized requests are refused`()
         throws

@@ -1,8 +1,9 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct SourcesTests {
     /// A cluster with the driver `script`, whose `obtain` runs its seed `code`. Leases are the files in `$leases`.
     private func start(_ cluster: TestCluster) throws {

@@ -1,9 +1,11 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Drivers whose servers are services on another host, seen from a manager that runs no task.
-@Suite(.enabled(if: RealEngine.canRun && DatabaseHosts.programs != nil, "needs root, Docker and PostgreSQL"))
+@Suite(
+    .ownProcess, .enabled(if: RealEngine.canRun && DatabaseHosts.programs != nil, "needs root, Docker and PostgreSQL"))
 struct StackLoginsTests {
     private static let stack = "/srv/shop/compose.secure.yml"
 

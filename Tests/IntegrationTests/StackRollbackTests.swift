@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Stacks of host programs on a real daemon: the way back, and what outlives them.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root")) struct StackRollbackTests {
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root")) struct StackRollbackTests {
     /// Each release of `app` runs only with its own config.
     private static let stack = """
         services:

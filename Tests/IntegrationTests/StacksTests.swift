@@ -2,10 +2,11 @@ import Client
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 
 /// Stacks on real daemons: all or nothing, changed in place, removed without a trace.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct StacksTests {
     /// The files of a stack, and commands that act on it.
     private struct Stack {

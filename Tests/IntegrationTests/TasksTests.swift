@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Inspection of single tasks on real daemons, through a manager that does not lead.
-@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct TasksTests {
     @Test func `a task is inspected, and its usage is fetched from its node, through a manager that does not lead`()
         throws

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// Users without root. `Tools/soak hosts` runs the longer scenarios of `Tests/Hosts`.
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "Docker is needed"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct TeamTests {
     @Test func `the pages for a team work`() throws {
         let hosts = try Rig("team", ["m1": "docker"])

@@ -1,7 +1,8 @@
 import Foundation
+import TestTraits
 import Testing
 
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct TemplatesTests {
     @Test func `templates follow their secrets, and commands give values only when they may and succeed`() throws {
         let cluster = try TestCluster("templates")

@@ -1,8 +1,9 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Join tokens: each reason for a refusal, and approval.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct TokensTests {
     @Test func `each refusal of a token says which it was`() throws {
         let cluster = try TestCluster("tokens")

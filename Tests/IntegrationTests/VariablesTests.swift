@@ -1,4 +1,5 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// Commands that judge `$DB_PASSWORD` without a shell.
@@ -46,7 +47,7 @@ extension TestCluster {
     }
 }
 
-@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+@Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct VariablesTests {
     @Test(arguments: ["process"] + RealEngine.kinds)
     func `an unchanged program gets a variable, is rotated in stages, and leaves the value on no disk`(kind: String)

@@ -1,4 +1,5 @@
 import Foundation
+import TestTraits
 import Testing
 
 /// One daemon that runs programs of the host, in sandboxes or, with the host's `/usr`, in an engine's containers.
@@ -63,7 +64,7 @@ private struct VerifyingHost {
 
 /// `verify` and signals, with programs that know nothing of Conclave.
 @Suite(
-    .serialized,
+    .ownProcess, .serialized,
     .enabled(
         if: RealEngine.canRun && ["/usr/sbin/nginx", "/usr/sbin/haproxy"].allSatisfy(FileManager.default.fileExists),
         "needs root, the engines, nginx and haproxy"))

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// What a daemon sends to systemd's watchdog, heard at a socket of the test's own.
-@Suite(.enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "daemons need root"))
 struct WatchdogTests {
     /// Stands in for systemd's notification socket.
     private final class Listener {

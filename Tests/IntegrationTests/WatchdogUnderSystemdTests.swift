@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// The packaged unit's watchdog under a real systemd.
-@Suite(.enabled(if: isRoot, "hosts need root"))
+@Suite(.ownProcess, .enabled(if: isRoot, "hosts need root"))
 struct WatchdogUnderSystemdTests {
     /// Files in `/run` disturb the loop's thread alone, when it reads the clock. A parent waits for `vfork` in the
     /// same state as for a disk.

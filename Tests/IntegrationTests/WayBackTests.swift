@@ -1,5 +1,6 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 extension TestCluster {
@@ -17,7 +18,7 @@ extension TestCluster {
     }
 }
 
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct WayBackTests {
     @Test func `a completed set goes back as a set, and one member's failed rollback says so`() throws {
         let cluster = try TestCluster("sets")

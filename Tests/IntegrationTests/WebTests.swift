@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// `conclave-web` beside real daemons, read by Prometheus and by Chromium.
-@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+@Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 final class WebTests {
     private let cluster: TestCluster
     private let canary = Canary()

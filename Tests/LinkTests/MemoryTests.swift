@@ -1,13 +1,14 @@
 import Bytes
 import Glibc
 import Model
+import TestTraits
 import Testing
 import Wire
 
 @testable import Link
 
 /// The resident memory that channels cost. Each test runs in its own process, so that no other test adds any.
-@Suite struct MemoryTests {
+@Suite(.ownProcess) struct MemoryTests {
     /// The resident bytes, without the program's own pages, which are loaded on demand. `statm` is cheaper but off by
     /// up to a megabyte, since each processor caches a part of the count.
     private static func residentBytes() throws -> Int {

@@ -1,12 +1,13 @@
 import Bytes
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 
 @testable import Link
 
-@Suite(.serialized) struct TraceMemoryTests {
+@Suite(.ownProcess, .serialized) struct TraceMemoryTests {
     private static func traces(of canary: MaskedCanary) throws -> Int {
         let found = try canary.count()
         return found.locked + found.elsewhere

@@ -3,10 +3,11 @@ import Linux
 import Model
 import Platform
 import TestSupport
+import TestTraits
 import Testing
 
 /// A closed descriptor fails at once.
-struct DescriptorExitTests {
+@Suite(.ownProcess) struct DescriptorExitTests {
     @Test func `passing on a closed descriptor stops the process`() async {
         await #expect(processExitsWith: .failure) {
             let loop = Loop()

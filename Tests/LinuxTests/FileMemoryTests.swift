@@ -3,10 +3,11 @@ import Glibc
 import Linux
 import Platform
 import TestSupport
+import TestTraits
 import Testing
 
 /// The traces that reading a file leaves in this process's memory.
-@Suite struct FileMemoryTests {
+@Suite(.ownProcess) struct FileMemoryTests {
     // In a process of its own: other tests have secrets of their own.
     @Test func `a file's content is nowhere in memory once its reader has wiped it`() async {
         await #expect(processExitsWith: .success) {

@@ -1,12 +1,13 @@
 import Bytes
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 import WireTools
 
 /// A secret field goes from the receive buffer into locked memory and nowhere else.
-@Suite struct SecretMemoryTests {
+@Suite(.ownProcess) struct SecretMemoryTests {
     /// Every message that has a secret field itself.
     private static let messages = AllMessages.types.filter { MessageSchema($0).fields.contains(where: \.isSecret) }
 

@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import re
 import sys
 import tempfile
 import unittest
@@ -125,6 +126,17 @@ class Repository(unittest.TestCase):
         source = "".join(path.read_text() for path in ROOT.glob("Tests/*Tests/*.swift"))
         for name in [f" {suite}Tests " for suite in plan.MAIN_JOB + plan.HEAVY] + plan.HEAVY_TESTS + plan.SOAK_TESTS:
             self.assertTrue(name in source, name)
+
+    def test_the_suites_that_get_a_process_of_their_own_are_those_that_swift_test_skips(self):
+        suite = re.compile(r"(?ms)^(@Suite(?:\(.*?\))?\s)?(?:struct|final class) (\w+Tests)\b")
+        marked = {}
+        for path in ROOT.glob("Tests/*Tests/**/*.swift"):
+            module = path.relative_to(ROOT).parts[1]
+            for attribute, name in suite.findall(path.read_text()):
+                marked[f"{module}.{name}/"] = ".ownProcess" in attribute
+        self.assertTrue(marked["IntegrationTests.CrashTests/"])
+        wrong = [name for name, is_marked in marked.items() if is_marked != bool(plan.OWN_PROCESS.match(name))]
+        self.assertEqual(wrong, [])
 
 
 class Summary(unittest.TestCase):

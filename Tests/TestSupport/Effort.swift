@@ -1,6 +1,7 @@
 import Foundation
 
-/// How much of a search a test makes: `$CONCLAVE_EFFORT`, which `Tools/test` and `Tools/soak` set.
+/// How much of a search a test makes: `$CONCLAVE_EFFORT`, which `Tools/test` and `Tools/soak` set. A plain
+/// `swift test` is quick.
 package enum Effort: String, Sendable {
     /// One seed of each scenario, and a sample of each exhaustive loop.
     case quick
@@ -11,7 +12,7 @@ package enum Effort: String, Sendable {
     /// As many seeds as `full`, moved by `$CONCLAVE_SEED`.
     case soak
 
-    package static let current: Effort = setting("CONCLAVE_EFFORT", Effort.init) ?? .full
+    package static let current: Effort = setting("CONCLAVE_EFFORT", Effort.init) ?? .quick
     private static let offset: UInt32 = setting("CONCLAVE_SEED") { UInt32($0) } ?? 0
 
     /// The seeds to run in place of `usual`.

@@ -26,7 +26,7 @@ HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "Logs", "Lifetime", "Gate
 HEAVY += ["NetworkPages", "ForeignNoise", "VolumePages", "ConsumerFaults", "TaskSocket", "RotationPages", "KeyCrash"]
 HEAVY += ["Race", "Notify", "Variables", "KeyRotation", "ProgramPages", "Interface", "ComposeStories", "Verification"]
 HEAVY += ["SickNode", "Import", "ManualSite", "BrokenRuntime", "ComposeProject", "Client", "GatewayPages", "Sizes"]
-HEAVY += ["FaultMix"]
+HEAVY += ["Freezing", "FaultMix"]
 # Single tests of --rest, in suites that otherwise run earlier. Those that only compute run beside the release build.
 HEAVY_TESTS = [
     "a stack of containers and processes is deployed, updated and removed",
@@ -45,22 +45,16 @@ SOAK_TESTS = [
     "lintian finds no error",
     "a problem is reported before anything is changed, and an interrupted or failed run can be run again",
     "MariaDB goes from a Compose file to a rotating login in three commands, and both databases are backed up",
-    "a rotator makes and removes logins",
     "Ansible and the library for Python get back what they put",
     "Traefik loses no request",
-    "a stack moves with its data, its file restarts nothing, and it goes back as it was",
     "the jobs for GitHub and GitLab deploy from the client's image",
-    "no allowance leads further than it says, and a leaver is really gone",
-    "a deploy that waits names the cause of each usual mistake",
     "systemd brings the daemon back after a hang, a read-only disk and a late address",
-    "the pages on logins in stacks work, and the logins survive their servers' troubles",
     "aws reads from moto, and curl signs as botocore does",
     "a store's values reach nginx in stages, and a deployer's driver stays off the host",
     "a local network survives the upgrade and each update, and moves as a whole",
     "strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks",
     "the recordings of a real Swarm replay",
     "a shop in the middle of a rotation gives the picture for the README",
-    "no restricted field gets a canary, and only a job with the right token logs in",
     "a seed reproduces a whole cluster run, event for event",
     "all keys are rotated under load, whichever step a manager crashes after",
 ]
@@ -74,7 +68,7 @@ LONGEST += ["Runners", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. An exit test needs that: it waits for any child, and never ends
-# while another test has left one unreaped.
+# while another test has left one unreaped. These suites have the trait `.ownProcess`, so that `swift test` skips them.
 OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*(?:Memory|Exit)Tests)/")
 # The simulations take minutes of CPU, and are dealt out to so many processes.
 SIMULATION_SHARES = 8

@@ -17,6 +17,7 @@ enum UnrunCommands {
         "Tools/fuzz": "It needs a build with sanitizers. Tools/soak runs it.",
         "Tools/package": "It makes a release build. Packages runs it with --debug.",
         "Tools/freeze": "It writes a release's records into the repository.",
+        "python3 Tools/Freezing/logs.py": "It builds another checkout. Tools/freeze runs it.",
         "Tools/wire": "It builds first, and `accept` rewrites the repository. Tools/test runs `wire check`.",
         "Tools/reference": "It builds first, and `--accept` rewrites the repository. Tools/test runs the same tests.",
         "Tools/scripts": "Tools/test runs it as a step of its own.",

@@ -7,6 +7,7 @@ import Linux
 import Model
 import Platform
 import TestSupport
+import TestTraits
 import Testing
 import Text
 import Wire
@@ -17,7 +18,8 @@ import Wire
 
 /// The container runner with a real Docker and a real Podman.
 @Suite(
-    .serialized, .enabled(if: RealEngines.canRun, "needs root, docker.io, podman and busybox-static"), RealEngines())
+    .ownProcess, .serialized, .enabled(if: RealEngines.canRun, "needs root, docker.io, podman and busybox-static"),
+    RealEngines())
 struct EngineTests {
     @Test(arguments: RealEngines.kinds)
     func `a container reads its secrets, and a new version in place`(_ kind: String) throws {
