@@ -203,6 +203,10 @@ struct BackupsTests {
             let gone = try run(productsFolder.appending(path: "conclaved").path, ["log", "verify", path])
             #expect(gone.code == 9 && gone.errors.contains("--accept-data-loss"), "\(gone.all)")
         }
+        try FileManager.default.removeItem(atPath: "\(state)/snapshots")
+        try FileManager.default.createDirectory(atPath: "\(state)/snapshots", withIntermediateDirectories: false)
+        let nothing = try recover(cluster, "m1", "--accept-data-loss", "--yes")
+        #expect(nothing.errors.contains("try: move \(state) away, start conclaved, and conclave backup restore"))
     }
 
     @Test func `a former lone manager whose log has lost its peers is told to join again, and that works`() throws {
@@ -228,6 +232,14 @@ struct BackupsTests {
         #expect(refused.errors.contains("move \(cluster.state("m1").path) away and join this manager again"))
         #expect(!refused.errors.contains("only manager"))
         #expect(!refused.errors.contains("--accept-data-loss"))
+        let verified = try run(productsFolder.appending(path: "conclaved").path, ["log", "verify", log.path])
+        #expect(verified.code == 9)
+        #expect(!verified.output.contains("the next start discards"))
+        // Whoever has lost the other two learns what a recovery from this manager would cost.
+        try cluster.copyState(of: "m1", to: "copy")
+        let forced = try recover(cluster, "copy", "--force-new-cluster", "--yes")
+        #expect(forced.output.contains("There were later entries, which added other managers"), "\(forced.all)")
+        #expect(forced.output.contains("Managers that will be removed: m2, m3."))
 
         try FileManager.default.moveItem(at: cluster.state("m1"), to: cluster.folder("m1").appending(path: "damaged"))
         try cluster.start("m1")

@@ -27,6 +27,8 @@ package final class Recovery {
         package var secrets: Int { store.secrets.count }
         /// The names of the other managers, as far as there is a trace of them.
         package let others: [String]
+        /// Whether this manager knew of managers that the readable entries do not show, so that there were later ones.
+        package let lacksKnownManagers: Bool
         /// Whether this manager knew of no other when it last ran, whatever the rest of its log says.
         package let isAlone: Bool
     }
@@ -97,11 +99,11 @@ package final class Recovery {
         let rows = store.allNodes.filter { $0.member != .none && $0.id != identity.nodeID }
         // The part of the log that added these managers may be lost.
         let known = identity.otherManagers.filter { manager in !rows.contains { $0.id == manager.nodeID } }
-        let others = (rows.map(\.name) + known.map(\.address)).sorted()
+        let others = (rows.map(\.name) + known.map { $0.name.isEmpty ? $0.address : $0.name }).sorted()
         return Found(
             store: store, last: LogPosition(term: store.term, index: store.index),
             damage: salvage.damage.map { "\($0.file) is damaged or missing at byte \($0.offset)" },
-            reached: salvage.reached, others: others,
+            reached: salvage.reached, others: others, lacksKnownManagers: !known.isEmpty,
             isAlone: identity.otherManagers.isEmpty)
     }
 

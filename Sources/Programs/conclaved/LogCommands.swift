@@ -48,8 +48,9 @@ enum LogCommands {
         } else {
             for location in summary.damage { Tools.printText("\(location.file): damaged at byte \(location.offset)\n") }
             if let torn = summary.torn {
-                Tools.printText(
-                    "\(torn.file): an unfinished write at byte \(torn.offset), which the next start discards\n")
+                // Beside other damage, the end of the log may have been lost after it was written.
+                let what = summary.damage.isEmpty ? "which the next start discards" : "or more damage"
+                Tools.printText("\(torn.file): an unfinished write at byte \(torn.offset), \(what)\n")
             }
             let how = summary.isOpen ? "all opened" : "checked without a key"
             Tools.printText(

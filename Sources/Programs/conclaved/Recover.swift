@@ -110,10 +110,11 @@ enum Recover {
     private static func readClusterState(_ recovery: Recovery) throws(Failure) -> Recovery.Found {
         let found = try recovery.salvageState()
         guard found.hasCluster else {
+            let restore = "move \(recovery.path) away, start conclaved, and conclave backup restore"
             throw Failure(
                 .integrity, "no cluster state can be read from manager \(recovery.name)",
                 why: found.damage ?? "the manager never received the cluster's state",
-                try: "another manager; or move \(recovery.path) away, start conclaved, and conclave backup restore")
+                try: found.isAlone ? restore : "another manager; or \(restore)")
         }
         return found
     }
@@ -122,9 +123,13 @@ enum Recover {
     private static func damage(_ found: Recovery.Found) -> String {
         guard let damage = found.damage else { return "" }
         let lost =
-            found.reached <= found.last.index
-            ? "There is no trace of a later entry; if there was one, its changes are lost."
-            : "There may have been later entries, up to \(found.reached) at most: their changes are lost."
+            if found.lacksKnownManagers {
+                "There were later entries, which added other managers: their changes are lost."
+            } else if found.reached > found.last.index {
+                "There may have been later entries, up to \(found.reached) at most: their changes are lost."
+            } else {
+                "There is no trace of a later entry; if there was one, its changes are lost."
+            }
         return "\(damage). \(lost)\n"
     }
 
