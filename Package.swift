@@ -331,7 +331,8 @@ let targets: [Target] = [
         "SecretFiles", "TestSupport", "Transport", "Wire", "Worker"),
     tests(
         "Node", "Bytes", "Cryptography", "KeyManagement", "Linux", "Logging", "Managing", "Membership", "Model", "Node",
-        "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "Transport",
+        "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "TestTraits",
+        "Transport",
         "Wire"),
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
     tests(
@@ -345,7 +346,7 @@ let targets: [Target] = [
         "Metrics", "Model", "Planning", "Raft", "Store", "TestSupport", "Text", "Wire", "conclave", "conclave-driver",
         "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
-    tests("Replay", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "Wire"),
+    tests("Replay", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "TestTraits", "Wire"),
     tests(
         "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
         "HostNetworking", "Linux", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles", "Supervision",
@@ -363,7 +364,7 @@ let targets: [Target] = [
         "Model", "Platform", "Sealing", "TestSupport", "Transport", "Wire"),
     tests("VolumePlugin", "Model", "Text", "VolumePlugin"),
     tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
-    tests("WireTools", "wire", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("WireTools", "wire", "Bytes", "Model", "TestSupport", "TestTraits", "Wire", "WireTools"),
     tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(

@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import Platform
 import TestSupport
+import TestTraits
 import Testing
 
 @testable import Linux
@@ -69,7 +70,7 @@ import Testing
         #expect(throws: Never.self) { _ = try files.lock(scratch["lock"]) }
     }
 
-    @Test(.enabled(if: isRoot, needsRoot))
+    @Test(.needs("mkfs.ext4"), .enabled(if: isRoot, needsRoot))
     func `a lock can be taken on a full disk, and a read-only disk is not reported as another owner`() throws {
         let disk = try ScratchDisk(megabytes: 4)
         let filler = try LinuxFile(disk["filler"], O_RDWR | O_CREAT)
@@ -84,7 +85,7 @@ import Testing
         #expect(refusal?.code == EROFS && refusal?.detail == "Read-only file system")
     }
 
-    @Test(.enabled(if: isRoot, needsRoot))
+    @Test(.needs("mkfs.ext4"), .enabled(if: isRoot, needsRoot))
     func `a read-only disk recovers although another namespace had it mounted`() throws {
         let disk = try ScratchDisk(megabytes: 4)
         try disk.unmount()

@@ -7,6 +7,7 @@ import Model
 import Platform
 import RaftLog
 import TestSupport
+import TestTraits
 import Testing
 
 @testable import Node
@@ -44,7 +45,7 @@ import Testing
         withExtendedLifetime(state) {}
     }
 
-    @Test(.enabled(if: geteuid() == 0, "needs root: mounts a disk"))
+    @Test(.needs("mkfs.ext4"), .enabled(if: geteuid() == 0, "needs root: mounts a disk"))
     func `a failing or read-only disk is a temporary failure`() throws {
         let disk = try ScratchDisk()
         try begin(disk.path)

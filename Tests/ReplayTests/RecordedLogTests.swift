@@ -1,11 +1,12 @@
 import Model
+import TestTraits
 import Testing
 
 @testable import Store
 
 /// Today's store reaches the state that each release reached from the same entries (S1). Otherwise a manager would halt, or
 /// differ unnoticed, while a cluster is upgraded.
-struct RecordedLogTests {
+@Suite(.needs("xz")) struct RecordedLogTests {
     /// The first line of each log that today's store would record differently, in words.
     private func differences(in lines: [Replayer.Line]) throws -> [String] {
         var replayer = Replayer()

@@ -3,12 +3,13 @@ import Linux
 import Model
 import Node
 import TestSupport
+import TestTraits
 import Testing
 
 @testable import Store
 
 /// The frozen states that have every kind of object. `ReleasesTests` runs daemons on them.
-struct RichStateTests {
+@Suite(.needs("xz")) struct RichStateTests {
     private static let releases = Recording.releases(with: "rich-state.tar.gz")
 
     /// The kinds that the releases with rich states could not all store, by the level that brought each.

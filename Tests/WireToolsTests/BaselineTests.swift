@@ -1,11 +1,12 @@
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import WireTools
 
 /// The baseline in a temporary repository: which changes are accepted, and what a commit must include.
-@Suite final class BaselineTests {
+@Suite(.needs("protoc")) final class BaselineTests {
     private let temporary = TemporaryFolder("baseline")
     private var folder: URL { temporary.url }
     private let baseline: Baseline

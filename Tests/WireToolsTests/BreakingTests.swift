@@ -1,11 +1,12 @@
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import WireTools
 
 /// The verdict on each kind of protocol change, rule by rule.
-@Suite struct BreakingTests {
+@Suite(.needs("protoc")) struct BreakingTests {
     /// The changes found when the bodies of the message `M` and the enum `E` change. A frame carries `M`.
     private func changes(
         _ old: String, _ new: String, enums: (String, String) = ("Z = 0;", "Z = 0;"),

@@ -2,6 +2,7 @@ import Bytes
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 import WireTools
@@ -12,7 +13,7 @@ struct GoldenTests {
         for each in GoldenVectors(root: Repository.root).findings() { Issue.record("\(each)") }
     }
 
-    @Test(.enabled(if: PythonClient(root: Repository.root).isAvailable, "PyPI can't be reached"))
+    @Test(.needs("protoc"), .enabled(if: PythonClient(root: Repository.root).isAvailable, "PyPI can't be reached"))
     func `Python's own protobuf reads and writes the same bytes, and the same values`() throws {
         let said = try GoldenVectors(root: Repository.root).verifyByPython(root: Repository.root)
         #expect(String(decoding: said, as: UTF8.self).contains("are right to Python's protobuf"))

@@ -1,5 +1,6 @@
 import Foundation
 import TestSupport
+import TestTraits
 import Testing
 
 /// `wire` as a process: its help, its exit codes, and which stream gets its output.
@@ -41,12 +42,12 @@ import Testing
         #expect(unknown.code == 2 && unknown.errors.contains("try: wire dump"), "\(unknown)")
     }
 
-    @Test func `check finds nothing, and says so on standard error`() throws {
+    @Test(.needs("protoc")) func `check finds nothing, and says so on standard error`() throws {
         let finished = try wire("check")
         #expect(finished.code == 0 && finished.output.isEmpty, "\(finished)")
     }
 
-    @Test func `breaking exits with 10 when something breaks`() throws {
+    @Test(.needs("protoc")) func `breaking exits with 10 when something breaks`() throws {
         let temporary = TemporaryFolder("wire")
         let folder = temporary.url.appending(path: "proto")
         try FileManager.default.copyItem(at: Repository.root.appending(path: "proto"), to: folder)

@@ -2,12 +2,13 @@ import Bytes
 import Foundation
 import Model
 import TestSupport
+import TestTraits
 import Testing
 import Wire
 import WireTools
 
 /// The fields that Swift walks are those that `proto/` declares.
-@Suite struct SchemaTests {
+@Suite(.needs("protoc")) struct SchemaTests {
     let files: FileSet
     let check: SchemaCheck
 
@@ -44,7 +45,7 @@ import WireTools
 }
 
 /// The check's findings when Swift and `proto/` differ.
-@Suite struct SchemaDifferenceTests {
+@Suite(.needs("protoc")) struct SchemaDifferenceTests {
     /// The findings when Swift's `Heartbeat` has the fields `heartbeat` instead of its own.
     private func findings(_ heartbeat: [FieldSchema]) throws -> [String] {
         var ours = AllMessages.types.map { MessageSchema($0) }

@@ -20,7 +20,8 @@ enum Digester {
         }
     }
 
-    /// Tests check that a release refuses the next level, which later releases accept. No leader writes such an entry.
+    /// Some unit tests ask for a level above the release's own, and expect a refusal. A later release has that level, and
+    /// would accept the entry. No leader writes such an entry, so it is left out.
     private static func needsLaterRelease(_ entry: Entry) -> Bool {
         guard entry.kind == .command, let command = try? Proposal.decode(entry.body).command else { return false }
         return command.level > FeatureLevel.own

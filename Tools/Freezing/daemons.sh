@@ -3,7 +3,7 @@
 # the programs, and `names` to the nodes. They listen on 127.0.0.1, from port 7401 on.
 # shellcheck disable=SC2154
 
-# The process of each running daemon, and what a node has instead of the usual program and engine.
+# By node: the daemon's process ID; its program, if not that of `bin`; and its container engine, if it has one.
 declare -A daemons programs engines
 
 on() { node=$1; shift; "$bin/conclave" --host "/mnt/$node/control.sock" "$@"; }

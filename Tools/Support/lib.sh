@@ -84,7 +84,7 @@ SITE_PACKAGES="mkdocs mkdocs-material"
 RUN_PACKAGES="bubblewrap nftables iproute2 conntrack wireguard-tools wireguard-go tzdata"
 ROTATION_PACKAGES="curl postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
-TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl"
+TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl xz-utils"
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl inotify-tools redis-server python3-redis"
 # A user of the volume plugin.
