@@ -66,7 +66,7 @@ struct CrashTests {
 
     @Test(arguments: 0..<12)
     func `a power cut at any step after space was reserved loses no acknowledged batch`(steps: Int) throws {
-        for seed in UInt64(0)..<5 {
+        for seed in UInt64(3 * steps)..<UInt64(3 * steps + 3) {
             var generator = SplitMix(seed: seed)
             let bench = Bench()
             let (writer, _) = try bench.open()

@@ -140,7 +140,8 @@ package final class Manager {
             environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
             stateDirectory: stateDirectory,
             initialConfiguration: others.isEmpty ? Configuration(voters: [identity.member]) : nil,
-            otherManagers: others.map(\.shownName), hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes)
+            otherManagers: others.map(\.shownName).sorted(), hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes
+        )
         eventLogger = EventLogger(after: member.consensus.last, at: environment.time.now)
         member.events = self
         schedule = backups.map { BackupSchedule(self, $0) }
