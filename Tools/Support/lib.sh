@@ -51,7 +51,8 @@ need_packages() {
 bootstrap_debian() {
     need_packages debootstrap
     rm -rf --one-file-system "$1"
-    debootstrap --variant=minbase --include="$2" ${5:+"--arch=$5"} "${4:-bookworm}" "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
+    # An interrupted run would leave its /proc mounted, and the next could not remove the folder.
+    unshare --mount debootstrap --variant=minbase --include="$2" ${5:+"--arch=$5"} "${4:-bookworm}" "$1" >"$3" 2>&1 || { tail -n 5 "$3" >&2; fail "debootstrap failed"; }
     grep -rhsE '^ *Acquire::(https?|Check)' /etc/apt/apt.conf /etc/apt/apt.conf.d >"$1/etc/apt/apt.conf.d/90machine" || true
 }
 
