@@ -11,7 +11,8 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// Tests spend much of their time in these small modules, so a debug build optimises them too.
+/// Tests spend much of their time in these small modules, so a debug build optimises them too. Otherwise the tests of `Raft`
+/// and `RaftLog` take three times as long.
 let optimisedInTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
 
 /// Every byte passes through these modules, so a release optimises them for speed, which is SwiftPM's default.

@@ -135,13 +135,12 @@ package final class Manager {
             throw Failure(.integrity, "the keyring has no log key")
         }
         // A manager that knows no other manager waits for none, even if its log has lost the configuration.
-        let others = identity.otherManagers
+        let others = identity.otherManagers.map(\.shownName).sorted()
         member = try Member.open(
             environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
             stateDirectory: stateDirectory,
             initialConfiguration: others.isEmpty ? Configuration(voters: [identity.member]) : nil,
-            otherManagers: others.map(\.shownName).sorted(), hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes
-        )
+            otherManagers: others, hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes)
         eventLogger = EventLogger(after: member.consensus.last, at: environment.time.now)
         member.events = self
         schedule = backups.map { BackupSchedule(self, $0) }
