@@ -144,6 +144,7 @@ let targets: [Target] = [
         "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Model", "Platform", "Wire",
         "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text", "Wire"),
+    module("Sources/Agent/UnnamedVolumes", "Bytes", "Containers", "Model", "Platform", "Text", "Wire"),
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
     module("Sources/Agent/Consumers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/Gateways", "Model", "Wire"),
@@ -162,7 +163,8 @@ let targets: [Target] = [
         "Supervision", "TaskHelper", "Text"),
     module(
         "Sources/Runners/ContainerRunning", "Bytes", "Containers", "Cryptography", "DockerJSON", "Gateways", "HTTP",
-        "HostAccess", "Model", "Networking", "Platform", "SecretFiles", "Supervision", "TaskHelper", "Text", "Wire"),
+        "HostAccess", "Model", "Networking", "Platform", "SecretFiles", "Supervision", "TaskHelper", "Text",
+        "UnnamedVolumes", "Wire"),
     module(
         "Sources/Runners/GatewayRunning", "Bytes", "ContainerRunning", "Containers", "DockerJSON", "Gateways", "HTTP",
         "HostAccess", "Model", "Platform", "Supervision", "TaskHelper", "Text", "Wire"),
@@ -232,7 +234,7 @@ let targets: [Target] = [
         "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Containers", "Cryptography", "Dispatching",
         "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "NameService", "Networking",
         "Node", "NodeAgent", "Planning", "Platform",
-        "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "Wire", "Worker"),
+        "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "UnnamedVolumes", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
     module("Sources/Simulation/Linearizability"),
     module("Sources/Simulation/Adversaries", "Bytes", "Model", "Wire"),

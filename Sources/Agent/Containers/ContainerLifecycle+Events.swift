@@ -72,7 +72,7 @@ extension ContainerLifecycle {
         case ensureNetworks([NetworkRecipe])
         case leaveNetworks
         /// Answered with `Volumes`, the names of the earlier containers' volumes by target, and a `Notice` for the user.
-        case findVolumes(targets: [String], image: String)
+        case findVolumes(targets: [String], mounted: [String], image: String)
         /// Refuses the mounts that Podman would silently get wrong, and answers with what to mount for the guarded sources.
         case checkMounts([Mount])
         /// Answered with the one of a Podman image's digests that is valid on all platforms; `null`: it is not known.

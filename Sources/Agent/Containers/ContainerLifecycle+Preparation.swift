@@ -79,9 +79,12 @@ extension ContainerLifecycle {
             work.result = image
             work.needs.insertStarter(before: fetch.command)
             if let other = fetch.otherImage { work.needs.replaceImage(by: other) }
-            let targets = work.needs.inheritsVolumes ? work.needs.unnamedTargets(ofImage: fetch.volumes) : []
-            guard !targets.isEmpty else { return [.dropCredentials] + ensureNetworks(work) }
-            let operation = Operation.findVolumes(targets: targets, image: fetch.imageID)
+            guard work.needs.inheritsVolumes, !work.needs.isProof else {
+                return [.dropCredentials] + ensureNetworks(work)
+            }
+            let operation = Operation.findVolumes(
+                targets: work.needs.unnamedTargets(ofImage: fetch.volumes), mounted: work.needs.mountedTargets,
+                image: fetch.imageID)
             return [.dropCredentials] + enter(.preparing(.findingVolumes, work), awaiting: operation)
         }
     }

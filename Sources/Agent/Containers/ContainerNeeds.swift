@@ -41,15 +41,18 @@ package struct ContainerNeeds: Equatable, Sendable {
 extension ContainerNeeds {
     /// The container's paths that get an unnamed volume, because the service or the image asks for one.
     func unnamedTargets(ofImage declared: [String]) -> [String] {
+        let asked = (body["HostConfig"]?["Mounts"]?.array ?? []).filter(Self.isUnnamed).map(Self.target)
+        return Set(asked + declared.map(PlaceName.normalised)).subtracting(mountedTargets).sorted()
+    }
+
+    /// The container's paths at which anything else is mounted.
+    var mountedTargets: [String] {
         let mounts = body["HostConfig"]?["Mounts"]?.array ?? []
         let binds = (body["HostConfig"]?["Binds"]?.array ?? []).compactMap {
             $0.string?.split(separator: ":").dropFirst().first
         }
-        let covered =
-            (mounts.filter { !Self.isUnnamed($0) }.map(Self.target)
-                + binds.map { PlaceName.normalised(path: String($0)) })
-        let all = mounts.filter(Self.isUnnamed).map(Self.target) + declared.map(PlaceName.normalised)
-        return Set(all).subtracting(covered).sorted()
+        return mounts.filter { !Self.isUnnamed($0) }.map(Self.target)
+            + binds.map { PlaceName.normalised(path: String($0)) }
     }
 
     /// - Parameter volumes: the engine's names by target.

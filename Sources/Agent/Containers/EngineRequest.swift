@@ -16,6 +16,7 @@ package enum EngineRequest: Equatable, Sendable {
     case createVolume(Mount)
 
     case listVolumes
+    case inspectVolume(String)
     /// Refused while a container has the volume.
     case removeVolume(String)
     case listRunning
@@ -26,6 +27,8 @@ package enum EngineRequest: Equatable, Sendable {
     case listAttached(network: String)
     case createContainer(name: String, body: JSON)
     case connectContainer(String, NetworkAttachment, address: IPv4Address? = nil)
+    /// Prepares a start, and runs no program. Docker refuses the request.
+    case initPodmanContainer(String)
     case startContainer(String)
     case inspectContainer(String)
     case unpauseContainer(String)

@@ -234,7 +234,7 @@ extension AgentDriver {
     private func cleanUpTask(_ id: TaskID, pause: Duration) {
         unshown[id] = nil
         staged[id] = nil
-        runner(of: id).notePeers(of: id, agent.task(id)?.task.hasPeers == true)
+        if let task = agent.task(id)?.task { unnamedVolumes?.noteRules(of: task) }
         runner(of: id).cleanUp(id) { [self] result in
             switch result {
             case .success:

@@ -26,7 +26,8 @@ extension AgentDriver {
             description.places = NodePlaces()
             let room = StoreLimits.descriptionBytes - 128 - description.encodedSize
             description.places = survey.report(
-                volumes: description.volumes, kept: runners.flatMap(\.keptVolumes), links: runners.flatMap(\.keptLinks),
+                volumes: description.volumes, kept: unnamedVolumes?.keptVolumes ?? [],
+                links: runners.flatMap(\.keptLinks),
                 room: max(0, room))
         }
         // The leader refuses a larger description; the faults that keep tasks away come first.

@@ -47,6 +47,8 @@ struct PlaceSurvey {
 // MARK: - Reporting on places
 
 extension AgentDriver {
+    var unnamedVolumes: (any UnnamedVolumeKeeper)? { runners.lazy.compactMap(\.unnamedVolumes).first }
+
     func watchPlaces(_ list: WatchedPlaces) {
         guard exchange(&survey.watched, with: list) != list else { return }
         if survey.isRunning { survey.isDue = true } else { surveyPlaces() }

@@ -57,17 +57,6 @@ package struct TaskLaunch: Equatable, Sendable {
     package static let networkProof = "set up a network"
 }
 
-/// Which of the unnamed volumes of a service's replica outlive it.
-package struct VolumeKeeping: Equatable, Sendable {
-    /// Whether the service has other replicas. Then only the volumes below `places` are kept.
-    package var hasPeers = false
-    /// Whether those that lie below no place go to the next task of the same image.
-    package var handsOnAll = false
-    /// The task's own places, as they were just before its start.
-    package var places: [PlaceFacts] = []
-    package init() {}
-}
-
 /// What a container engine knows about places.
 package struct EnginePlaces: Sendable {
     /// The folder of each local volume.
@@ -166,8 +155,8 @@ package protocol Runner: AnyObject {
     var socketFaults: [Fault] { get }
     /// `nil`: the runner has no images.
     var images: (any ImageKeeper)? { get }
-    /// The unnamed volumes that outlive their containers.
-    var keptVolumes: [KeptVolume] { get }
+    /// `nil`: the runner has no volumes.
+    var unnamedVolumes: (any UnnamedVolumeKeeper)? { get }
     /// The targets that mounts keep, although their links are no longer followed.
     var keptLinks: [KeptLink] { get }
     /// Whether `exec` can show a program a staged generation at the task's own paths.
@@ -192,8 +181,6 @@ package protocol Runner: AnyObject {
     func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void)
     /// Joins the standard streams of a prepared task, before its start. `ended` says that all output has come.
     func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)?
-    /// Changes `VolumeKeeping.hasPeers`.
-    func notePeers(of task: TaskID, _ hasPeers: Bool)
     /// Fetches the image that `launch` names and tries its networks. Nothing but the image is left.
     func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
@@ -241,12 +228,11 @@ extension Runner {
 
     package var showsOpeners: Bool { true }
 
-    package var keptVolumes: [KeptVolume] { [] }
+    package var unnamedVolumes: (any UnnamedVolumeKeeper)? { nil }
     package var keptLinks: [KeptLink] { [] }
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { done(nil) }
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) { done(false) }
     package func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)? { nil }
-    package func notePeers(of task: TaskID, _ hasPeers: Bool) {}
 
     package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
         done(EngineSurvey(failure: Failure(.unavailable, "it has no container engine")))

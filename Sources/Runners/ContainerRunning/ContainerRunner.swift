@@ -6,6 +6,7 @@ import Model
 import Platform
 import Supervision
 import Text
+import UnnamedVolumes
 
 /// Runs images as containers in this host's engine, Docker or Podman.
 ///
@@ -52,7 +53,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let finder: EngineFinder
     let doubt: RuntimeDoubt?
     private let volumeWatch: VolumeWatch
-    let unnamed: UnnamedVolumes
+    private let engineVolumes = RunnerVolumes()
+    let unnamed: VolumeKeeper
     let binds: GuardedBinds
     let pulled: PulledImages
     package var tasks: [TaskID: ContainerTask] = [:]
@@ -70,11 +72,12 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let finder = finder ?? EngineFinder(host: host, options: options)
         self.finder = finder
         volumeWatch = VolumeWatch(finder: finder, time: host.time)
-        unnamed = UnnamedVolumes(host: host, stateDirectory: options.stateDirectory)
+        unnamed = VolumeKeeper(host, engineVolumes, stateDirectory: options.stateDirectory)
         binds = GuardedBinds(host: host, stateDirectory: options.stateDirectory)
         pulled = PulledImages(host: host, finder: finder, options: options)
         doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
+        engineVolumes.runner = self
     }
 
     package var unavailable: String? { finder.reason ?? doubt?.reason }
@@ -87,7 +90,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package var volumes: NodeVolumes? { volumeWatch.volumes }
     package var volumesFault: Fault? { unavailable == nil ? volumeWatch.fault : nil }
     package var images: (any ImageKeeper)? { pulled }
-    package var keptVolumes: [KeptVolume] { unnamed.ledger.rows }
+    package var unnamedVolumes: (any UnnamedVolumeKeeper)? { unnamed }
     package var keptLinks: [KeptLink] { binds.refusedLinks }
     package var attributes: [(name: String, value: String)] {
         finder.socket.map { [(name: NodeDescription.engineAttribute, value: "\($0)")] } ?? []
@@ -137,7 +140,12 @@ package final class ContainerRunner: Runner, TaskKeeper {
             sweepOrphans()
             volumeWatch.listVolumes()
         }
-        (volumeWatch.changed, binds.changed) = (changed, changed)
+        binds.changed = changed
+        volumeWatch.changed = { [weak self] in
+            changed()
+            self?.unnamed.noteEngineChange()
+        }
+        unnamed.startKeeping(changed: changed)
         finder.changed = report
         // An earlier search may have ended since the node described itself.
         if finder.isPolling { host.time.atEndOfTurn(report) }
@@ -152,6 +160,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is prepared a second time")
         let task = ContainerTask(launch, runner: self)
         tasks[launch.task] = task
+        unnamed.admitTask(launch)
         task.prepare(credentials: credentials, done: done)
     }
 
@@ -201,8 +210,6 @@ package final class ContainerRunner: Runner, TaskKeeper {
         tasks[task]?.attach(events: events)
     }
 
-    package func notePeers(of task: TaskID, _ hasPeers: Bool) { tasks[task]?.notePeers(hasPeers) }
-
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         guard let task = tasks[launch.task] else { preconditionFailure("task \(launch.task) was not prepared") }
         task.startContainer(events)
@@ -212,6 +219,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is adopted a second time")
         let task = ContainerTask(launch, runner: self)
         tasks[launch.task] = task
+        unnamed.admitTask(launch)
         task.adopt(events)
     }
 
@@ -294,7 +302,10 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         release(task) { [weak self] result in
-            if case .success = result { self?.kept.remove(task) }
+            if case .success = result {
+                self?.kept.remove(task)
+                self?.unnamed.releaseTask(task)
+            }
             done(result)
         }
     }
@@ -304,7 +315,6 @@ package final class ContainerRunner: Runner, TaskKeeper {
     private func sweepLater() {
         host.time.after(Self.sweepPause) { [weak self] in
             self?.sweepOrphans()
-            self?.sweepVolumes()
             for task in (self?.tasks ?? [:]).values { task.forbidSwap() }
             self?.sweepLater()
         }
@@ -319,34 +329,22 @@ package final class ContainerRunner: Runner, TaskKeeper {
             guard let self, case .success(let found) = result else { return }
             // An earlier version has not noted the engine of its containers.
             if found.array?.isEmpty == false { try? finder.rememberEngine() }
-            removeOrphans((found.array ?? []).filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
-        }
-    }
-
-    private func sweepVolumes() {
-        guard let engine, unavailable == nil else { return }
-        for task in tasks.values where task.lifecycle.isRunning { task.describeVolumes(engine) }
-        unnamed.sweep(engine) { [weak self] in
-            guard let all = self?.tasks.values.filter({ $0.keeping != nil }),
-                all.allSatisfy({ $0.unnamedVolumes != nil || $0.lifecycle.isRunning })
-            else { return nil }
-            // A task that an earlier daemon started has the latest volumes of its slot.
-            let adopted = Set(all.filter { $0.unnamedVolumes == nil }.map(\.launch.name))
-            let rows = self?.unnamed.ledger.rows.filter { adopted.contains($0.task) } ?? []
-            return Set(all.flatMap { $0.unnamedVolumes ?? [] } + rows.map(\.name))
+            removeOrphans((found.array ?? []).filter(isOrphan)[...], engine)
         }
     }
 
     private func isOrphan(_ container: JSON) -> Bool {
+        guard container["Labels"]?[EngineLabel.probe] == nil else { return engineVolumes.probes == 0 }
         let task = container["Labels"]?[EngineLabel.task]?.string.flatMap { TaskID($0) }
         return task.map { tasks[$0] == nil && !kept.contains($0) } ?? true
     }
 
     /// Networks are removed last: a network that still has a container can't be removed.
-    private func removeOrphans(_ orphans: ArraySlice<String>, _ engine: Engine) {
-        guard let id = orphans.first else { return networks.submitJob(.sweep, engine) { _ in } }
+    private func removeOrphans(_ orphans: ArraySlice<JSON>, _ engine: Engine) {
+        guard let orphan = orphans.first else { return networks.submitJob(.sweep, engine) { _ in } }
         // Without its task nobody knows whether a volume has the only copy of some data.
-        engine.send(.removeContainer(id, keepsVolumes: true)) { [weak self] _ in
+        let keepsVolumes = orphan["Labels"]?[EngineLabel.probe] == nil
+        engine.send(.removeContainer(orphan["Id"]?.string ?? "", keepsVolumes: keepsVolumes)) { [weak self] _ in
             self?.removeOrphans(orphans.dropFirst(), engine)
         }
     }

@@ -8,6 +8,7 @@ import Platform
 import SecretFiles
 import Supervision
 import Text
+import UnnamedVolumes
 
 /// One task of the container runner: carries out the effects of its `ContainerLifecycle`.
 package final class ContainerTask: KeptTask {
@@ -16,9 +17,6 @@ package final class ContainerTask: KeptTask {
     let mountedFiles: MountedFiles
     private(set) var lifecycle: ContainerLifecycle
     unowned let runner: ContainerRunner
-    var keeping: VolumeKeeping?
-    /// The engine's names of its unnamed volumes; `nil`: not known yet.
-    var unnamedVolumes: [String]?
     private var attachment: ContainerAttachment?
     private var credentials: SecretBox?
     private var program: (any ProcessHandle)?
@@ -38,7 +36,6 @@ package final class ContainerTask: KeptTask {
     init(_ launch: TaskLaunch, runner: ContainerRunner) {
         self.launch = launch
         self.runner = runner
-        keeping = launch.keeping
         lifecycle = ContainerLifecycle(task: launch.task, boot: Boot.id, stopSignal: launch.stopSignal)
         layout = ContainerLayout(launch)
         mountedFiles = MountedFiles(layout.files, host: runner.host, options: runner.options)
@@ -161,7 +158,10 @@ package final class ContainerTask: KeptTask {
             events(.ended(code: code, reason: fault))
         case .report(let event):
             if case .ended = event { attachment?.programEnded() }
-            if case .started = event { runner.doubt?.containerStarted() }
+            if case .started = event {
+                runner.doubt?.containerStarted()
+                runner.unnamed.noteContainer(of: launch.task)
+            }
             if case .started(let pid) = event, let command = plan.loopbackResolver(pid: pid) {
                 leadLoopbackResolver(command)
             }
@@ -181,15 +181,10 @@ package final class ContainerTask: KeptTask {
     private func perform(_ operation: ContainerLifecycle.Operation, done: @escaping (EngineAnswer) -> Void) {
         switch (operation, runner.engine) {
         case (.engine(.removeContainer(let id, _)), let engine?): removeContainer(id, engine, done: done)
-        case (.engine(.inspectContainer(let id)), let engine?) where hasUnknownVolumes:
-            engine.send(.inspectContainer(id)) { [weak self] answer in
-                if case .success(let container) = answer { self?.noteVolumes(of: container) }
-                done(answer)
-            }
         case (.engine(.pullImage(let name)), let engine?):
             runner.pulled.pull(name, credentials: credentials, engine, done: done)
-        case (.findVolumes(let targets, let image), let engine?):
-            findVolumes(at: targets, image: image, engine, done: done)
+        case (.findVolumes(let targets, let mounted, let image), .some):
+            findVolumes(at: targets, beside: mounted, image: image, done: done)
         case (.engine(let request), let engine?): engine.send(request, done: done)
         case (.ensureNetworks(let names), let engine?):
             runner.networks.submitJob(.ensure(names, launch.task), engine, done: done)

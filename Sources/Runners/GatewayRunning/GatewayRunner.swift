@@ -128,12 +128,11 @@ extension GatewayRunner {
     package var showsOpeners: Bool { base.showsOpeners }
     package var rootOwner: (uid: UInt32, gid: UInt32) { base.rootOwner }
 
-    package var keptVolumes: [KeptVolume] { base.keptVolumes }
+    package var unnamedVolumes: (any UnnamedVolumeKeeper)? { base.unnamedVolumes }
     package var keptLinks: [KeptLink] { base.keptLinks }
     package var volumesFault: Fault? { base.volumesFault }
     package var images: (any ImageKeeper)? { base.images }
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) { base.listPlaces(done: done) }
-    package func notePeers(of task: TaskID, _ hasPeers: Bool) { base.notePeers(of: task, hasPeers) }
 
     package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
         base.surveyEngine(examining: ids, done: done)

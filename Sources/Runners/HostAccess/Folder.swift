@@ -73,24 +73,30 @@ package struct Folder: ~Copyable {
         case file, folder, link, other
     }
 
-    /// The entries by name, in ascending order.
-    package func entries() -> [(name: String, kind: Kind)] {
+    /// The entries by name, in ascending order; none if the folder can't be read.
+    package func entries() -> [(name: String, kind: Kind)] { listedEntries() ?? [] }
+
+    /// `nil`: the folder can't be read.
+    package func listedEntries() -> [(name: String, kind: Kind)]? {
         // A stream owns its descriptor, so it gets a fresh one, positioned at the first entry.
         let copy = unsafe openat(descriptor, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard copy >= 0 else { return [] }
+        guard copy >= 0 else { return nil }
         guard let stream = unsafe fdopendir(copy) else {
             close(copy)
-            return []
+            return nil
         }
         defer { unsafe closedir(stream) }
         var found: [(name: String, kind: Kind)] = []
-        while let entry = unsafe readdir(stream) {
+        while true {
+            errno = 0
+            guard let entry = unsafe readdir(stream) else { break }
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
             }
             guard name != ".", name != ".." else { continue }
             found.append((name, kind(of: name)))
         }
+        guard errno == 0 else { return nil }
         return found.sorted { $0.name < $1.name }
     }
 

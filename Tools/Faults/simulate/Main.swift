@@ -18,6 +18,9 @@ import Simulator
 ///     simulate --refusals [--seed N] [--seeds N]               a node dies or arrives while all disks are full
 ///     simulate --sick-nodes [--seed N] [--seeds N]             changes are made while engines are dead and disks are full
 ///     simulate --volumes [--seed N] [--seeds N]                databases that are slow to stop go through trouble
+///     simulate --story EVENTS [--seed N] [--seeds N]           one story about data, such as new-image,rollback
+///     simulate --pairs [--seed N] [--seeds N]                  every story of two events, N times
+///     simulate --stories [--seed N] [--seeds N] [--minutes N]  seeded stories of up to eight events, for N minutes
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --schedules [--seed N] [--seeds N] [--days N]   a year of rotations, with failing sources and leaders
@@ -31,6 +34,7 @@ struct Main {
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes | --volumes)
                  [--seed N] [--seeds N] [--trace]
                simulate (--refusals | --lost-leader) [--seed N] [--seeds N] [--trace]
+               simulate (--story EVENT,... | --pairs | --stories) [--minutes N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
@@ -42,20 +46,30 @@ struct Main {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
             "--search": 0, "--requests": 100, "--fault": 0, "--managers": 0, "--episodes": 6, "--key-crash": 0,
-            "--days": 365,
+            "--days": 365, "--minutes": 0,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
         var isTraced = false
+        var story: [StoryEvent] = []
         while let name = arguments.popFirst() {
             if name == "--trace" {
                 isTraced = true
                 continue
             }
+            if name == "--story" {
+                guard let events = StoryEvent.story(named: arguments.popFirst() ?? "") else {
+                    print("the events of a story are: \(StoryEvent.allCases.map(\.rawValue).joined(separator: ", "))")
+                    exit(2)
+                }
+                story = events
+                kind = name
+                continue
+            }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
-                "--sick-nodes", "--volumes", "--team", "--lost-leader",
+                "--sick-nodes", "--volumes", "--team", "--lost-leader", "--pairs", "--stories",
             ]
             .contains(name) {
                 kind = name
@@ -70,7 +84,15 @@ struct Main {
         }
         let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
         let managers = options["--managers"]! == 0 ? nil : Int(min(options["--managers"]!, 7))
+        let minutes = options["--minutes"]!
         switch kind {
+        case "--story": Stories.play(seeds.lazy.map { ($0, story) }, minutes: minutes, isTraced: isTraced)
+        case "--stories":
+            Stories.play(seeds.lazy.map { ($0, StoryEvent.story(seed: $0)) }, minutes: minutes, isTraced: isTraced)
+        case "--pairs":
+            // Each story has a seed of its own, or all would have the same pauses.
+            let pairs = seeds.flatMap { _ in StoryEvent.pairs }
+            Stories.play(zip(seeds.lowerBound..., pairs).map { ($0, $1) }, minutes: minutes, isTraced: isTraced)
         case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--containers": runContainers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--schedules": runSchedules(seeds, days: options["--days"]!)

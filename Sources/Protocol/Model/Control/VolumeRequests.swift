@@ -66,6 +66,25 @@ public struct VolumeList: Message {
     }
 }
 
+/// Ends all waits for some nodes; a request and a command. Level 13. `DeclareLost` in `proto/model.proto`.
+@frozen
+public struct DeclareLost: Message {
+    /// Names or IDs, also of nodes that were removed.
+    public var nodes: [String] = []
+    /// The tasks whose data is on those nodes start without it.
+    public var acceptsEmpty = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.strings(1, "nodes", &nodes)
+        try coder.bool(2, "accepts_empty", &acceptsEmpty)
+        try coder.unknown(&unknown)
+    }
+}
+
 // MARK: - The command that a request becomes
 
 /// Gives a volume another home, and stops the tasks that use it elsewhere. Level 11. `MoveVolume` in
@@ -75,6 +94,8 @@ public struct MoveVolume: Message {
     public var volume = ""
     /// None: the node of the next task.
     public var nodeID = NodeID.none
+    /// The node need not have the volume. Level 13.
+    public var acceptsEmpty = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -83,6 +104,7 @@ public struct MoveVolume: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "volume", &volume)
         try coder.bytes(2, "node_id", &nodeID)
+        try coder.bool(3, "accepts_empty", &acceptsEmpty)
         try coder.unknown(&unknown)
     }
 }

@@ -40,6 +40,8 @@ public struct FaultReason: WireEnum {
     public static let pruned = FaultReason(rawValue: 21)
     /// The image has no variant for the node's processor, and the node has passed the task on.
     public static let wrongProcessor = FaultReason(rawValue: 22)
+    /// An earlier run of the task's migration may go on, on a node that is silent.
+    public static let nodeSilent = FaultReason(rawValue: 23)
     /// The node's tunnel gets no answer from another node.
     public static let peerSilent = FaultReason(rawValue: 32)
     /// The node can't open the published port in `subject`.
@@ -91,6 +93,7 @@ public struct FaultReason: WireEnum {
         (20, "FAULT_REASON_VOLUME_AWAY"),
         (21, "FAULT_REASON_PRUNED"),
         (22, "FAULT_REASON_WRONG_PROCESSOR"),
+        (23, "FAULT_REASON_NODE_SILENT"),
         (32, "FAULT_REASON_PEER_SILENT"),
         (33, "FAULT_REASON_PORT_REFUSED"),
         (34, "FAULT_REASON_LINK_FAILED"),
@@ -113,7 +116,8 @@ public struct FaultReason: WireEnum {
 extension FaultReason {
     /// Whether the node is to blame. Such a fault is not a verdict on a value or a spec.
     package var isOfNode: Bool {
-        [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned, .wrongProcessor].contains(self)
+        [.engineFailed, .diskFailed, .networkFailed, .hostFailed, .volumeAway, .pruned, .wrongProcessor, .nodeSilent]
+            .contains(self)
     }
 }
 

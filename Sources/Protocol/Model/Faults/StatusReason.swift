@@ -18,6 +18,8 @@ public struct StatusReason: WireEnum {
     public static let endedWithEngine = StatusReason(rawValue: 5)
     /// The task waits until a task that was asked to stop has given up its slot, volume, address or port.
     public static let awaitsPredecessor = StatusReason(rawValue: 6)
+    /// The task needs the kept volume of the slot's running task, which must be stopped first.
+    public static let awaitsVolume = StatusReason(rawValue: 7)
     public static let names: [(Int32, String)] = [
         (0, "STATUS_REASON_UNSPECIFIED"),
         (1, "STATUS_REASON_LEAVING"),
@@ -26,6 +28,7 @@ public struct StatusReason: WireEnum {
         (4, "STATUS_REASON_TAKEN_BACK"),
         (5, "STATUS_REASON_ENDED_WITH_ENGINE"),
         (6, "STATUS_REASON_AWAITS_PREDECESSOR"),
+        (7, "STATUS_REASON_AWAITS_VOLUME"),
     ]
 }
 
@@ -39,6 +42,7 @@ extension StatusReason {
         case .takenBack: "taken back from a node that was down"
         case .endedWithEngine: "ended while the container engine did not answer"
         case .awaitsPredecessor: "waiting for an earlier task to stop"
+        case .awaitsVolume: "waiting for the unnamed volume of an earlier task"
         default: ""
         }
     }

@@ -169,6 +169,10 @@ public struct Cluster: Message {
     public var revoked = Index.zero
     /// Absent: the cluster was never restored from a backup.
     @Boxed public var restore: RestoreRecord?
+    /// The nodes that were removed while they were awaited, each with what constraints can test. Level 13.
+    public var absentNodes: [Node] = []
+    /// When it was last restored or recovered; 0: never, or below level 13.
+    public var recreated = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -199,6 +203,8 @@ public struct Cluster: Message {
         try coder.message(22, "notifications", &_notifications)
         try coder.uint64(23, "revoked", &revoked)
         try coder.message(24, "restore", &_restore)
+        try coder.messages(25, "absent_nodes", &absentNodes)
+        try coder.uint64(26, "recreated", &recreated)
         try coder.unknown(&unknown)
     }
 }

@@ -6,10 +6,11 @@
 /// level 10 protects the tasks that a paused update has left, and level 11 has reason codes, accepted problems, the
 /// homes of volumes, rollbacks to what has worked, ordered deploys, drivers that reach services, and address pools.
 /// Level 12 has homes for bind mounts, migrations as steps, registry logins outside releases, and Compose's keys.
+/// Level 13 keeps unnamed volumes with their slots, and waits where a fact about data is missing.
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 12
+    package static let own: UInt32 = 13
     /// The lowest level at which this version works together with earlier ones during an upgrade.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
@@ -69,4 +70,6 @@ package enum FeatureLevel {
     package static let besideSwarm: UInt32 = 12
     /// A node passes a task on if its image is for another processor.
     package static let processors: UInt32 = 12
+    /// The cluster remembers kept volumes and shares, and waits for the nodes that have not reported their data.
+    package static let keptData: UInt32 = 13
 }

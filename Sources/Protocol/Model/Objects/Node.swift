@@ -179,6 +179,12 @@ public struct Node: Message {
     public var isCompromised = false
     /// The last volumes that it reported, while its description has none. Level 11.
     @Boxed public var earlierVolumes: NodeVolumes?
+    /// The entry after which it must examine its places again; 0: it has done so. Level 13.
+    public var askedAt = Index.zero
+    /// It has not reported its data since the cluster was restored or recovered. Level 13.
+    public var isAwaited = false
+    /// A person has declared it lost, so nothing waits for it. Level 13.
+    public var isLost = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -218,6 +224,9 @@ public struct Node: Message {
         try coder.uint32(32, "network_number", &networkNumber)
         try coder.bool(33, "is_compromised", &isCompromised)
         try coder.message(34, "earlier_volumes", &_earlierVolumes)
+        try coder.uint64(35, "asked_at", &askedAt)
+        try coder.bool(36, "is_awaited", &isAwaited)
+        try coder.bool(37, "is_lost", &isLost)
         try coder.unknown(&unknown)
     }
 }

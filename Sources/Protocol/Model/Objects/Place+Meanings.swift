@@ -58,6 +58,25 @@ extension Node {
     }
 }
 
+extension Node {
+    /// Whether the node reports that a volume or a path leads to a server.
+    package func hasShare(_ source: String) -> Bool {
+        guard PlaceName(source).isPath else { return volumes?.remote.contains(source) == true }
+        guard let facts = facts(of: source) else { return false }
+        // Earlier releases do not tell a share from a socket or a device.
+        return reportsKeptData ? facts.isShare : facts.isElsewhere
+    }
+
+    /// Whether the node's release examines kept volumes, and answers `askedAt`.
+    package var reportsKeptData: Bool { description?.level ?? 0 >= FeatureLevel.keptData }
+
+    /// Whether the node has a container engine that has not listed its volumes since the daemon started.
+    package var owesVolumes: Bool {
+        guard let description, description.level >= FeatureLevel.volumes else { return false }
+        return description.volumes == nil && description.attributes[NodeDescription.engineAttribute] != nil
+    }
+}
+
 extension PlaceFacts {
     /// Whether this is not the data that had `identity`.
     package func isOther(than identity: UInt64) -> Bool {

@@ -16,6 +16,10 @@ public struct PlaceFacts: Message {
     public var identity: UInt64 = 0
     /// A running container that Conclave did not start, and that has it mounted writable.
     public var writer = ""
+    /// It is on a network or cluster file system.
+    public var isShare = false
+    /// `writer` is a task of Docker Swarm.
+    public var isWriterOfSwarm = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -29,42 +33,8 @@ public struct PlaceFacts: Message {
         try coder.bool(5, "is_elsewhere", &isElsewhere)
         try coder.uint64(6, "identity", &identity)
         try coder.string(7, "writer", &writer)
-        try coder.unknown(&unknown)
-    }
-}
-
-/// An unnamed volume that outlives its container. `KeptVolume` in `proto/model.proto`.
-@frozen
-public struct KeptVolume: Message {
-    /// The engine's name for it.
-    public var name = ""
-    /// Such as `db.1`.
-    public var task = ""
-    /// Its path in the container.
-    public var target = ""
-    /// The place below whose mount it lies; empty: there is none.
-    public var parent = ""
-    public var serviceID = ServiceID.none
-    /// The engine's ID of the image that last used it.
-    public var image = ""
-    /// When its first container was created.
-    public var since = Timestamp.zero
-    /// When its last container was removed; 0: that container still exists.
-    public var until = Timestamp.zero
-    public var unknown = UnknownFields()
-
-    @inlinable
-    public init() {}
-
-    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.string(1, "name", &name)
-        try coder.string(2, "task", &task)
-        try coder.string(3, "target", &target)
-        try coder.string(4, "parent", &parent)
-        try coder.bytes(5, "service_id", &serviceID)
-        try coder.string(6, "image", &image)
-        try coder.uint64(7, "since", &since)
-        try coder.uint64(8, "until", &until)
+        try coder.bool(8, "is_share", &isShare)
+        try coder.bool(9, "is_writer_of_swarm", &isWriterOfSwarm)
         try coder.unknown(&unknown)
     }
 }
@@ -78,6 +48,11 @@ public struct NodePlaces: Message {
     public var isCut = false
     public var kept: [KeptVolume] = []
     public var links: [KeptLink] = []
+    /// The latest `WatchedPlaces.asked` after which the rows were examined.
+    public var answered = Index.zero
+    /// The identity of the folder in which the engine keeps the volumes of `kept`; 0: it can't be seen. Absent: `kept`
+    /// may lack volumes that the engine has.
+    public var keptDisk: UInt64?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -88,6 +63,8 @@ public struct NodePlaces: Message {
         try coder.bool(2, "is_cut", &isCut)
         try coder.messages(3, "kept", &kept)
         try coder.messages(4, "links", &links)
+        try coder.uint64(5, "answered", &answered)
+        try coder.uint64(6, "kept_disk", &keptDisk)
         try coder.unknown(&unknown)
     }
 }

@@ -14,6 +14,8 @@ public struct PreparedTask: Equatable, Sendable {
     public var hasImageVolume = false
     /// As in `TaskStatus`.
     package var volumeNotice = ""
+    /// Whether it has a kept volume that another task of its slot still has.
+    package var sharesKeptVolume = false
 
     public init() {}
 }

@@ -174,6 +174,10 @@ public struct Service: Message {
     /// The aliases and host names that a deployer has added, and that other stacks resolve only with an allowance.
     /// Level 12.
     public var deployersNames: [String] = []
+    /// Its kept volumes as the nodes have reported them, also if those nodes or their disks are gone. Level 13.
+    public var keptVolumes: [KeptVolume] = []
+    /// The sources that its tasks have used as network shares. Level 13.
+    public var shares: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -201,6 +205,8 @@ public struct Service: Message {
         try coder.bool(18, "is_withdrawn", &isWithdrawn)
         try coder.message(19, "origin", &_origin)
         try coder.strings(20, "deployers_names", &deployersNames)
+        try coder.messages(21, "kept_volumes", &keptVolumes)
+        try coder.strings(22, "shares", &shares)
         try coder.unknown(&unknown)
     }
 }

@@ -97,6 +97,18 @@ package enum StoreLimits {
     package static let watchedPlacesBytes = 8192
     /// The slots of one service whose places are watched, if each has its own.
     package static let watchedSlots: UInt64 = 32
+    /// The part of that list that may go to places which have no home, and are watched only for shares and other writers.
+    package static let sharedPlacesBytes = 2048
+    /// The unnamed volumes that specs mount by their names; every node is sent them all.
+    package static let namedVolumes = 512
+    /// The kept volumes and the shares that a service remembers, and the bytes of each: they are a part of its row.
+    package static let keptVolumes = 64
+    package static let keptVolumeBytes = 2048
+    /// The copies on other nodes that a home remembers.
+    package static let refusedCopies = 32
+    /// The removed nodes that are still awaited, and the bytes of each: they are a part of the cluster's row.
+    package static let absentNodes = 128
+    package static let absentNodeBytes = 4096
     /// Homes of volumes. Further volumes are found only by the nodes' reports.
     package static let volumeHomes = 65_536
     /// The secrets, volumes and paths that stacks are remembered to have had. The stack with the most loses its oldest.

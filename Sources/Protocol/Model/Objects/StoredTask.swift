@@ -140,6 +140,8 @@ public struct StoredTask: Message {
     @Boxed public var bindGuard: BindGuard?
     /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
     public var mayPassOn = false
+    /// Only in an assignment. Level 13.
+    @Boxed public var volumeRules: VolumeRules?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -182,6 +184,7 @@ public struct StoredTask: Message {
         try coder.uint64(33, "failing_since", &failingSince)
         try coder.message(34, "bind_guard", &_bindGuard)
         try coder.bool(35, "may_pass_on", &mayPassOn)
+        try coder.message(36, "volume_rules", &_volumeRules)
         try coder.unknown(&unknown)
     }
 }

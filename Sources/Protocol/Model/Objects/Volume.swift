@@ -31,6 +31,8 @@ public struct VolumePlace: Message {
     public var nodeName = ""
     /// A hash of the service's constraints when they last suited the node.
     public var constraints: UInt64 = 0
+    /// Only in `VolumeHome.before`: the identity that the home had. Level 13.
+    public var identity: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -40,6 +42,7 @@ public struct VolumePlace: Message {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.string(2, "node_name", &nodeName)
         try coder.uint64(3, "constraints", &constraints)
+        try coder.uint64(4, "identity", &identity)
         try coder.unknown(&unknown)
     }
 }
@@ -69,6 +72,12 @@ public struct VolumeHome: Message {
     public var isLeft = false
     /// The entry that recreated the cluster, after which no task has run there; 0: there is none. Level 12.
     public var doubtedAt = Index.zero
+    /// A person has named the home, and its node's next report may still correct `identity`. Level 13.
+    public var awaitsIdentity = false
+    /// Its task has run since before the cluster was last recreated, so no other copy can be newer. Level 13.
+    public var hasOutlastedRestore = false
+    /// The names of the nodes whose copies a person has passed over since the cluster was recreated. Level 13.
+    public var refusedCopies: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -87,6 +96,9 @@ public struct VolumeHome: Message {
         try coder.uint64(10, "identity", &identity)
         try coder.bool(11, "is_left", &isLeft)
         try coder.uint64(12, "doubted_at", &doubtedAt)
+        try coder.bool(13, "awaits_identity", &awaitsIdentity)
+        try coder.bool(14, "has_outlasted_restore", &hasOutlastedRestore)
+        try coder.strings(15, "refused_copies", &refusedCopies)
         try coder.unknown(&unknown)
     }
 }

@@ -129,9 +129,16 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// failed.
     /// - Remedy: [Choose a policy](../Users/Services/Volumes.md).
     case volumePolicyUnset = "volume-policy-unset"
-    /// A task has moved, and the data of its volume has stayed on the previous node.
-    /// - Remedy: [Choose the node whose data to use](../Users/Services/Volumes.md).
+    /// A task did not get data that an earlier task wrote: it has moved to another node, or has got a new unnamed
+    /// volume.
+    /// - Remedy: [Choose the data to use](../Users/Services/Volumes.md), as the problem's advice shows.
     case volumeLeftBehind = "volume-left-behind"
+    /// After a restore, a node has turned up with another copy of a volume or folder, which may be the newer one.
+    /// - Remedy: [Choose the copy to use](../Users/Failures/AllManagersLost.md) with `conclave volume move`.
+    case volumeSecondCopy = "volume-second-copy"
+    /// A container of Docker Swarm writes to the same volume or folder as a task, which can destroy the data.
+    /// - Remedy: Remove Swarm's service, and stop whatever deploys it again.
+    case volumeSecondWriter = "volume-second-writer"
     /// A migration fills a volume on one node, and tasks on other nodes have their own, empty volume of that name.
     /// - Remedy: Keep those services on one node with a constraint, or put the files into the image.
     case volumeNotShared = "volume-not-shared"
@@ -262,7 +269,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
             .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused,
-            .engineRulesLost, .networkPathBroken:
+            .engineRulesLost, .networkPathBroken, .volumeSecondCopy, .volumeSecondWriter:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,

@@ -82,6 +82,12 @@ public struct WatchedPlaces: Message {
     public var names: [String] = []
     /// The services have more than fit into the list.
     public var isCut = false
+    /// The node's `Node.asked_at`, which it repeats in `NodePlaces.answered`. Level 13.
+    public var asked = Index.zero
+    /// The unnamed volumes that a spec mounts by their names, and that no node may delete.
+    public var namedVolumes: [String] = []
+    /// `named_volumes` is complete. Otherwise the node deletes no volume that has outlived its container.
+    public var listsNamedVolumes = false
 
     @inlinable
     public init() {}
@@ -89,6 +95,9 @@ public struct WatchedPlaces: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.strings(1, "names", &names)
         try coder.bool(2, "is_cut", &isCut)
+        try coder.uint64(3, "asked", &asked)
+        try coder.strings(4, "named_volumes", &namedVolumes)
+        try coder.bool(5, "lists_named_volumes", &listsNamedVolumes)
         coder.dropUnknown()
     }
 }

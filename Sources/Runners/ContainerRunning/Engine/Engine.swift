@@ -181,10 +181,10 @@ extension Engine {
         case .inspectImage: inspectImage(request.http, done: done)
         case .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
             .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork, .listVolumes, .listRunning, .listImages,
-            .listAllContainers:
+            .listAllContainers, .inspectVolume:
             requestJSON(request.http, done: done)
         case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork,
-            .removeVolume, .removeImage:
+            .removeVolume, .removeImage, .initPodmanContainer:
             requestAction(request.http, done: done)
         }
     }

@@ -19,6 +19,7 @@ extension EngineRequest {
         case .removeImage(let name): HTTPRequest(.delete, "images", name, query: [("noprune", "1")])
         case .createVolume(let mount): HTTPRequest(.post, "volumes", "create", body: encode(mount.engineVolumeJSON))
         case .listVolumes: HTTPRequest(.get, "volumes")
+        case .inspectVolume(let name): HTTPRequest(.get, "volumes", name)
         case .removeVolume(let name): HTTPRequest(.delete, "volumes", name)
         case .listRunning: HTTPRequest(.get, "containers", "json")
         case .listAllContainers: HTTPRequest(.get, "containers", "json", query: [("all", "1")])
@@ -32,6 +33,7 @@ extension EngineRequest {
             HTTPRequest(
                 .post, "networks", attachment.network, "connect",
                 body: encode(["Container": JSON(id), "EndpointConfig": attachment.engineEndpoint(address: address)]))
+        case .initPodmanContainer(let id): HTTPRequest(.post, "libpod", "containers", id, "init")
         case .startContainer(let id): HTTPRequest(.post, "containers", id, "start")
         case .inspectContainer(let id): HTTPRequest(.get, "containers", id, "json")
         case .unpauseContainer(let id): HTTPRequest(.post, "containers", id, "unpause")

@@ -27,11 +27,8 @@ extension ClusterSimulation {
         let checks = VolumeChecks(self)
         (world.behaviour, world.hasDatabases) = (checks, true)
         world.build = 1
-        for node in nodes {
-            node.host.files.places[Self.folder] = PlaceFacts {
-                ($0.name, $0.exists, $0.identity) = (Self.folder, true, 1)
-            }
-        }
+        world.volumesOfImage = { _ in [VolumeChecks.unnamedTarget: [:]] }
+        for node in nodes { node.host.files.places[Self.folder] = SimulatedFolder(on: node.host) }
         try startCluster("--volumes --seed \(seed)")
         try renewLogin()
         for (name, size) in Self.sizes where name != Self.webName { checks.replicas[name] = size }

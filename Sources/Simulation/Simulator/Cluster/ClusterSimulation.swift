@@ -69,14 +69,14 @@ package final class ClusterSimulation {
     package internal(set) var passedDays = 0
     package var replaced: Int { operators.reduce(0) { $0 + $1.replaced } }
 
-    /// - Parameter managers: the number of managers; by default the seed decides.
-    package init(seed: UInt64, managers wanted: Int? = nil) {
+    /// By default the seed decides the numbers of managers and workers.
+    package init(seed: UInt64, managers wanted: Int? = nil, workers wantedWorkers: Int? = nil) {
         self.seed = seed
         wantedManagers = wanted
         world = SimulatedWorld(seed: seed)
         thinking = world.pick([200_000, 1_000_000, 4_000_000])
         let managerCount = wanted ?? world.pick([1, 3, 3, 3, 5])
-        let workerCount = 2 + Int(world.below(3))
+        let workerCount = wantedWorkers ?? 2 + Int(world.below(3))
         // Few entries, so that snapshots and their consequences happen all the time.
         let snapshotEntries: UInt64 = world.pick([40, 40, 150])
         for place in 0..<managerCount {
@@ -120,11 +120,16 @@ package final class ClusterSimulation {
     ///
     /// - Parameter words: the arguments of `Tools/simulate` that reproduce the run.
     func startCluster(_ words: String) throws(Failure) {
-        repetition = "Tools/simulate \(words) --managers \(wantedManagers ?? 0)"
-        for node in nodes { boot(node) }
-        try formCluster()
+        try startDaemons("\(words) --managers \(wantedManagers ?? 0)")
         for user in users { user.planFirstRequest() }
         for reader in readers { reader.planRead() }
+    }
+
+    /// Builds the cluster for a scenario that sends all requests itself.
+    func startDaemons(_ words: String) throws(Failure) {
+        repetition = "Tools/simulate \(words)"
+        for node in nodes { boot(node) }
+        try formCluster()
     }
 
     // MARK: - Events

@@ -1,4 +1,3 @@
-import Containers
 import Model
 import Platform
 
@@ -13,6 +12,9 @@ final class VolumeChecks: ProgramBehaviour {
 
     /// The program that has last started at each slot.
     private var latest: [String: SimulatedProgram] = [:]
+
+    /// Where every image declares a volume.
+    static let unnamedTarget = "/data/inner"
 
     /// How long a node must have been back before the managers can know of its programs.
     private static let returnMicroseconds: UInt64 = 1_000_000
@@ -30,6 +32,7 @@ final class VolumeChecks: ProgramBehaviour {
     func programStarted(_ program: SimulatedProgram, on host: SimulatedHost) {
         let name = program.launch.name
         if program.launch.spec.program?.environment.contains("BAD=1") == true { program.exit(1, 300_000) }
+        for (_, folder) in program.mounts?.folders ?? [:] { folder.files["data"] = 1 }
         for volume in program.places where data.updateValue(host.name, forKey: volume) ?? host.name != host.name {
             cluster.recordViolation("M1: \(name) starts on \(host.name), without the data of \(volume)")
         }
@@ -58,13 +61,17 @@ final class VolumeChecks: ProgramBehaviour {
     private func checkUnnamedVolume(
         of program: SimulatedProgram, after earlier: SimulatedProgram, on host: SimulatedHost
     ) {
-        guard let volume = earlier.unnamedVolume, volume != program.unnamedVolume else { return }
+        let target = Self.unnamedTarget
+        guard let volume = earlier.mounts?.volumes[target], volume != program.mounts?.volumes[target],
+            earlier.launch.keeping?.hasPeers == false || !earlier.places.isEmpty
+        else { return }
         let name = program.launch.name
-        guard let holder = cluster.nodes.first(where: { $0.host.unnamed.ledger.rows.contains { $0.name == volume } })
-        else { return cluster.recordViolation("M7: the unnamed volume that \(name) last had is gone") }
+        guard let holder = cluster.nodes.first(where: { $0.host.files.engineDisk.volumes[volume] != nil }) else {
+            return cluster.recordViolation("M7: the unnamed volume that \(name) last had is gone")
+        }
         let isSuccessor =
             holder.host === host && earlier.launch.service == program.launch.service && earlier.image == program.image
-        if isSuccessor && program.unnamedVolume != nil || !program.places.isEmpty {
+        if isSuccessor || !program.places.isEmpty {
             cluster.recordViolation("M7: \(name) starts without its predecessor's unnamed volume")
         }
     }

@@ -69,7 +69,8 @@ final class SimulatedEngine {
         case .inspectImage(let name), .inspectPodmanImage(let name):
             return images.contains(name) ? .success(["RepoDigests": ["app@sha256:1", "app@sha256:2"]]) : Self.missing
         case .pullImage(let name): images.insert(name)
-        case .listImages, .removeImage, .listAllContainers: preconditionFailure("no task's life cycle sends \(request)")
+        case .listImages, .removeImage, .listAllContainers, .inspectVolume, .initPodmanContainer:
+            preconditionFailure("no task's life cycle sends \(request)")
         case .createVolume(let mount): volumes.insert(mount.source)
         case .listVolumes: return .success(["Volumes": []])
         case .removeVolume(let name): volumes.remove(name)

@@ -14,7 +14,8 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     package let disk = SimulatedDisk()
     private var directories: Set<String> = ["/"]
     /// The sources of bind mounts.
-    var places: [String: PlaceFacts] = [:]
+    var places: [String: SimulatedFolder] = [:]
+    var engineDisk = SimulatedEngineDisk(identity: 1)
     private var locks: Set<String> = []
     private var temporary = 0
     /// Whether the file system has `fallocate`.
@@ -28,7 +29,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         locks = []
     }
 
-    /// Replaces the disk with an empty one.
+    /// Replaces the disk with an empty one. The engine and the mounted folders have disks of their own.
     package func erase() {
         for name in (try? disk.list()) ?? [] { disk.replace(name, with: nil) }
         directories = ["/"]
@@ -95,7 +96,9 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     package func diskUsage(at path: String) -> DiskUsage? { nil }
 
     package func examinePlace(_ path: String) -> PlaceFacts {
-        places[path] ?? PlaceFacts { $0.name = path }
+        let root = SimulatedEngineDisk.root
+        let folder = path.hasPrefix(root) ? engineDisk.volumes[String(path.dropFirst(root.count))] : places[path]
+        return folder?.facts(named: path) ?? PlaceFacts { $0.name = path }
     }
 
     package func status(_ path: String) throws(SystemError) -> FileStatus? {
@@ -133,7 +136,15 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     }
 
     package func rename(_ from: String, to: String) throws(SystemError) {
+        guard !directories.contains(from) else { return try renameDirectory(from, to: to) }
         try at("rename", from) { () throws(FileError) in try disk.rename(from, to: to) }
+    }
+
+    private func renameDirectory(_ from: String, to: String) throws(SystemError) {
+        directories.insert(to)
+        for name in try list(from) { try rename("\(from)/\(name)", to: "\(to)/\(name)") }
+        disk.storeNames(in: to)
+        dropDirectory(from)
     }
 
     package func syncDirectory(_ path: String) throws(SystemError) {

@@ -32,9 +32,6 @@ package final class SimulatedHost {
     package var failuresInThousand: UInt64 = 0
     /// Whether the container engine does not answer. Its containers run on.
     var isEngineDead = false
-    /// The names of the volumes on its disk.
-    var volumes: Set<String> = []
-    var unnamed = SimulatedUnnamedVolumes()
     /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
     /// The listeners, by port or path.

@@ -2,6 +2,7 @@ import Bytes
 import Containers
 import Model
 import Platform
+import UnnamedVolumes
 import Wire
 
 /// A task's program on a simulated host: survives the agent, but not a power loss.
@@ -27,7 +28,8 @@ package final class SimulatedProgram {
     var places: [String] { (launch.spec.program?.mounts ?? []).compactMap(\.place) }
     /// The build of its image.
     fileprivate(set) var image = ""
-    fileprivate(set) var unnamedVolume: String?
+    /// `nil`: it is no container, or the scenario has no volumes.
+    fileprivate(set) var mounts: SimulatedMounts?
 }
 
 /// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
@@ -37,38 +39,65 @@ package final class SimulatedRunner: Runner {
     /// As the runner has last found it: an engine is polled.
     package private(set) var fault: Fault?
     package private(set) var volumes: NodeVolumes?
-    package private(set) var keptVolumes: [KeptVolume] = []
-    package let attributes: [(name: String, value: String)] = []
+    package var unnamedVolumes: (any UnnamedVolumeKeeper)? { keeper }
     private let process: SimulatedProcess
     /// The builds of the prepared tasks.
     private var images: [TaskID: String] = [:]
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
-    private var now: Timestamp { process.wallClock }
+    private let engine: SimulatedVolumeEngine
+    /// `nil`: its tasks have no volumes.
+    private let keeper: VolumeKeeper?
 
     package init(_ process: SimulatedProcess, name: String = "process") {
         self.process = process
         self.name = name
+        engine = SimulatedVolumeEngine(process)
+        let hasVolumes = name == "container" && process.world.hasDatabases
+        keeper = hasVolumes ? VolumeKeeper(process, engine, stateDirectory: SimulatedLife.state) : nil
+    }
+
+    package var attributes: [(name: String, value: String)] {
+        keeper == nil ? [] : [(NodeDescription.engineAttribute, "simulated")]
     }
 
     private static let deadEngine = Fault(.engineFailed, text: "the engine is dead")
     private var needsDeadEngine: Bool { name == "container" && host.isEngineDead }
 
-    /// Removes nothing: the host keeps track of its programs.
+    /// Ends no program: the host keeps track of those.
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
         guard name == "container", world.hasMortalEngines || world.hasDatabases else { return }
+        for orphan in host.files.engineDisk.containers.keys where !tasks.contains(orphan) {
+            engine.removeContainer(of: orphan, keepsVolumes: true)
+        }
+        keeper?.startKeeping(changed: changed)
+        pollEngine(changed: changed)
+    }
+
+    private func pollEngine(changed: @escaping () -> Void) {
         world.plan(after: 2_000_000, in: process) { [self] in
             if exchange(&fault, with: needsDeadEngine ? Self.deadEngine : nil) != fault { changed() }
-            let found = world.hasDatabases ? NodeVolumes { $0.local = host.volumes.sorted() } : nil
-            if exchange(&volumes, with: found) != found { changed() }
-            if exchange(&keptVolumes, with: host.unnamed.ledger.rows) != keptVolumes { changed() }
-            startRunner(keeping: tasks, changed: changed)
+            listVolumes(changed: changed)
+            pollEngine(changed: changed)
         }
+    }
+
+    private func listVolumes(changed: () -> Void) {
+        guard let keeper else { return }
+        let found = NodeVolumes { $0.local = host.files.engineDisk.volumes.keys.sorted() }
+        guard exchange(&volumes, with: found) != found else { return }
+        changed()
+        keeper.noteEngineChange()
+    }
+
+    package func listPlaces(done: @escaping (EnginePlaces?) -> Void) {
+        if keeper == nil { done(nil) } else { engine.listPlaces(done: done) }
     }
 
     package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
+        keeper?.admitTask(launch)
         world.plan(after: 100 + world.below(1000), in: process) { [self] in
             guard !needsDeadEngine else {
                 return done(
@@ -79,7 +108,24 @@ package final class SimulatedRunner: Runner {
             }
             let result = fetchImage(of: launch, credentials)
             if world.build > 0 { images[launch.task] = try? result.get().imageDigest }
-            done(result)
+            guard let keeper, case .success(let prepared) = result else { return done(result) }
+            createContainer(launch, prepared, keeper, done: done)
+        }
+    }
+
+    private func createContainer(
+        _ launch: TaskLaunch, _ fetched: PreparedTask, _ keeper: VolumeKeeper,
+        done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
+        let image = "\(launch.spec.container?.image ?? "")/\(fetched.imageDigest)"
+        let targets = engine.unnamedTargets(of: launch, image: image)
+        let mounted = (launch.spec.program?.mounts ?? []).map(\.target)
+        keeper.attachVolumes(to: launch.task, at: targets, beside: mounted, image: image) { [self] result in
+            guard case .success(let attached) = result else { preconditionFailure("a simulated engine has failed") }
+            engine.createContainer(launch, image: image, attached: attached.names)
+            var prepared = fetched
+            prepared.volumeNotice = attached.notices.joined(separator: "; ")
+            done(.success(prepared))
         }
     }
 
@@ -106,7 +152,8 @@ package final class SimulatedRunner: Runner {
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let program = SimulatedProgram(launch)
         program.image = images.removeValue(forKey: launch.task) ?? ""
-        if world.hasDatabases { program.unnamedVolume = host.unnamed.attach(to: launch, image: program.image, at: now) }
+        program.mounts = host.files.engineDisk.containers[launch.task]
+        keeper?.noteContainer(of: launch.task)
         program.events = events
         program.process = process
         host.programs[launch.task] = program
@@ -117,13 +164,6 @@ package final class SimulatedRunner: Runner {
         guard isHere(program), program.isAlive else { return }
         program.isStarted = true
         program.startedAt = world.now
-        for place in program.places {
-            if PlaceName(place).isPath {
-                host.files.places[place]?.hasContent = true
-            } else {
-                host.volumes.insert(place)
-            }
-        }
         world.started?(host, program)
         program.exit = { [self, unowned program] code, microseconds in
             endProgram(program, after: microseconds, code: code, reason: code == 0 ? "" : "it failed")
@@ -135,6 +175,7 @@ package final class SimulatedRunner: Runner {
     }
 
     package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        keeper?.admitTask(launch)
         let program = host.programs[launch.task]
         program?.events = events
         program?.process = process
@@ -194,8 +235,12 @@ package final class SimulatedRunner: Runner {
         killTask(task)
         world.plan(after: 1000 + world.below(2000), in: process) { [self] in
             host.programs[task] = nil
-            host.unnamed.release(of: task, at: now)
-            done(.success(()))
+            guard let keeper else { return done(.success(())) }
+            keeper.planRemoval(of: task) { [self] plan in
+                engine.removeContainer(of: task, keepsVolumes: plan != .success(false))
+                keeper.releaseTask(task)
+                done(.success(()))
+            }
         }
     }
 

@@ -35,6 +35,14 @@ package final class SimulatedWorld {
     var hasMortalEngines = false
     /// Whether every program takes most of its grace period to stop, and engines report their volumes.
     var hasDatabases = false
+    /// The most that an engine needs to take a request about volumes, and again to answer it, in microseconds.
+    var engineDelay: UInt64 = 1000
+    /// The paths at which an image declares volumes, each with the image's files there.
+    var volumesOfImage: (String) -> [String: [String: UInt64]] = { _ in [:] }
+    /// Called when a daemon has had a volume deleted.
+    var volumeDeleted: ((String, SimulatedFolder) -> Void)?
+    /// How many folders were made.
+    var folders: UInt64 = 0
     /// The build that every image's tag names on the nodes now; 0: images have no identity.
     var build = 0
     /// The only login that the registry accepts; `nil`: it wants none.

@@ -1,5 +1,3 @@
-import Bytes
-
 /// A 64-bit hash that is carried from entry to entry: equal histories have equal hashes.
 ///
 /// It detects members that diverge through a fault, not an attack: outside input is authenticated earlier.
@@ -8,7 +6,7 @@ package struct RollingHash: Equatable, Sendable {
 
     package init(_ value: UInt64) { self.value = value }
 
-    mutating func fold(_ word: UInt64) {
+    package mutating func fold(_ word: UInt64) {
         let product = (value ^ word ^ 0xa076_1d64_78bd_642f).multipliedFullWidth(by: 0xe703_7ed1_a0b4_28db)
         value = product.high ^ product.low ^ word.byteSwapped
     }

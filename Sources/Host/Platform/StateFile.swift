@@ -1,24 +1,26 @@
 import Bytes
 import Model
-import Platform
 import Wire
 
 /// One message in the state directory, which is replaced as a whole, off the loop.
-final class StateFile {
-    private let host: any Host
+package final class StateFile {
+    private let host: any Environment
     private let path: String
     private var wanted = Bytes()
     private var saved = Bytes()
     private var isSaving = false
     private var awaitingSave: [() -> Void] = []
 
-    init(_ path: String, on host: any Host) { (self.path, self.host) = (path, host) }
+    package init(_ path: String, on host: any Environment) {
+        self.path = path
+        self.host = host
+    }
 
     /// Whether the disk has refused the latest content.
-    var isBehind: Bool { wanted != saved }
+    package var isBehind: Bool { wanted != saved }
 
     /// `nil`: the file is missing or damaged.
-    func read<Content: Message>(_ type: Content.Type) -> Content? {
+    package func read<Content: Message>(_ type: Content.Type) -> Content? {
         guard let bytes = try? host.files.read(path, limit: Limits.messageBytes),
             let content = try? Content.decode(bytes)
         else { return nil }
@@ -27,7 +29,7 @@ final class StateFile {
     }
 
     /// - Parameter done: called when the content is on disk, or the disk has refused it.
-    func save(_ content: some Message, done: @escaping () -> Void = {}) {
+    package func save(_ content: some Message, done: @escaping () -> Void = {}) {
         wanted = content.encoded()
         awaitingSave.append(done)
         writeWanted()

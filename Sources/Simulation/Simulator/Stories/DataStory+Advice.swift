@@ -1,0 +1,63 @@
+import Model
+import Node
+import Store
+import Wire
+
+// MARK: - An operator who types what the problems advise
+
+extension DataStory {
+    /// Runs the first command of each stopped service's problems that the cluster accepts.
+    func followAdvice(for stopped: [StoryService]) throws(Failure) {
+        let open = try problems()
+        var deploysAgain = false
+        for service in stopped {
+            let own = open.filter { $0.object?.name == service.name }
+            let commands = own.flatMap { Self.commands(in: $0.words) }
+            if try !runFirst(of: commands, for: service), own.contains(where: { $0.knownCode == .deployHeld }) {
+                deploysAgain = true
+            }
+        }
+        guard deploysAgain else { return }
+        cluster.noteInStory("the operator deploys again")
+        release.variable += 1
+        try deployStacks()
+    }
+
+    /// The arguments of each `conclave` command in a text. A command ends at a punctuation mark.
+    private static func commands(in text: String) -> [[String]] {
+        text.split { ",;:".contains($0) }.compactMap { clause in
+            let words = clause.split(separator: " ").map(String.init)
+            return words.firstIndex(of: "conclave").map { Array(words[($0 + 1)...]) }
+        }
+    }
+
+    private func runFirst(of commands: [[String]], for service: StoryService) throws(Failure) -> Bool {
+        for words in commands {
+            guard let operation = operation(of: words, for: service), case .success = try ask(operation) else {
+                continue
+            }
+            cluster.noteInStory("the operator runs: conclave \(words.joined(separator: " "))")
+            if case .changeVolume = operation { judge.excuse(service.name) }
+            return true
+        }
+        return false
+    }
+
+    private func operation(of words: [String], for service: StoryService) -> Operation? {
+        let arguments = words.dropFirst(2).filter { $0 != "--empty" }
+        guard words.starts(with: ["volume", "move"]), let volume = arguments.first else { return nil }
+        var change = ChangeVolume()
+        change.volume = volume
+        change.acceptsEmpty = words.contains("--empty")
+        change.node = arguments.dropFirst().first ?? ""
+        guard change.node == "NODE" else { return .changeVolume(change) }
+        // The operator looks for the data on the nodes that take tasks.
+        let holders = hosts.filter { node in
+            node.leaseEnd > world.now && desk.daemon?.store?.nodes(named: node.host.name).first?.takesTasks == true
+                && service.mount.flatMap(HostDisks(of: node.host).folder)?.files.isEmpty == false
+        }
+        guard let holder = holders.first else { return nil }
+        change.node = holder.host.name
+        return .changeVolume(change)
+    }
+}

@@ -1,0 +1,143 @@
+import Bytes
+import Client
+import Cryptography
+import Model
+import Node
+import Raft
+import Storage
+import Store
+import Wire
+
+/// A backup's file, and the key that opens it.
+struct StoryBackup {
+    var key: SecretBox
+    var chunks: [Bytes] = []
+}
+
+// MARK: - Nodes that leave and return, and a cluster that is restored
+
+extension DataStory {
+    /// The node leaves and is removed. Its host keeps its disks, and joins again.
+    func removeNode(_ node: SimulatedNode) throws(Failure) {
+        try restart(node) { node.loseDisk() }
+        try removeRows(of: node)
+        endTrouble = { [unowned self] () throws(Failure) in try joinAgain(node) }
+    }
+
+    func reinstall(_ node: SimulatedNode, keepsData: Bool) throws(Failure) {
+        try restart(node) {
+            node.loseDisk()
+            guard !keepsData else { return }
+            lateDisks[node.host.name] = nil
+            HostDisks(emptyOn: node.host, shares: shares).mount(on: node.host)
+        }
+        try joinAgain(node)
+    }
+
+    private func removeRows(of node: SimulatedNode) throws(Failure) {
+        // The others may be too few to change anything while one of them is cut off.
+        world.cuts = []
+        try require(.getStatus(GetStatus()))
+        for row in desk.daemon?.store?.nodes(named: node.host.name) ?? [] {
+            var delete = DeleteNode()
+            delete.reference = row.id.description
+            delete.force = true
+            try require(.deleteNode(delete))
+        }
+    }
+
+    /// Makes a host join, unless the cluster knows it as it is.
+    private func joinAgain(_ node: SimulatedNode) throws(Failure) {
+        let id = node.daemon?.inspectedNode ?? .none
+        guard desk.daemon?.store?.node(id) == nil else { return }
+        if id != .none {
+            world.cuts = []
+            node.loseDisk()
+            cluster.boot(node)
+        }
+        try removeRows(of: node)
+        let isManager = cluster.managers.contains { $0 === node }
+        try require(try cluster.joinRequest(as: isManager ? .manager : .worker), at: node)
+        try cluster.advance(
+            for: 60, until: { desk.daemon?.store?.nodes(named: node.host.name).first?.memberState != .learner },
+            else: { "\(node.host.name) gets no vote" })
+    }
+
+    // MARK: - Backups
+
+    func takeBackup() throws(Failure) -> StoryBackup {
+        try require(.getStatus(GetStatus()))
+        var generator = SecureGenerator(insecureSeed: world.random.next())
+        let key = AgreementKey(random: &generator)
+        let recipient = BackupRecipient(key.publicKey)
+        var backup = StoryBackup(key: unsafe key.secret.borrow { SecretBox(unsafe SecretBytes(copying: $0)) })
+        try exchangeChunks(.createBackup(CreateBackup { $0.recipient = recipient }), sending: nil) {
+            backup.chunks.append($0.copied())
+        }
+        return backup
+    }
+
+    /// Restores the backup on one manager. The other managers join again only after the next event.
+    func restoreCluster() throws(Failure) {
+        guard let backup else { return }
+        for manager in cluster.managers {
+            manager.loseDisk()
+            manager.index = .zero
+            cluster.boot(manager)
+        }
+        cluster.forgetHistory()
+        let disks = hosts.map { HostDisks(of: $0.host) } + lateDisks.values
+        judge.forgetRows(notAmong: disks.reduce(into: Set(shares.values.flatMap(\.rows))) { $0.formUnion($1.rows) })
+        var restore = RestoreCluster()
+        restore.key = backup.key
+        restore.name = desk.host.name
+        try exchangeChunks(.restoreCluster(restore), sending: backup.chunks) { _ in }
+        endTrouble = { [unowned self] () throws(Failure) in
+            for node in hosts.shuffled(using: &world.random) {
+                try joinAgain(node)
+                try cluster.advanceSeconds(world.pick([0, 10]))
+            }
+        }
+    }
+
+    /// Sends a request with the chunks of a backup, or receives them.
+    private func exchangeChunks(_ operation: Operation, sending chunks: [Bytes]?, received: (Bytes) -> Void)
+        throws(Failure)
+    {
+        guard let process = desk.clientProcess() else { return }
+        let connection = ControlConnection(process, dialling: SimulatedNode.socket)
+        defer { connection.closeConnection() }
+        var messages: [Result<FramedMessage, Model.Failure>] = []
+        let stream = connection.openStream { messages.append($0) }
+        var request = Request()
+        request.id = RequestID(random: &world.random)
+        request.operation = operation
+        connection.sendFrame(.request, stream: stream, flags: chunks == nil ? .end : [], request.encoded())
+        if let chunks {
+            for chunk in chunks { connection.sendFrame(.backupChunk, stream: stream, BackupChunk(chunk).encoded()) }
+            connection.sendFrame(.backupChunk, stream: stream, flags: .end, Bytes())
+        }
+        while true {
+            try cluster.advance(for: 60, until: { !messages.isEmpty }, else: { "a backup's stream stands still" })
+            do throws(Model.Failure) {
+                let message = try messages.removeFirst().get()
+                guard message.type == .backupChunk else { return _ = try Reply(message) }
+                received((try? BackupChunk.decode(message.body))?.data ?? Bytes())
+                connection.returnCredit(message.body.count, of: stream)
+            } catch {
+                throw cluster.failure("a backup is refused: \(error.message) \(error.why)")
+            }
+        }
+    }
+}
+
+extension ClusterSimulation {
+    /// A restored cluster has terms, indexes and members that have nothing to do with those of the cluster before.
+    fileprivate func forgetHistory() {
+        leaders = [:]
+        states = [:]
+        disks = [:]
+        usedKeys = []
+        committed = .zero
+    }
+}

@@ -1,0 +1,214 @@
+import Bytes
+import Managing
+import Model
+import Node
+import Store
+import Wire
+
+/// Plays one story on a cluster of real daemons, with a service for each kind of mount and each update order, with and
+/// without a migration.
+///
+/// The seed decides which host an event hits, how long the pauses between events are, how slowly engines answer, and
+/// whether the operator follows the problems' advice before the last trouble is over, or only afterwards.
+package final class DataStory {
+    package typealias Failure = ClusterSimulation.Failure
+
+    package let cluster: ClusterSimulation
+    let judge: DataJudge
+    private let events: [StoryEvent]
+    var release = StoryRelease()
+    var backup: StoryBackup?
+    /// Ends the trouble that the latest event has begun.
+    var endTrouble: (() throws(Failure) -> Void)?
+    /// Whether an earlier event's trouble lasts.
+    private(set) var isTroubled = false
+    /// The folders of the network shares, by path.
+    private(set) var shares: [String: SimulatedFolder] = [:]
+    /// The disks that are not mounted yet, by host.
+    var lateDisks: [String: HostDisks] = [:]
+
+    var world: SimulatedWorld { cluster.world }
+    var desk: SimulatedNode { cluster.managers[0] }
+    /// The nodes that run tasks.
+    var hosts: [SimulatedNode] { Array(cluster.nodes.dropFirst()) }
+
+    package init(_ events: [StoryEvent], seed: UInt64) {
+        self.events = events
+        cluster = ClusterSimulation(seed: seed, managers: 3, workers: 1)
+        judge = DataJudge(cluster)
+    }
+
+    package func play() throws(Failure) {
+        try setUp()
+        for event in events {
+            judge.writeRows()
+            cluster.noteInStory("event: \(event.rawValue)")
+            let endEarlier = endTrouble.take()
+            isTroubled = endEarlier != nil
+            if !event.isOrdinary || isTroubled { judge.excuseUnstarted() }
+            try perform(event)
+            // Without a pause, the next event comes before the reports on this one.
+            try cluster.advanceSeconds(world.pick([0, 2, 12, 30]))
+            try endEarlier?()
+        }
+        if let endLast = endTrouble.take() {
+            if world.pick([false, true]) { try bringServicesUp() }
+            try endLast()
+        }
+        try bringServicesUp()
+        try checkLosses()
+    }
+
+    private func setUp() throws(Failure) {
+        world.behaviour = judge
+        world.hasDatabases = true
+        world.build = 1
+        world.engineDelay = world.pick([1000, 20_000, 300_000])
+        world.volumesOfImage = StoryRelease.volumes(ofImage:)
+        world.volumeDeleted = { [judge] in judge.checkDeletion(of: $0, $1) }
+        for service in StoryStack.services where service.kind == .share {
+            let share = SimulatedFolder(on: desk.host)
+            share.isShare = true
+            shares[service.mount?.source ?? ""] = share
+        }
+        for node in cluster.nodes {
+            node.isOutdated = false
+            node.logSizes.snapshotEntries = 1000
+            HostDisks(emptyOn: node.host, shares: shares).mount(on: node.host)
+        }
+        try cluster.startDaemons("--story \(events.map(\.rawValue).joined(separator: ",")) --seed \(cluster.seed)")
+        var put = PutSecret()
+        put.spec = SecretSpec { $0.name = StoryStack.secret }
+        put.value = newValue()
+        try require(.putSecret(put))
+        try deployOnOneHost()
+        backup = try takeBackup()
+    }
+
+    /// All data begins on one host, so that an event there concerns every kind of mount.
+    private func deployOnOneHost() throws(Failure) {
+        let first = world.pick(hosts)
+        for other in hosts where other !== first { try setAvailability(.pause, of: other) }
+        try deployStacks()
+        guard try awaitServices(seconds: 90) else {
+            throw cluster.failure("\(stoppedServices.map(\.name)) do not start")
+        }
+        for other in hosts where other !== first { try setAvailability(.active, of: other) }
+    }
+
+    // MARK: - The end of a story
+
+    var stoppedServices: [StoryService] {
+        StoryStack.services.filter { service in
+            let programs = judge.programs(of: service.name)
+            return programs.count != 1 || programs[0].program.isStopping
+        }
+    }
+
+    /// Waits until each service has had one program for some seconds, and no migration runs.
+    func awaitServices(seconds: UInt64) throws(Failure) -> Bool {
+        var steady = 0
+        for _ in 0..<seconds where steady < 4 {
+            let starts = cluster.started
+            try cluster.advanceSeconds(1)
+            let migrates = StoryStack.all.contains { !judge.programs(of: $0.migration).isEmpty }
+            steady = stoppedServices.isEmpty && !migrates && cluster.started == starts ? steady + 1 : 0
+        }
+        return steady == 4
+    }
+
+    /// In the end each service runs, or a problem is open whose advice brings it up (M9).
+    private func bringServicesUp() throws(Failure) {
+        for _ in 0..<6 {
+            guard try !awaitServices(seconds: 40) else { return }
+            let stopped = stoppedServices
+            if events.allSatisfy(\.isOrdinary), let service = stopped.first {
+                throw cluster.failure("M9: \(service.name) needs a person: \(try problems(of: service).map(\.words))")
+            }
+            try followAdvice(for: stopped)
+        }
+        guard let service = stoppedServices.first else { return }
+        throw cluster.failure("M9: no advice brings \(service.name) up: \(try problems(of: service).map(\.words))")
+    }
+
+    /// No task starts without data that was written, unless a person chose that or a problem says so (M1, M7).
+    private func checkLosses() throws(Failure) {
+        // Nodes report every ten seconds.
+        try cluster.advanceSeconds(12)
+        judge.dropMendedLosses()
+        let open = try problems().filter { $0.code.hasPrefix("volume-") }
+        for loss in judge.losses where !open.contains(where: { $0.object?.name == loss.service.name }) {
+            throw cluster.failure("M7: \(loss.words), and no problem says so")
+        }
+        guard events.allSatisfy(\.isOrdinary) else { return }
+        let mayLose = events.contains(.newFiles) ? StoryStack.services.filter { $0.kind == .pages }.map(\.name) : []
+        if let problem = open.first(where: { !mayLose.contains($0.object?.name ?? "") }) {
+            throw cluster.failure("M9: ordinary commands have led to a problem: \(problem.words)")
+        }
+    }
+
+    // MARK: - Requests
+
+    /// Sends a request until a leader answers it.
+    @discardableResult
+    func ask(_ operation: Operation, at node: SimulatedNode? = nil) throws(Failure) -> SimulatedClient.Answer {
+        for _ in 0..<30 {
+            var answer: SimulatedClient.Answer?
+            cluster.sendRequest(operation, to: node ?? desk) { answer = $0 }
+            try cluster.advance(for: 30, until: { answer != nil }, else: { "a request is not answered" })
+            if case .failure(let error)? = answer, [.unavailable, .notLeader].contains(error.code) {
+                try cluster.advanceSeconds(1)
+            } else if let answer {
+                return answer
+            }
+        }
+        throw cluster.failure("no leader answers")
+    }
+
+    @discardableResult
+    func require(_ operation: Operation, at node: SimulatedNode? = nil) throws(Failure) -> Reply {
+        switch try ask(operation, at: node) {
+        case .success(let reply): return reply
+        case .failure(let error): throw cluster.failure("a request is refused: \(error.message) \(error.why)")
+        }
+    }
+
+    func problems() throws(Failure) -> [Problem] {
+        guard case .status(let status)? = try require(.getStatus(GetStatus())).result else { return [] }
+        return status.problems
+    }
+
+    func problems(of service: StoryService) throws(Failure) -> [Problem] {
+        try problems().filter { $0.object?.name == service.name }
+    }
+
+    func newValue() -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: "value-\(world.now)"))) }
+
+    func setAvailability(_ availability: Availability, of node: SimulatedNode) throws(Failure) {
+        var change = ChangeNode()
+        change.reference = node.host.name
+        change.availability = availability
+        try ask(.changeNode(change))
+    }
+
+    func deployStacks() throws(Failure) {
+        for stack in StoryStack.all {
+            var deploy = DeployStack()
+            deploy.deployment = DeploymentID(random: &world.random)
+            deploy.stack = stack.name
+            for spec in stack.specs(of: release) {
+                var put = PutPiece()
+                put.deployment = deploy.deployment
+                put.piece = .service(PutService { $0.spec = spec })
+                try require(.putPiece(put))
+                deploy.pieces += 1
+            }
+            try require(.deployStack(deploy))
+        }
+    }
+}
+
+extension Problem {
+    /// All that an operator reads of it.
+    var words: String { "\(code): \(fault?.text ?? ""); \(advice)" }
+}
