@@ -71,7 +71,8 @@ extension ContainerLifecycle {
         /// Jobs of `LocalNetworks`, which all tasks of a node share.
         case ensureNetworks([NetworkRecipe])
         case leaveNetworks
-        /// Answered with `Volumes`, the names of the earlier containers' volumes by target, and a `Notice` for the user.
+        /// Answered with `Volumes`, the names of the unnamed volumes by target; a `Notice` for the user; whether any of
+        /// them is `Kept`; and whether a kept one is `Shared` with another container.
         case findVolumes(targets: [String], mounted: [String], image: String)
         /// Refuses the mounts that Podman would silently get wrong, and answers with what to mount for the guarded sources.
         case checkMounts([Mount])

@@ -93,6 +93,8 @@ extension ContainerLifecycle {
         var work = work
         work.needs.mountVolumes(found["Volumes"]?.object ?? JSONObject())
         work.result.volumeNotice = found["Notice"]?.string ?? ""
+        work.result.keepsData = found["Kept"]?.bool == true
+        work.result.sharesKeptVolume = found["Shared"]?.bool == true
         return ensureNetworks(work)
     }
 

@@ -61,6 +61,7 @@ extension AgentDriver {
         case .awaitIdle(let id, let quiet): awaitIdle(id, for: quiet)
         case .prove(let question, let credentials): proveSuccessor(question, credentials)
         case .watchPlaces(let list): watchPlaces(list)
+        case .noteVolumeRules(let id): noteVolumeRules(of: id)
         case .remember(let managers): link.rememberManagers(managers)
         case .releaseHost: if let done = hostReleased.take() { environment.time.atEndOfTurn(done) }
         case .wakeAt: break  // `rearmTimer` handles it.
@@ -166,7 +167,9 @@ extension AgentDriver {
             switch result {
             case .success(let prepared):
                 if !prepared.imageWarning.isEmpty { notice("task \(task.name): \(prepared.imageWarning)") }
-                connectTask(task, prepared: prepared)
+                // They may have changed before the runner knew the task.
+                noteVolumeRules(of: task.id)
+                reportData(of: task, prepared) { [self] in connectTask(task, prepared: $0) }
             case .failure(let error): rejectTask(task.id, error)
             }
         }
@@ -234,7 +237,6 @@ extension AgentDriver {
     private func cleanUpTask(_ id: TaskID, pause: Duration) {
         unshown[id] = nil
         staged[id] = nil
-        if let task = agent.task(id)?.task { unnamedVolumes?.noteRules(of: task) }
         runner(of: id).cleanUp(id) { [self] result in
             switch result {
             case .success:

@@ -26,8 +26,7 @@ extension AgentDriver {
             description.places = NodePlaces()
             let room = StoreLimits.descriptionBytes - 128 - description.encodedSize
             description.places = survey.report(
-                volumes: description.volumes, kept: unnamedVolumes?.keptVolumes ?? [],
-                links: runners.flatMap(\.keptLinks),
+                volumes: description.volumes, unnamed: unnamedVolumes, links: runners.flatMap(\.keptLinks),
                 room: max(0, room))
         }
         // The leader refuses a larger description; the faults that keep tasks away come first.
@@ -40,6 +39,7 @@ extension AgentDriver {
     /// The node registers again for each change, and the leader refuses a node that does so too often.
     private func sendDescription() {
         let now = environment.time.now
+        defer { if description == sentDescription { for done in exchange(&awaitingDescription, with: []) { done() } } }
         guard descriptionTimer == nil, description != sentDescription else { return }
         guard describedUntil <= now + Self.descriptionPause * Self.descriptionsAtOnce else {
             descriptionTimer = environment.time.after(Self.descriptionPause) { [weak self] in

@@ -8,6 +8,10 @@ struct PlaceSurvey {
     /// `nil`: no leader has asked.
     var watched: WatchedPlaces?
     var found: [String: PlaceFacts] = [:]
+    /// The places that were examined for a task since the survey began, whose own findings are older.
+    var examinedSince: Set<String> = []
+    /// As in `NodePlaces`.
+    var answered = Index.zero
     /// The folder of each volume, as the engine last listed them.
     var folders: [String: String] = [:]
     var isRunning = false
@@ -24,7 +28,7 @@ struct PlaceSurvey {
     static let longestSurvey = Duration.seconds(5)
 
     /// The part of the node's description, in at most `room` bytes.
-    func report(volumes: NodeVolumes?, kept: [KeptVolume], links: [KeptLink], room: Int) -> NodePlaces {
+    func report(volumes: NodeVolumes?, unnamed: (any UnnamedVolumeKeeper)?, links: [KeptLink], room: Int) -> NodePlaces {
         guard let watched else { return NodePlaces() }
         let local = Set(volumes?.local ?? [])
         let rows = watched.names.compactMap { name -> PlaceFacts? in
@@ -33,11 +37,16 @@ struct PlaceSurvey {
             return found[name].map { facts in facts.exists ? facts : PlaceFacts { ($0.name, $0.exists) = (name, true) }
             }
         }
-        var report = NodePlaces { $0.rows = rows.prefix(fitting: room) }
+        var report = NodePlaces()
+        report.answered = answered
+        report.keptDisk = unnamed?.keptDisk
+        report.rows = rows.prefix(fitting: room - report.encodedSize)
         if report.encodedSize > room { report.rows = [] }
         report.isCut = watched.isCut || isLate || report.rows.count < rows.count
+        let kept = unnamed?.keptVolumes ?? []
         report.kept = kept.prefix(fitting: room - report.encodedSize)
         if report.encodedSize > room { report.kept = [] }
+        if kept.dropFirst(report.kept.count).contains(where: { $0.isKept && $0.mayBeWritten }) { report.keptDisk = nil }
         report.links = links.prefix(fitting: room - report.encodedSize)
         if report.encodedSize > room { report.links = [] }
         return report
@@ -49,21 +58,34 @@ struct PlaceSurvey {
 extension AgentDriver {
     var unnamedVolumes: (any UnnamedVolumeKeeper)? { runners.lazy.compactMap(\.unnamedVolumes).first }
 
+    /// A node without a session may have missed a spec that names one of its volumes.
+    var namedVolumes: [String]? {
+        guard agent.isActive, let watched = survey.watched, watched.listsNamedVolumes else { return nil }
+        return watched.namedVolumes
+    }
+
+    func noteVolumeRules(of id: TaskID) {
+        if let task = agent.task(id)?.task { unnamedVolumes?.noteRules(of: task) }
+    }
+
     func watchPlaces(_ list: WatchedPlaces) {
         guard exchange(&survey.watched, with: list) != list else { return }
         if survey.isRunning { survey.isDue = true } else { surveyPlaces() }
     }
 
     private func surveyPlaces() {
-        guard !isShut, let names = survey.watched?.names else { return }
+        guard !isShut, let watched = survey.watched else { return }
         (survey.isRunning, survey.isDue) = (true, false)
+        survey.examinedSince = []
         replaceSurveyTimer(after: PlaceSurvey.longestSurvey) { driver in
             driver.survey.isLate = true
             driver.describeNode()
         }
-        examinePlaces(names) { [weak self] found in
+        examinePlaces(watched.names) { [weak self] found, _ in
             guard let self else { return }
-            survey.found = Dictionary(found.map { ($0.name, $0) }) { first, _ in first }
+            let newer = survey.found.filter { survey.examinedSince.contains($0.key) }
+            survey.found = newer.merging(found.map { ($0.name, $0) }) { first, _ in first }
+            if watched.asked != .zero { survey.answered = watched.asked }
             survey.isLate = false
             let before = description.places
             describeNode()
@@ -81,12 +103,12 @@ extension AgentDriver {
     }
 
     /// Finds one row for each name. Without an answer from the engine, a volume counts as being there.
-    private func examinePlaces(_ names: [String], done: @escaping ([PlaceFacts]) -> Void) {
-        guard !names.isEmpty else { return done([]) }
+    func examinePlaces(_ names: [String], done: @escaping ([PlaceFacts], EnginePlaces?) -> Void) {
+        guard !names.isEmpty else { return done([], nil) }
         let (files, work) = (environment.files, environment.work)
         (runners.first { $0.name == "container" } ?? runners[0]).listPlaces { [weak self] engine in
             if let engine { self?.survey.folders = engine.folders }
-            work.diskJob({ names.map { Self.examine($0, engine, files) } }, done: done)
+            work.diskJob({ names.map { Self.examine($0, engine, files) } }, done: { done($0, engine) })
         }
     }
 
@@ -98,52 +120,8 @@ extension AgentDriver {
             (facts.exists, facts.identity) = (true, files.examinePlace(folder).identity)
         }
         facts.writer = engine?.writers[name] ?? ""
+        facts.isWriterOfSwarm = engine?.placesOfSwarm.contains(name) == true
         if !facts.writer.isEmpty { facts.hasContent = true }
         return facts
-    }
-
-    /// Creates the folders that the leader has allowed, and rejects a task whose place is not the one that had its data.
-    /// Otherwise passes it on, with what was found.
-    func checkPlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
-        guard !task.createdSources.isEmpty else { return comparePlaces(of: task, done: done) }
-        let files = environment.files
-        environment.work.diskJob {
-            task.createdSources.lazy.compactMap { Self.createFolder($0, isGuarded: task.bindGuard != nil, files) }.first
-        } done: { [weak self] failure in
-            guard let self, !isShut else { return }
-            guard let failure else { return comparePlaces(of: task, done: done) }
-            stepAgent(.runner(task.id, .program(.failed(reason: failure.fault))))
-        }
-    }
-
-    /// Creates a folder and those above it, with the owner and mode that Docker gives them.
-    private static func createFolder(_ path: String, isGuarded: Bool, _ files: any Files) -> SystemError? {
-        var reached = ""
-        for part in path.split(separator: "/") {
-            reached += "/\(part)"
-            // The runner refuses such a source, and says why.
-            if isGuarded, let found = try? files.status(reached), found.kind == .link, found.uid != 0 { return nil }
-            do { try files.makeDirectory(reached, mode: 0o755) } catch {
-                guard files.examinePlace(reached).exists else { return error }
-            }
-        }
-        return nil
-    }
-
-    private func comparePlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
-        guard !task.places.isEmpty else { return done(task) }
-        examinePlaces(task.places.map(\.name)) { [weak self] found in
-            guard let self, !isShut else { return }
-            for facts in found { survey.found[facts.name] = facts }
-            describeNode()
-            if let (_, lost) = zip(task.places, found).first(where: { $1.isOther(than: $0.identity) }) {
-                let why = lost.exists ? "is not the one that had the data" : "is gone"
-                let fault = Fault(.volumeAway, text: "\(PlaceName(lost.name)) \(why)")
-                return stepAgent(.runner(task.id, .program(.failed(reason: fault))))
-            }
-            var checked = task
-            checked.places = found
-            done(checked)
-        }
     }
 }

@@ -107,6 +107,8 @@ package final class AgentDriver {
     /// Until when the descriptions so far use up the node's allowance, and the timer for one that waits.
     var describedUntil = Moment.zero
     var descriptionTimer: (any Platform.Timer)?
+    /// Called once the agent has the present description.
+    var awaitingDescription: [() -> Void] = []
 
     // Faults of the node.
     /// How often in a row the node could not carry out each task's action.
@@ -178,6 +180,7 @@ package final class AgentDriver {
             drainEvents()
             beginNetworks()
             watchDisks()
+            unnamedVolumes?.namedVolumes = { [weak self] in self?.namedVolumes }
             images?.startKeeping(
                 ask: { [weak self] in self?.askAboutImages($0) }, inform: { [weak self] in self?.inform($0) })
             if !isShut { grants?.startHolding() }

@@ -68,6 +68,7 @@ struct LaunchPlan: Sendable {
             var keeping = VolumeKeeping()
             (keeping.hasPeers, keeping.places) = (task.hasPeers, task.places)
             keeping.handsOnAll = task.firstLevel >= FeatureLevel.places
+            keeping.rules = task.volumeRules
             launch.keeping = keeping
         }
         launch.usesEngineLogs = task.firstLevel >= FeatureLevel.engineLogs && launch.spec.logging == nil

@@ -11,6 +11,8 @@ extension Agent {
         tasks[id]?.status.imageFetched = prepared.imageFetched
         tasks[id]?.status.imageWarning = prepared.imageWarning
         tasks[id]?.status.volumeNotice = prepared.volumeNotice
+        tasks[id]?.sharesKeptVolume = prepared.sharesKeptVolume
+        tasks[id]?.keepsData = prepared.keepsData
         tasks[id]?.values.removeAll { held.files.references(to: .secret($0.secretID)).isEmpty }
         // A database that fills a new volume answers its check from a temporary server, which it then restarts.
         let mounts = held.task.spec?.program?.mounts ?? []

@@ -13,10 +13,20 @@ extension Agent {
         }
     }
 
+    /// Whether another task of the slot may still write to a kept volume that `held` has got. The leader stops that task
+    /// once it hears of this, whatever the update order says (M2).
+    func awaitsKeptVolume(_ held: HeldTask) -> Bool {
+        guard held.sharesKeptVolume else { return false }
+        return tasks.values.contains { other in
+            other.task.id != held.task.id && other.task.name == held.task.name && other.mayHoldValues
+                && other.phase != .accepted
+        }
+    }
+
     /// Starts the tasks that have waited for `id`, of which nothing is left.
     mutating func releaseSuccessors(of id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard ending.remove(id) != nil else { return }
-        for next in order where tasks[next]?.status.reason == .awaitsPredecessor {
+        for next in order where [.awaitsPredecessor, .awaitsVolume].contains(tasks[next]?.status.reason) {
             advanceTask(next, at: now, &effects)
         }
     }

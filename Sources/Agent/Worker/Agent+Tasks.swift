@@ -68,6 +68,10 @@ extension Agent {
             // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
             tasks[task.id]?.task.hasPeers = task.hasPeers
+            tasks[task.id]?.task.volumeRules = task.volumeRules ?? known.task.volumeRules
+            if task.hasPeers != known.task.hasPeers || tasks[task.id]?.task.volumeRules != known.task.volumeRules {
+                effects.append(.noteVolumeRules(task.id))
+            }
             tasks[task.id]?.isRemoved = false
             changeFolder(to: task)
         }
@@ -101,6 +105,12 @@ extension Agent {
             setTaskState(id, .preparing, "preparing")
             effects.append(.prepare(held.task, files, credentials: credentials))
         case .ready:
+            guard !awaitsKeptVolume(held) else {
+                if held.status.reason != .awaitsVolume { setTaskState(id, .ready, "", .awaitsVolume) }
+                return
+            }
+            // The leader must know where a task writes before it does, or a crash could send its successor elsewhere.
+            guard !held.keepsData || isActive && !owesDescription else { return }
             // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
             // running tasks continue, but no new one starts (D2).
             guard held.task.desired >= .running, holdsLease(at: now), applied > 0, opening.isEmpty,

@@ -122,6 +122,8 @@ package struct Agent {
         case prove(NextImage, credentials: SecretBox?)
         /// The places that the node's description is to report on.
         case watchPlaces(WatchedPlaces)
+        /// The task's `hasPeers` or `volumeRules` have changed.
+        case noteVolumeRules(TaskID)
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
         /// The answer to `hostShutsDown`: the daemon may end.

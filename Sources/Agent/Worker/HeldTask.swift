@@ -44,6 +44,9 @@ package struct HeldTask: Sendable {
     /// The first health check whose success confirms the last change; `nil`: none is awaited.
     var confirmingCheck: UInt64?
     var isStopping = false
+    /// As in `PreparedTask`.
+    var sharesKeptVolume = false
+    var keepsData = false
     /// Whether a client has its streams.
     var isAttached = false
     /// `nil`: the task has no health check.

@@ -38,7 +38,9 @@ int cl_examine_place(const char *path, cl_place *place) {
     struct statx status;
     if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME, &status) != 0) return -errno;
     place->is_file = S_ISREG(status.stx_mode);
-    place->is_elsewhere = !(place->is_file || S_ISDIR(status.stx_mode)) || is_shared_file_system(path);
+    int is_data = place->is_file || S_ISDIR(status.stx_mode);
+    place->is_share = is_data && is_shared_file_system(path);
+    place->is_elsewhere = !is_data || place->is_share;
     if (place->is_elsewhere) return 0;
     place->has_content = place->is_file || has_content(path);
     int has_birth = (status.stx_mask & STATX_BTIME) != 0 && status.stx_btime.tv_sec != 0;

@@ -5,10 +5,12 @@ import Wire
 extension NodeVolumes {
     /// The named volumes in an engine's list. In case not all fit, those with a driver or options come first, since
     /// no stack may use one unless it is allowed to; then those of stacks.
-    package init(dockerJSON list: JSON) {
+    ///
+    /// - Parameter unnamed: the only unnamed volumes that are listed too.
+    package init(dockerJSON list: JSON, including unnamed: Set<String> = []) {
         let named = (list["Volumes"]?.array ?? []).compactMap { row -> (mount: Mount, rank: Int)? in
             guard let name = row["Name"]?.string, !name.isEmpty, name.utf8.count <= StoreLimits.componentBytes,
-                !Self.isAnonymous(name)
+                !Self.isUnnamed(name, row) || unnamed.contains(name)
             else { return nil }
             var mount = Mount { ($0.type, $0.source, $0.volumeDriver) = (.volume, name, row["Driver"]?.string ?? "") }
             for key in ["type", "device", "o"] { mount.volumeOptions[key] = row["Options"]?[key]?.string }
@@ -20,5 +22,9 @@ extension NodeVolumes {
                 \.mount))
     }
 
-    private static func isAnonymous(_ name: String) -> Bool { name.utf8.count == 64 && name.allSatisfy(\.isHexDigit) }
+    /// Whether an engine or a node has chosen the volume's name.
+    private static func isUnnamed(_ name: String, _ row: JSON) -> Bool {
+        let isLabelled = row["Labels"]?.object?.keys.contains { $0.hasPrefix(KeptVolume.labelPrefix) } == true
+        return isLabelled || name.utf8.count == 64 && name.allSatisfy(\.isHexDigit)
+    }
 }

@@ -118,6 +118,7 @@ package final class LinuxFiles: Files {
         guard error == 0 else { return facts }
         (facts.isFile, facts.hasContent) = (found.is_file != 0, found.has_content != 0)
         facts.isElsewhere = found.is_elsewhere != 0 || facts.isFile && path.hasPrefix("/etc/")
+        facts.isShare = found.is_share != 0
         // Editors replace a file, and it stays the same data.
         facts.identity = facts.isFile ? 1 : found.birth
         return facts

@@ -144,7 +144,7 @@ extension Daemon {
     ) -> (Result<Reply, Failure>) -> Void {
         { result in
             guard case .success(var reply) = result else { return done(result) }
-            reply.warning = warning
+            reply.warning = [reply.warning, warning].filter { !$0.isEmpty }.joined(separator: "\n")
             done(.success(reply))
         }
     }
@@ -225,7 +225,10 @@ extension Daemon {
             let (identity, keyring) = try outcome.get()
             try createNode(identity, keyring)
             logger.info("the cluster was restored from a backup", ["cluster": identity.clusterID.description])
-            awaitCluster(within: .seconds(30), done)
+            awaitCluster(within: .seconds(30)) { [weak self] result in
+                let notice = self?.store?.noticeOfAwaitedNodes(besides: identity.nodeID) ?? ""
+                Self.addingWarning(notice, to: done)(result)
+            }
         } catch {
             stayOutside(error, done)
         }

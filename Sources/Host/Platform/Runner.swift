@@ -63,6 +63,10 @@ package struct EnginePlaces: Sendable {
     package var folders: [String: String] = [:]
     /// For volumes and paths: a running container that is not ours, and has it mounted writable.
     package var writers: [String: String] = [:]
+    /// The places whose writer is a task of Docker Swarm.
+    package var placesOfSwarm: Set<String> = []
+    /// As `NodePlaces.keptDisk`.
+    package var disk: UInt64 = 0
     package init() {}
 }
 

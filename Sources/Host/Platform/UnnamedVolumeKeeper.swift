@@ -4,6 +4,10 @@ import Model
 package protocol UnnamedVolumeKeeper: AnyObject {
     /// The volumes that outlive their containers.
     var keptVolumes: [KeptVolume] { get }
+    /// As `NodePlaces.keptDisk`.
+    var keptDisk: UInt64? { get }
+    /// Answers with the volumes that specs mount by their names; `nil`: they are not known now, so none may be deleted.
+    var namedVolumes: () -> [String]? { get set }
 
     /// Tells the keeper that a task's service has changed.
     func noteRules(of task: StoredTask)
@@ -11,11 +15,13 @@ package protocol UnnamedVolumeKeeper: AnyObject {
 
 /// Which of the unnamed volumes of a service's replica outlive it.
 package struct VolumeKeeping: Equatable, Sendable {
-    /// Whether the service has other replicas. Then only the volumes below `places` are kept.
+    /// Whether the service has other replicas. Then a new volume outlives the task only below one of `places`.
     package var hasPeers = false
-    /// Whether those that lie below no place go to the next task of the same image.
+    /// Whether the disposable ones that lie below no place go to the next task of the same image.
     package var handsOnAll = false
     /// The task's own places, as they were just before its start.
     package var places: [PlaceFacts] = []
+    /// `nil`: the cluster is below level 13, so no volume is known to be kept, or to be disposable.
+    package var rules: VolumeRules?
     package init() {}
 }

@@ -28,12 +28,24 @@ extension RequestPlanner {
         return answer
     }
 
+    func plan(_ lost: DeclareLost) throws(Failure) -> Planned {
+        let fits = lost.nodes.allSatisfy { $0.utf8.count <= StoreLimits.addressBytes }
+        guard fits, lost.nodes.count <= StoreLimits.absentNodes else {
+            throw Failure(.invalid, "too many nodes are named, or a name is too long", try: "name at most \(StoreLimits.absentNodes) at a time")
+        }
+        var command = DeclareLost()
+        command.nodes = lost.nodes
+        command.acceptsEmpty = lost.acceptsEmpty
+        return Planned(command: .declareLost(command))
+    }
+
     func plan(_ change: ChangeVolume) throws(Failure) -> Planned {
         let isPath = PlaceName(change.volume).isPath && store.level >= FeatureLevel.places
         guard isPath || Names.isVolume(change.volume) else {
             throw Failure(.invalid, "\(change.volume.quoted) is not the name of a volume", try: "conclave volume ls")
         }
         var command = MoveVolume { $0.volume = isPath ? PlaceName.normalised(path: change.volume) : change.volume }
+        command.acceptsEmpty = change.acceptsEmpty && store.level >= FeatureLevel.keptData
         guard !change.node.isEmpty else {
             guard change.acceptsEmpty else {
                 throw Failure(

@@ -149,6 +149,7 @@ extension RequestPlanner {
             return Planned(command: .changeUser(change))
         case .changeAllowances(let change): return Planned(command: .changeAllowances(change))
         case .changeNode(let change): return try plan(change)
+        case .declareLost(let lost): return try plan(lost)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
         case .changeCluster(let change):
             if change.auditDays != 0 { try store.checkHasAudit() }

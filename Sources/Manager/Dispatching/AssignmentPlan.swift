@@ -169,12 +169,14 @@ struct AssignmentPlan {
             content.revisions[task.id] = withSpec ? task.serviceRevision : sent.revisions[task.id]
         }
         content.tasks[task.id] = task.desired
-        let hadPeers = sent.peered.contains(task.id)
-        let hasPeers = keepsPlaces && (task.desired == .remove ? hadPeers : store.hasPeers(task))
-        if hasPeers { content.peered.insert(task.id) }
-        guard withSpec || sent.tasks[task.id] != task.desired || hasPeers != hadPeers else { return }
+        let sentTraits = sent.volumeTraits[task.id] ?? ReplicatedStore.VolumeTraits()
+        // A replica that is scaled away was one of several, however few stay.
+        let traits = keepsPlaces && task.desired != .remove ? store.volumeTraits(of: task) : sentTraits
+        if traits != ReplicatedStore.VolumeTraits() { content.volumeTraits[task.id] = traits }
+        guard withSpec || sent.tasks[task.id] != task.desired || traits != sentTraits else { return }
         var given = withSpec ? task : task.withoutSpec
-        given.hasPeers = hasPeers
+        given.hasPeers = traits.hasPeers
+        if keepsPlaces { given.volumeRules = store.volumeRules(of: task, traits) }
         tasks.append(.task(given))
     }
 

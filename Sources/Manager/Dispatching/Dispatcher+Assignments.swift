@@ -120,7 +120,7 @@ extension Dispatcher {
         session.feed?.follow(plan.networks, reaching: isManager ? directory.reached : [], in: directory)
         if session.number == 0 || !steps.isEmpty { session.sent = plan.content }
         dropRemovedFiles(of: plan.changedFolders)
-        return steps + takeRefusals(&session, of: node, store) + takePlaces(&session, store)
+        return steps + takeRefusals(&session, of: node, store) + takePlaces(&session, of: node, store)
     }
 
     private func isShown(_ version: HeldVersion) -> Bool {

@@ -27,7 +27,7 @@ struct SuccessorTable {
 }
 
 extension Dispatcher {
-    /// Notes the nodes that have a successor to prove, or whose task has become a single replica or has ceased to be one.
+    /// Notes the nodes that have a successor to prove, or a task whose `VolumeTraits` have changed.
     mutating func noticeSuccessors(among objects: [Change.Object], _ store: ReplicatedStore) {
         for case .task(let id) in objects {
             if let node = successors.update(id, store) { markDirty(node) }
@@ -46,7 +46,7 @@ extension Dispatcher {
     private mutating func noticeSuccessor(of task: StoredTask, _ store: ReplicatedStore) {
         guard task.isPlaced else { return }
         if let session = sessions[task.nodeID], session.claims.description?.value.places != nil,
-            session.sent.peered.contains(task.id) != store.hasPeers(task)
+            session.sent.volumeTraits[task.id] ?? ReplicatedStore.VolumeTraits() != store.volumeTraits(of: task)
         {
             markDirty(task.nodeID)
         }

@@ -25,8 +25,7 @@ struct WorkerSession: Sendable {
         var revisions: [TaskID: Revision] = [:]
         /// The revisions of the successors that the node proves.
         var successors: [TaskID: Revision] = [:]
-        /// The tasks whose services have other replicas.
-        var peered: Set<TaskID> = []
+        var volumeTraits: [TaskID: ReplicatedStore.VolumeTraits] = [:]
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }

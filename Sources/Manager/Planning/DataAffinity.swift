@@ -15,17 +15,19 @@ struct DataAffinity {
     /// Prefers the node that has proved that it can start the task, after those with the task's data.
     mutating func addProof(by node: NodeID) { preferred.append(node) }
 
-    /// Prefers the node on which a single replica last had an unnamed volume.
+    /// Prefers the node on which a single replica last had an unnamed volume, since even a disposable one is handed on.
     mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
         guard service.kind == .service, service.hasOneReplica, service.firstLevel >= FeatureLevel.places else { return }
-        preferred += store.unnamedVolumes(of: service).prefix(1).map(\.node.id)
+        let latest = store.reportedVolumes(of: service).filter(\.parent.isEmpty).max { $0.lastUse < $1.lastUse }
+        if let holder = latest?.holder { preferred.append(holder.nodeID) }
     }
 
     /// Draws a first start to the nodes that have its mounts' sources, or can create them.
     mutating func addCreatableSources(of service: Service, in store: ReplicatedStore) {
         let paths = store.creationPaths(of: service)
         guard !paths.isEmpty else { return }
-        guard !store.allNodes.contains(where: { paths.contains(where: $0.owesFacts) }) else { return demand = .unknown }
+        let owing = store.allNodes.filter { paths.contains(where: $0.owesFacts) }
+        guard owing.isEmpty else { return demand = .reports(of: owing, on: "\(PlaceName(paths[0]))") }
         let missing = store.missingSources(of: service)
         let needed = missing.isEmpty ? paths.dropLast() : paths.filter { !missing.contains($0) }
         familiar.formUnion(store.allNodes.filter { needed.allSatisfy($0.hasPlace) }.map(\.id))
@@ -53,7 +55,7 @@ struct DataAffinity {
     ) {
         let (data, finder) = (store.data(of: task, service), VolumeFinder(store, for: service))
         ownPlaces = data.ownPlaces
-        demand = finder.demand(of: ownPlaces)
+        demand = finder.demand(at: task.slot, for: task.spec)
         if service.spec?.job?.isOneOff == true {
             demand = Self.demand(ofCommand: task, on: data.sharedPlaces, in: store)
         }

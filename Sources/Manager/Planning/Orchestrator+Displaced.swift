@@ -26,7 +26,8 @@ extension Orchestrator {
     private mutating func keepsServing(_ old: StoredTask, _ occupied: inout Occupied, _ service: Service) -> Bool {
         if let successor = occupied.active.last(where: { displaced[$0.id] == nil }) {
             let isRefused = successor.nodeID == .none && successor.status?.error.isEmpty == false
-            return !view.runs(successor) && !isRefused && isWithinBound(since: successor.meta?.created)
+            let needsVolume = view.status(successor).reason == .awaitsVolume
+            return !view.runs(successor) && !isRefused && !needsVolume && isWithinBound(since: successor.meta?.created)
         }
 
         let changed = max(view.store.node(old.nodeID)?.meta?.specRevision ?? .zero, old.meta?.specRevision ?? .zero)

@@ -66,7 +66,7 @@ extension Orchestrator {
                 isGone
                 ? occupied.tasks.filter { !$0.isAlive }
                 : TaskReaper.tasksToRemove(occupied, keeping: history, isCurrent: service.isOfLatestRun)
-            for task in removed {
+            for task in removed where !isSilentStep(task) {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }

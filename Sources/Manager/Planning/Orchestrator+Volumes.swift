@@ -19,15 +19,31 @@ extension Orchestrator {
         view.store.level >= FeatureLevel.volumes && view.store.data(at: 1, of: service).hasSlotVolumes
     }
 
+    /// The slots whose kept volumes may be written; the one whose volume was used last comes first.
+    func keptSlots(of service: Service) -> [UInt64] {
+        hasSlotVolumes(service) ? [] : KeptVolumes(of: service, in: view.store).slots
+    }
+
+    /// The order in which a service gets further slots: those with kept volumes, and then the lowest.
+    static func slotOrder(after keptSlots: [UInt64]) -> some Sequence<Position> {
+        let others = (1...).lazy.filter { !keptSlots.contains($0) }
+        return [AnySequence(keptSlots), AnySequence(others)].joined().lazy.map { Position(slot: $0) }
+    }
+
+    /// Whether a task is the only record that a migration may still run on a silent node.
+    func isSilentStep(_ task: StoredTask) -> Bool { task.isStep && view.store.silentNode(of: task) != nil }
+
     /// The slots to remove where the volumes decide that; `nil`: they do not.
     func surplusSlotsByVolumes(_ held: [Occupied], _ count: Int, _ service: Service) -> [Occupied]? {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return nil }
         if hasSlotVolumes(service) { return Array(held.suffix(count).reversed()) }
         // The last replica is the one that has the data from the time when there was only one.
         guard held.count - count == 1, let volume = view.store.data(at: 1, of: service).ownPlaces.first,
-            case .on(let home) = VolumeFinder(view.store, for: service).locate(volume),
-            let kept = held.first(where: { $0.active.contains { $0.nodeID == home.id } })
+            case .on(let home) = VolumeFinder(view.store, for: service).locate(volume)
         else { return nil }
+        let atHome = held.filter { $0.active.contains { $0.nodeID == home.id } }
+        let keeping = keptSlots(of: service).lazy.compactMap { slot in atHome.first { $0.position.slot == slot } }
+        guard let kept = keeping.first ?? atHome.first else { return nil }
         return held.filter { $0.position != kept.position }
     }
 }

@@ -73,7 +73,7 @@ struct Orchestrator {
         for occupied in positions.values.filter(\.hasPast).sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.tasksToRemove(
                 occupied, keeping: history, and: supervisor.firstAttempt(occupied), isCurrent: supervisor.isCurrent)
-            {
+            where !isSilentStep(task) {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }
@@ -179,7 +179,7 @@ extension Orchestrator {
         guard held.count <= count else {
             return ([], Set(surplusSlots(held, held.count - count, service).map(\.position)))
         }
-        let free = (1...).lazy.map { Position(slot: $0) }.filter { [positions] in
+        let free = Self.slotOrder(after: keptSlots(of: service)).lazy.filter { [positions] in
             positions[$0].map { $0.isLeaving && $0.isVacant } ?? true
         }
         return (Array(free.prefix(count - held.count)), [])
@@ -198,11 +198,12 @@ extension Orchestrator {
             held.removeAll { gone.contains($0.position) }
         }
         var wanted = held.map(\.position)
-        var next = Position(slot: 1)
         let waiting = held.count { $0.active.first?.nodeID == NodeID.none }
         let limit = min(count, held.count - waiting + PlanLimits.waitingTasks)
-        // Adds no more slots than fit into a batch: the rest follow in the next one.
-        while wanted.count < min(limit, held.count + PlanLimits.changes) {
+        let keptSlots = wanted.count < limit ? keptSlots(of: service) : []
+        for next in Self.slotOrder(after: keptSlots) {
+            // Adds no more slots than fit into a batch: the rest follow in the next one.
+            guard wanted.count < min(limit, held.count + PlanLimits.changes) else { break }
             let occupied = positions[next]
             // The scheduler holds a stop-first task back for the one that is stopping, and start-first allows two (P1).
             let hasRoom = occupied?.stopping.count == 1 && view.store.level >= FeatureLevel.volumes
@@ -211,20 +212,27 @@ extension Orchestrator {
                 // The slot counts as new: its earlier tasks are ignored.
                 positions[next] = Occupied(next)
                 wanted.append(next)
-            } else if occupied?.isLeaving == true, count == 1 || hasSlotVolumes(service) {
+            } else if occupied?.isLeaving == true, count == 1 || hasSlotVolumes(service) || keptSlots.contains(next.slot) {
                 // Another number would mean other volumes, unnamed ones too, so the slot waits for its tasks to end.
                 wanted.append(next)
             }
-            next.slot += 1
         }
         if wanted.count < limit { plan.isPartial = true }
         return wanted.sorted()
     }
 
-    /// The `count` slots to remove: first those without a running task, then those on the nodes that run the most tasks
-    /// of this service.
+    /// The `count` slots to remove.
     private func surplusSlots(_ held: [Occupied], _ count: Int, _ service: Service) -> [Occupied] {
         if let chosen = surplusSlotsByVolumes(held, count, service) { return chosen }
+        // A slot with a kept volume goes last, and the one whose volume was used last stays longest.
+        let keeping = keptSlots(of: service).compactMap { slot in held.first { $0.position.slot == slot } }
+        let others = held.filter { occupied in !keeping.contains { $0.position == occupied.position } }
+        guard count <= others.count else { return others + keeping.suffix(count - others.count) }
+        return surplusSlotsByLoad(others, count)
+    }
+
+    /// First the slots without a running task, then those on the nodes that run the most tasks of this service.
+    private func surplusSlotsByLoad(_ held: [Occupied], _ count: Int) -> [Occupied] {
         var surplus: [Occupied] = []
         var running: [NodeID: [Occupied]] = [:]
         for occupied in held {
@@ -350,7 +358,9 @@ extension Orchestrator {
         let current = occupied.active.filter(supervisor.isCurrent)
         let kept = current.first(where: view.runs) ?? current.last ?? occupied.active.first(where: view.runs)
         guard let kept = kept ?? occupied.active.last else { return }
-        let mayWait = supervisor.startsFirst && (isOnTrial || !view.runs(kept)) && supervisor.isCurrent(kept)
+        // A task that gets its predecessor's kept volume starts only once that has exited, whatever the order.
+        let startsFirst = supervisor.startsFirst && view.status(kept).reason != .awaitsVolume
+        let mayWait = startsFirst && (isOnTrial || !view.runs(kept)) && supervisor.isCurrent(kept)
         let old = occupied.active.filter { !supervisor.isCurrent($0) }
         let beside = mayWait ? old.first(where: view.runs) ?? old.last : nil
         for task in occupied.active where task.id != kept.id && task.id != beside?.id { stopTask(task) }

@@ -36,6 +36,8 @@ package enum PlanLimits {
     package static let stoppingMilliseconds: UInt64 = 60_000
     /// How long a node that has returned may take to stop an orphan, in addition to the task's grace period.
     static let orphanMilliseconds: UInt64 = 3000
+    /// How long a task waits for a node's report before its status says so.
+    static let reportMilliseconds: UInt64 = 5000
     /// How long a start-first task stays on a drained node while its successor starts.
     package static let displacedMilliseconds: UInt64 = 300_000
     /// How long a task serves on for a proxy that polls: Traefik's 15 s, its throttle of 2 s, and time for a round.

@@ -3,7 +3,7 @@ import Model
 /// Why no node would take a task: how many nodes failed each condition, in Swarm's words, the most frequent first.
 struct Refusals: Error {
     enum Reason: Int, CaseIterable {
-        case unavailable, resources, runner, constraints, maxReplicas, full, hostPort, release
+        case unavailable, resources, runner, constraints, maxReplicas, full, hostPort, release, share
     }
 
     /// The runner that the task needs.
@@ -19,11 +19,18 @@ struct Refusals: Error {
 
     mutating func countRefusal(_ reason: Reason) { counts[reason, default: 0] += 1 }
 
+    /// Whether the nodes would take the task if they had fewer others.
+    var isForRoom: Bool {
+        let ofRoom: [Reason] = [.resources, .maxReplicas, .full, .hostPort]
+        return faults.isEmpty && obstacles.isEmpty && !counts.isEmpty && counts.keys.allSatisfy(ofRoom.contains)
+    }
+
     private var sortedFaults: [(key: FaultReason, value: Int)] { faults.sorted { $0.key.rawValue < $1.key.rawValue } }
 
     var fault: Fault {
         let lacksEngine = counts[.runner] != nil && runner == "container"
-        return Fault(sortedFaults.first?.key ?? (lacksEngine ? .noContainerRunner : .unspecified), text: explanation)
+        let ofCounts: FaultReason = counts[.share] != nil ? .volumeAway : lacksEngine ? .noContainerRunner : .unspecified
+        return Fault(sortedFaults.first?.key ?? ofCounts, text: explanation)
     }
 
     var explanation: String { reasons.isEmpty ? "no suitable node" : "no suitable node (\(reasons))" }
@@ -57,6 +64,7 @@ struct Refusals: Error {
         case .release: "conclaved is too old for variables, templates or verify with a restart on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .full: "the limit of \(PlanLimits.nodeTasks) tasks or \(PlanLimits.nodeFiles) files is reached on \(nodes)"
+        case .share: "a network share is not mounted on \(nodes)"
         case .hostPort: "host-mode port already in use on \(nodes)"
         case .maxReplicas: "max replicas per node limit exceed"
         }

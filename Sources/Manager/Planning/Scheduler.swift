@@ -45,13 +45,14 @@ struct Scheduler {
         let service =
             view.store.level >= FeatureLevel.volumes && task.slot > 0 ? view.store.service(task.serviceID) : nil
         var affinity = DataAffinity()
-        if let service, task.spec?.program?.mounts.isEmpty == false {
+        if task.isStep, let fault = silentRun(before: task) { return explainPending(Obstacle(fault: fault), task, &plan) }
+        if let service, task.spec?.program?.mounts.isEmpty == false || service.mayHaveKeptVolumes {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
         if task.spec?.program?.mounts.isEmpty == false, let owner = view.store.service(task.serviceID) {
             affinity.addCreatableSources(of: owner, in: view.store)
         }
-        if case .unknown = affinity.demand { return }
+        if case .unknown(let fault) = affinity.demand { return awaitReports(fault, task, &plan) }
         if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
         if service != nil, let last = slots(of: task).lastPlaced[task.slot]?.value {
             if last.successorNode != .none {
@@ -75,7 +76,7 @@ struct Scheduler {
             for volume in affinity.ownPlaces { claimed[volume] = nodes[node] }
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
         case .failure(let obstacle):
-            explainPending(obstacle.fault, task, &plan)
+            explainPending(obstacle, task, &plan)
         }
     }
 
@@ -83,6 +84,25 @@ struct Scheduler {
     private struct Obstacle: Error {
         /// `nil`: it only waits for an earlier program to end.
         var fault: Fault?
+        /// The reason in its status, if there is no fault.
+        var reason = StatusReason.awaitsPredecessor
+    }
+
+    /// A migration must not run twice at once, and only a person can tell that a silent node has stopped it (M10).
+    private func silentRun(before task: StoredTask) -> Fault? {
+        let earlier = view.store.sharedTasks(of: task.serviceID).filter { $0.value.slot == task.slot }
+        guard task.slot > 0, let node = earlier.compactMap({ view.store.silentNode(of: $0.value) }).first else { return nil }
+        return Fault(
+            .nodeSilent,
+            text: "its earlier run may go on, on node \(node), which is silent; bring that back, or run it again "
+                + "elsewhere: conclave node lost \(node)")
+    }
+
+    /// A report is usually there within a second, which is not worth a word.
+    private func awaitReports(_ fault: Fault, _ task: StoredTask, _ plan: inout Plan) {
+        let created = min(task.meta?.created ?? view.time, view.time)
+        let end = created.adding(milliseconds: PlanLimits.reportMilliseconds)
+        if view.time < end { plan.wake(at: end) } else { explainPending(Obstacle(fault: fault), task, &plan) }
     }
 
     /// Keeps a stop-first task from running beside a program that it replaces; `nil`: there is none.
@@ -101,7 +121,7 @@ struct Scheduler {
         guard let end = stopping.map(\.1).max() else { return nil }
         let orphan = stopping[0].0
         var mayFollow = stopping.count == 1 && orphan.id == slots.lastPlaced[task.slot]?.value.id
-        if case .node(let home, _) = demand { mayFollow = stopping.allSatisfy { $0.0.nodeID == home.id } }
+        if let home = demand.node { mayFollow = stopping.allSatisfy { $0.0.nodeID == home.id } }
         if mayFollow, case .success(let node) = tryNode(orphan.nodeID, for: task) { return .success(node) }
         plan.wake(at: end)
         return .failure(Obstacle())
@@ -123,10 +143,20 @@ struct Scheduler {
         case .node(let home, let volume):
             let last = slots(of: task).lastPlaced[task.slot]?.value
             let isBeside = last.map { $0.isActive && $0.desired == .running && $0.nodeID == home.id } == true
-            return tryNode(home.id, for: task).mapError {
-                Obstacle(
-                    fault: VolumeFinder.refusal(by: home, of: volume, $0.fault.reason, $0.reasons, isBeside: isBeside))
+            let result = tryNode(home.id, for: task)
+            guard case .failure(let refusals) = result else { return result.mapError { _ in Obstacle() } }
+            if lacksRoomBeside(task, on: home, refusals), getsKeptVolume(task) { return .failure(Obstacle(reason: .awaitsVolume)) }
+            let fault = VolumeFinder.refusal(by: home, of: volume, refusals.fault.reason, refusals.reasons, isBeside: isBeside)
+            return .failure(Obstacle(fault: fault))
+        case .keptVolume(let volume, let home):
+            let result = tryNode(home.id, for: task)
+            guard case .failure(let refusals) = result else { return result.mapError { _ in Obstacle() } }
+            guard lacksRoomBeside(task, on: home, refusals) else {
+                let why = "can't take the task (\(refusals.reasons)); fix that"
+                return .failure(Obstacle(fault: KeptVolumes.refusal(of: volume, refusals.fault.reason, why)))
             }
+            // If the volume has only its image's files, the task gets a new one anyway, and may start first elsewhere.
+            if volume.isHandedOn || !volume.isInUse { return .failure(Obstacle(reason: .awaitsVolume)) }
         case .none, .unknown: break
         }
         for node in affinity.preferred where !faulty(for: task).contains(node) {
@@ -138,6 +168,18 @@ struct Scheduler {
         defer { groups[key] = group }
         let familiar = Set(affinity.familiar.compactMap { nodeIndexes[$0] })
         return group.chooseNode(task, nodes, taken, familiar: familiar).mapError { Obstacle(fault: $0.fault) }
+    }
+
+    /// Whether a node refuses a start-first task for want of room, while the task that it replaces is still there.
+    private func lacksRoomBeside(_ task: StoredTask, on node: Node, _ refusals: Refusals) -> Bool {
+        refusals.isForRoom
+            && view.store.sharedTasks(of: task.serviceID).contains {
+                $0.value.slot == task.slot && $0.value.nodeID == node.id && !$0.value.hasEnded
+            }
+    }
+
+    private func getsKeptVolume(_ task: StoredTask) -> Bool {
+        view.store.service(task.serviceID).flatMap { KeptVolumes(of: $0, in: view.store).handedOn(at: task.slot) } != nil
     }
 
     private mutating func tryNode(_ node: NodeID, for task: StoredTask) -> Result<Int, Refusals> {
@@ -203,14 +245,15 @@ struct Scheduler {
         return loads.counts(of: task.serviceID).merging(placed[task.serviceID] ?? [:], uniquingKeysWith: +)
     }
 
-    private func explainPending(_ fault: Fault?, _ task: StoredTask, _ plan: inout Plan) {
-        let message = fault == nil ? StatusReason.awaitsPredecessor.message : "pending task scheduling"
+    private func explainPending(_ obstacle: Obstacle, _ task: StoredTask, _ plan: inout Plan) {
+        let fault = obstacle.fault
+        let message = fault == nil ? obstacle.reason.message : "pending task scheduling"
         guard task.status?.error != fault?.text.abridged ?? "" || task.status?.message != message else { return }
         let status = TaskStatus {
             $0.state = .pending
             $0.since = task.status?.since ?? view.time
             $0.message = message
-            if fault == nil { $0.reason = .awaitsPredecessor }
+            if fault == nil { $0.reason = obstacle.reason }
             $0.fault = fault
         }
         plan.editChange(task.id) { $0.status = status }

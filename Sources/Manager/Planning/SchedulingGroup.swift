@@ -49,6 +49,8 @@ struct SchedulingGroup {
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
         let (level, addresses) = (store.nodeLevel(of: task.spec), store.addressRules)
+        let owner = task.spec?.program?.mounts.isEmpty == false ? store.service(task.serviceID) : nil
+        let shares = owner.map { VolumeFinder(store, for: $0).requiredShares(of: task.spec) } ?? []
         var branches: [[String]: Int] = [:]
         for index in indexes {
             let node = nodes[index]
@@ -66,6 +68,10 @@ struct SchedulingGroup {
             }
             if let fault = node.fault(hindering: task.spec) {
                 refused.countFault(fault)
+                continue
+            }
+            guard shares.allSatisfy(node.hasShare) else {
+                refused.countRefusal(.share)
                 continue
             }
             let (ofService, staying) = (counts[node.id] ?? 0, staying[node.id] ?? 0)

@@ -16,7 +16,7 @@ enum TimeLimits {
             return nil
         }
         // The earlier task is most likely of the same service, and may use all of its time to stop.
-        if status.reason == .awaitsPredecessor {
+        if status.reason == .awaitsPredecessor || status.reason == .awaitsVolume {
             limit = PlanLimits.preparingMilliseconds + min(task.graceMilliseconds, 86_400_000)
         }
         // The running state is not stored: a new leader must wait for the node to report, or to count as lost.

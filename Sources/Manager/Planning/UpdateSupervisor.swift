@@ -149,7 +149,7 @@ struct UpdateSupervisor {
             switch volumeDemand(at: positions[index].position) {
             case .none: break
             case .unknown: return false
-            case .node(let home, _): return home.fault(hindering: spec) == nil
+            case .node(let home, _), .keptVolume(_, let home): return home.fault(hindering: spec) == nil
             case .blocked(let fault):
                 if state == .updating { decision.progress = progress(.paused, "update paused due to \(fault)", fault) }
                 return false
@@ -165,9 +165,8 @@ struct UpdateSupervisor {
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
-        guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return .none }
-        return VolumeFinder(view.store, for: service).demand(
-            of: view.store.data(at: position.slot, of: service).ownPlaces)
+        guard view.store.level >= FeatureLevel.volumes, service.hasMounts || service.mayHaveKeptVolumes else { return .none }
+        return VolumeFinder(view.store, for: service).demand(at: position.slot, for: spec)
     }
 
     private func findSoundNode() -> Bool {
@@ -284,6 +283,8 @@ struct UpdateSupervisor {
     private func obstacle(_ occupied: Occupied) -> Obstacle? {
         let attempts = attempts(occupied)
         if let waiting = attempts.last, waiting.isAlive, waiting.nodeID == .none {
+            // Its predecessor is being stopped for it, and may take its time.
+            guard waiting.status?.reason != .awaitsVolume else { return nil }
             let created = waiting.meta?.created ?? view.time
             let begin = view.isAhead(created) ? view.begun : max(waiting.startAfter, created, view.begun)
             let end = begin.adding(milliseconds: PlanLimits.pendingMilliseconds)

@@ -169,8 +169,10 @@ extension ReplicatedStore {
         if level < FeatureLevel.returns, command.level >= FeatureLevel.returns { skipEarlierOrdinals(at) }
         if level < FeatureLevel.users, command.level >= FeatureLevel.users { dateFormerManagers(at) }
         let beginsRecords = level < FeatureLevel.leavers && command.level >= FeatureLevel.leavers
+        let beginsKeptData = level < FeatureLevel.keptData && command.level >= FeatureLevel.keptData
         cluster.level = command.level
         put(cluster, at)
+        if beginsKeptData { beginKeptData(at) }
         if beginsRecords {
             for task in tasks.values.sorted(by: { $0.meta?.created ?? .zero < $1.meta?.created ?? .zero }) {
                 recordPastUses(of: task)

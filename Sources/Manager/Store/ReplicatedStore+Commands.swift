@@ -29,6 +29,7 @@ extension ReplicatedStore {
         case .moveNetwork(let command): return try moveNetwork(command, at)
         case .removeNetwork(let command): return try removeNetwork(command, at)
         case .moveVolume(let command): return try moveVolume(command, at)
+        case .declareLost(let command): return try declareLost(command, at)
         case .undoDeploy(let command): return try undoDeploy(command, at)
         case .addNode(let command): return try addNode(command, at)
         case .updateNode(let command): return try updateNode(command, at)
@@ -104,6 +105,9 @@ extension ReplicatedStore {
         case .publishStack(let publish):
             return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
         case .undoDeploy(let undo): return AuditRecord("stack.rollback", at, name: undo.stack)
+        case .declareLost(let lost):
+            let detail = lost.acceptsEmpty ? "with their data" : ""
+            return AuditRecord("node.lost", at, name: Names.list(lost.nodes), detail: detail)
         case .moveVolume(let move):
             let detail = nodes[move.nodeID].map { "to \($0.name)" } ?? "empty, on any node"
             return AuditRecord("volume.move", at, name: move.volume, detail: detail)

@@ -74,7 +74,8 @@ enum Recover {
             text += """
                 Managers that will be removed: \(found.others.joined(separator: ", ")).
                 They must not run with their old state: on each that still works, run conclave swarm leave --force, \
-                then join again.
+                then join again. Tasks with data on a node's disk wait for them, and for the workers, unless they \
+                still run. For those that are lost for good: conclave node lost \(found.others.joined(separator: " "))
 
                 """
         }

@@ -5,6 +5,7 @@ import Model
 import Platform
 import Supervision
 import Text
+import Wire
 
 /// The container that the engine is asked to create for a task. Pure: the same launch gives the same container.
 struct ContainerPlan {
@@ -48,6 +49,10 @@ struct ContainerPlan {
         let isPlain = unsafe credentials?.borrow { bytes in unsafe bytes.allSatisfy { (0x21...0x7e).contains($0) } }
         guard isPlain ?? true else {
             return "the registry credentials are invalid: X-Registry-Auth must be one line of base64"
+        }
+        let labels = program.mounts.flatMap { $0.volumeLabels.pairs.map(\.key) }
+        if let label = labels.first(where: { $0.hasPrefix(KeptVolume.labelPrefix) }) {
+            return "the volume label \(label.printable) is reserved for the volumes that the node keeps"
         }
         return container.image.isEmpty ? "no image is specified" : runtimeRefusal
     }

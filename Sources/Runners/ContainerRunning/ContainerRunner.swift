@@ -78,6 +78,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         doubt = options.selfTestFolder.map { RuntimeDoubt(host: host, finder: finder, folder: $0) }
         networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
         engineVolumes.runner = self
+        volumeWatch.unnamedVolumes = { [unnamed] in unnamed.volumeNames }
     }
 
     package var unavailable: String? { finder.reason ?? doubt?.reason }
@@ -139,6 +140,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
             changed()
             sweepOrphans()
             volumeWatch.listVolumes()
+            unnamed.noteEngineChange()
         }
         binds.changed = changed
         volumeWatch.changed = { [weak self] in
@@ -190,7 +192,13 @@ package final class ContainerRunner: Runner, TaskKeeper {
         engine.send(.listVolumes) { [weak self] volumes in
             guard case .success(let volumes) = volumes else { return done(nil) }
             self?.volumeWatch.takeList(volumes)
-            engine.send(.listRunning) { done(EnginePlaces(volumes: volumes, containers: (try? $0.get()) ?? .null)) }
+            engine.send(.listRunning) { running in
+                var places = EnginePlaces(volumes: volumes, containers: (try? running.get()) ?? .null)
+                self?.engineVolumes.findDisk { disk in
+                    places.disk = disk
+                    done(places)
+                }
+            }
         }
     }
 
@@ -198,7 +206,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         guard let contact = finder.contact else {
             return done(EngineSurvey(failure: Failure(.unavailable, unavailable ?? "it has no container engine")))
         }
-        EngineSurveyor(contact, host: host, done: done).startSurvey(examining: ids)
+        EngineSurveyor(contact, unnamed, host: host, done: done).startSurvey(examining: ids)
     }
 
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) {

@@ -6,12 +6,14 @@ import HostAccess
 import Model
 import Platform
 import Text
+import UnnamedVolumes
 import Wire
 
 /// Answers one `SurveyEngine`. It only reads.
 final class EngineSurveyor {
     private let engine: Engine
     private let enginePID: Int32
+    private let keeper: VolumeKeeper
     private let host: any Host
     private let done: (EngineSurvey) -> Void
     private var survey = EngineSurvey()
@@ -19,8 +21,12 @@ final class EngineSurveyor {
     /// A volume with more entries than this is not searched to its end, and counts as written.
     private static let maxEntries = 50_000
 
-    init(_ contact: EngineContact, host: any Host, done: @escaping (EngineSurvey) -> Void) {
-        (engine, enginePID, self.host, self.done) = (contact.engine, contact.pid, host, done)
+    init(_ contact: EngineContact, _ keeper: VolumeKeeper, host: any Host, done: @escaping (EngineSurvey) -> Void) {
+        engine = contact.engine
+        enginePID = contact.pid
+        self.keeper = keeper
+        self.host = host
+        self.done = done
     }
 
     func startSurvey(examining ids: Set<String>) {
@@ -46,13 +52,20 @@ final class EngineSurveyor {
             let name = ImageName(container["Config"]?["Image"]?.string ?? "")
             findImage([name] + (name.digest.map { [ImageName($0)] } ?? [])) { [self] image in
                 survey.containers[place].lacksImage = image == nil || name.digest == nil && image != container["Image"]
-                host.work.diskJob {
-                    Self.writtenVolumes(of: container)
-                } done: { [self] volumes in
+                findWrittenVolumes(of: container) { [self] volumes in
                     survey.containers[place].writtenVolumes = volumes
                     examine(places.dropFirst())
                 }
             }
+        }
+    }
+
+    /// The keeper knows the volumes of our own tasks, which may be older than their containers.
+    private func findWrittenVolumes(of container: JSON, done: @escaping ([KeptVolume]) -> Void) {
+        let task = TaskID(container["Config"]?["Labels"]?[EngineLabel.task]?.string ?? "") ?? .none
+        keeper.findWrittenVolumes(of: task) { [host] kept in
+            if let kept { return done(kept) }
+            host.work.diskJob({ Self.writtenVolumes(of: container) }, done: done)
         }
     }
 

@@ -126,8 +126,9 @@ int cl_record_crashes(const char *path);
 
 // What lies at the source of a bind mount.
 typedef struct {
-    // `is_elsewhere`: it is neither a folder nor a regular file, or is on a network or cluster file system.
-    int is_file, has_content, is_elsewhere;
+    // `is_elsewhere`: it is neither a folder nor a regular file, or `is_share`.
+    // `is_share`: it is on a network or cluster file system.
+    int is_file, has_content, is_elsewhere, is_share;
     // Its creation time in nanoseconds or, where that is not kept, its inode.
     uint64_t birth;
 } cl_place;

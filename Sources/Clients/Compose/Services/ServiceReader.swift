@@ -53,6 +53,7 @@ struct ServiceReader {
         task.dockerAPI = readDockerAPI(label: spec.labels[DockerAPILevel.label])
         spec.labels[StackLabel.namespace] = context.stack
         readVolumePolicy(&spec.labels)
+        readDisposablePaths(&spec.labels)
         warnOfGatewayLabels(spec.labels)
         spec.task = task
         certificate = readCertificate(of: &spec)
@@ -63,7 +64,7 @@ struct ServiceReader {
     }
 
     private func warnOfGatewayLabels(_ labels: StringMap) {
-        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label]
+        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label, DisposablePaths.label]
         for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
             report.warning(
                 section.mark(of: "deploy"),
@@ -216,6 +217,18 @@ struct ServiceReader {
             report.error(section.mark(of: key), "\(section.name(key)) contradicts the label \(VolumePolicy.label)")
         }
         labels[VolumePolicy.label] = policy.rawValue
+    }
+
+    private mutating func readDisposablePaths(_ labels: inout StringMap) {
+        let key = "x-conclave-disposable"
+        let paths = section.texts(key)
+        guard !paths.isEmpty else { return }
+        if let wrong = paths.first(where: { !DisposablePaths.isValid($0) }) {
+            report.error(
+                section.mark(of: key),
+                "\(section.name(key)): \(wrong.printable) must be an absolute path in the container, without commas or quotes")
+        }
+        DisposablePaths.change(&labels, adding: paths)
     }
 
     /// Reads the task policies for which compose files have no key.

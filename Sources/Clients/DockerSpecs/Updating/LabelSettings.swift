@@ -109,6 +109,10 @@ struct LabelSettings {
             }
         case .service(.volumePolicy):
             guard VolumePolicy(rawValue: label.text) != nil else { throw label.invalid(try: "wait or move") }
+        case .service(.disposableVolumes):
+            guard DisposablePaths.paths(in: label.text).allSatisfy(DisposablePaths.isValid) else {
+                throw label.invalid(try: DisposablePaths.example)
+            }
         case .service(.device): program.devices = Self.items(of: text ?? "").map(Device.init(text:))
         case .service where spec.job?.isFromLabels != false:
             throw Failure(.invalid, "\(label.context) is for jobs", try: "the mode replicated-job or global-job")

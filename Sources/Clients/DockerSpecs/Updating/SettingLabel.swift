@@ -17,6 +17,7 @@ struct SettingLabel {
         /// These have no field: the managers read the label itself.
         case drain
         case volumePolicy = "volume-policy"
+        case disposableVolumes = "disposable-volumes"
     }
 
     /// Named as the fields of `--secret`.

@@ -25,7 +25,7 @@ extension Rights {
         try requireAnyPermit()
         switch operation {
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, .claimFolder, .changeNode,
-            .deleteNode:
+            .deleteNode, .declareLost:
             throw needsAdmin(to: "change nodes")
         case .getJoinToken, .getUnlockKey: throw needsAdmin(to: "see the cluster's tokens and keys")
         case .changeCluster, .convertNetwork: throw needsAdmin(to: "change the cluster itself")

@@ -25,7 +25,7 @@ extension Caveats {
                 "service \(service.name) is start-first, so two of its programs will use \(PlaceName(volume)) at once during "
                     + "an update; a database needs stop-first")
         }
-        return lines + optionCaveats(service) + newImageCaveats(service) + [unsharedCaveat(service)].compactMap(\.self)
+        return lines + optionCaveats(service) + unnamedVolumeCaveats(service) + [unsharedCaveat(service)].compactMap(\.self)
     }
 
     private func unsharedCaveat(_ service: Service) -> String? {
@@ -57,37 +57,8 @@ extension Caveats {
         return placeCaveats(ofNode: id) + unnamedCaveats(ofNode: id)
     }
 
-    private func unnamedCaveats(ofNode id: NodeID) -> [String] {
-        guard let node = store.nodes[id] else { return [] }
-        return (node.description?.places?.kept ?? []).compactMap { kept in
-            guard kept.until == .zero, kept.parent.isEmpty, let service = store.service(kept.serviceID),
-                !hasFinished(service)
-            else { return nil }
-            let own = store.slotData(of: service).flatMap(\.ownPlaces)
-            if case .blocked = VolumeFinder(store, for: service).demand(of: own) { return nil }
-            let copies = store.unnamedVolumes(of: service).filter {
-                $0.node.id != id && $0.volume.target == kept.target
-            }
-            return
-                "service \(service.name) moves, and the data of its unnamed volume at \(kept.target.printable) stays "
-                + "behind on node \(node.name)" + Self.olderCopies(on: copies.map(\.node))
-        }
-    }
-
-    /// A deploy that does not wait has never heard of these volumes from the node.
-    private func newImageCaveats(_ service: Service) -> [String] {
-        let replaced = store.tasks(of: service.id).filter {
-            $0.isPlaced && $0.spec?.container?.image != service.spec?.task?.container?.image
-        }
-        guard !replaced.isEmpty, service.meta?.specRevision ?? .zero >= store.index else { return [] }
-        return store.unnamedVolumes(of: service).filter { $0.volume.until == .zero }.map { node, kept in
-            "the new image of service \(service.name) gets an empty unnamed volume at \(kept.target.printable); the "
-                + "present data stays on node \(node.name), in volume \(kept.name.printable)"
-        }
-    }
-
     /// Whether a service that runs once, such as a migration, has nothing left to stop.
-    private func hasFinished(_ service: Service) -> Bool {
+    func hasFinished(_ service: Service) -> Bool {
         (service.spec?.task).isMeantToEnd && store.tasks(of: service.id).allSatisfy(\.hasEnded)
     }
 
@@ -115,7 +86,7 @@ extension Caveats {
         }
     }
 
-    private static func olderCopies(on nodes: [Node]) -> String {
+    static func olderCopies(on nodes: [Node]) -> String {
         nodes.isEmpty ? "" : "; on \(Names.list(Set(nodes.map(\.name)).sorted())) it would find an older copy"
     }
 }

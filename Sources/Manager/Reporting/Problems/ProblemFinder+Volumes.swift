@@ -7,29 +7,58 @@ extension ProblemFinder {
     func volumeProblems(of service: Service) -> [Problem] {
         guard store.level >= FeatureLevel.volumes else { return [] }
         let volumes = store.slotData(of: service).flatMap(\.ownPlaces).filter { !store.isRemote($0) }
-        let left = dataLeftBehind(by: service, volumes) ?? unnamedDataLeftBehind(by: service)
-        return [unsetPolicy(of: service, volumes), left, unsharedVolume(of: service)].compactMap(\.self)
+        let ofPlaces = [
+            unsetPolicy(of: service, volumes), dataLeftBehind(by: service, volumes), unsharedVolume(of: service),
+            secondCopy(of: service, volumes), secondWriter(beside: service),
+        ]
+        return ofPlaces.compactMap(\.self) + keptVolumeProblems(of: service)
     }
 
-    /// It ends with the old volume, which its node removes by itself if it has no file.
-    private func unnamedDataLeftBehind(by service: Service) -> Problem? {
-        guard service.hasOneReplica, service.firstLevel >= FeatureLevel.places, service.volumePolicy(for: "") == .wait,
-            nodesWithUnnamedVolumes[service.id]?.count ?? 0 > 1,
-            let present = store.tasks(of: service.id).last(where: \.isPlaced).flatMap({ store.node($0.nodeID) }),
-            let (old, kept) = store.unnamedVolumes(of: service).first(where: { $0.node.id != present.id })
-        else { return nil }
-        // The constraint would otherwise stop the service.
-        let first = old.takesTasks ? "" : "make node \(old.name) active and ready, then "
-        return Problem(
-            .volumeLeftBehind, ProblemObject(service), since: kept.until,
-            Fault(
-                text:
-                    "service \(service.name) has moved to node \(present.name), and the data of its unnamed volume at "
-                    + "\(kept.target.printable) has stayed on node \(old.name), in volume \(kept.name.printable)"),
-            try:
-                "to move back: \(first)conclave service update --constraint-add node.hostname==\(old.name) \(service.name); "
-                + "to stay: docker volume rm there; if it needs no data: conclave service update --volume-policy move \(service.name)"
-        )
+    /// A copy that is younger than the restore is one that somebody has made since, on purpose.
+    private func secondCopy(of service: Service, _ volumes: [String]) -> Problem? {
+        guard let recreated = store.cluster?.recreated, recreated != .zero else { return nil }
+        let finder = VolumeFinder(store, for: service)
+        for volume in volumes where service.volumePolicy(for: volume) == .wait && !service.shares.contains(volume) {
+            guard let home = store.volumeHomes[CompositeKey(volume, service.name)], let own = home.place?.nodeName,
+                !home.isOpen, home.doubtedAt == .zero, !home.hasOutlastedRestore
+            else { continue }
+            let known = [own, home.leftBehind?.nodeName ?? ""] + home.refusedCopies
+            let other = store.nodes(holding: volume).first { node in
+                guard let facts = node.facts(of: volume), !facts.isFile else { return false }
+                return (1..<recreated.rawValue).contains(facts.identity) && !known.contains(node.name) && finder.suits(node)
+            }
+            guard let other else { continue }
+            return Problem(
+                .volumeSecondCopy, ProblemObject(service), since: home.since,
+                Fault(
+                    text: "service \(service.name) uses \(PlaceName(volume)) on node \(own), but node \(other.name) has "
+                        + "a copy from before the restore, which may be newer"),
+                try: "compare them; to stay: conclave volume move \(volume.shellWord) \(own); to use the other: "
+                    + "conclave volume move \(volume.shellWord) \(other.name)")
+        }
+        return nil
+    }
+
+    /// Other containers are ignored after a service's first start: a backup may have a place mounted for years. But a
+    /// task of Swarm is most likely the same program, which an old pipeline has deployed again.
+    private func secondWriter(beside service: Service) -> Problem? {
+        guard !nodesBesideSwarm.isEmpty, service.hasMounts else { return nil }
+        for task in store.tasks(of: service.id) where task.isPlaced && nodesBesideSwarm.contains(task.nodeID) {
+            let data = store.data(of: task, service)
+            let readOnly = (task.spec?.program?.mounts ?? []).filter(\.readOnly).map(\.source)
+            let written = (data.ownPlaces + data.sharedPlaces).filter { !readOnly.contains($0) && !store.isRemote($0) }
+            guard let node = store.node(task.nodeID), let facts = written.compactMap(node.facts).first(where: \.isWriterOfSwarm)
+            else { continue }
+            let other = facts.writer.prefix { $0 != "." }
+            return Problem(
+                .volumeSecondWriter, ProblemObject(service),
+                Fault(
+                    text: "task \(task.name) and Docker Swarm's container \(facts.writer.printable) both write to "
+                        + "\(PlaceName(facts.name.printable)) on node \(node.name), which can destroy the data"),
+                try: "at a manager of the swarm: docker service rm \(String(other).printable.shellWord); then stop "
+                    + "whatever has deployed it, and check the data")
+        }
+        return nil
     }
 
     private func unsharedVolume(of service: Service) -> Problem? {

@@ -3,8 +3,7 @@ import Store
 
 extension ProblemFinder {
     var workloadProblems: [Problem] {
-        let scattered = nodesWithUnnamedVolumes.filter { $0.value.count > 1 }.keys
-        let suspects = observed.suspects.map { Set($0 + scattered).sorted() } ?? store.allServiceIDs
+        let suspects = observed.suspects.map { volumeKeepers.union($0).sorted() } ?? store.allServiceIDs
         return suspects.lazy.compactMap(store.service).flatMap {
             service -> [Problem] in
             switch service.kind {

@@ -8,17 +8,19 @@ package struct ProblemFinder {
     let store: ReplicatedStore
     let observed: Observations
     let time: Timestamp
-    /// By service.
-    private(set) var nodesWithUnnamedVolumes: [ServiceID: Set<NodeID>] = [:]
+    /// The services for which a node reports an unnamed volume.
+    private(set) var volumeKeepers: Set<ServiceID> = []
+    /// The nodes on which a container of Docker Swarm writes to a place.
+    private(set) var nodesBesideSwarm: Set<NodeID> = []
 
     package init(_ store: ReplicatedStore, _ observed: Observations = Observations(), at time: Timestamp) {
         self.store = store
         self.observed = observed
         self.time = time
         for (id, node) in store.nodes {
-            for kept in node.description?.places?.kept ?? [] {
-                nodesWithUnnamedVolumes[kept.serviceID, default: []].insert(id)
-            }
+            guard let places = node.description?.places else { continue }
+            volumeKeepers.formUnion(places.kept.map(\.serviceID))
+            if places.rows.contains(where: \.isWriterOfSwarm) { nodesBesideSwarm.insert(id) }
         }
     }
 

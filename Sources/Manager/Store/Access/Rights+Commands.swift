@@ -49,7 +49,7 @@ extension Rights {
         // Only managers propose these, for what they have decided already.
         case .recordExec, .recordAccess, .admitKey: break
         case .moveNetwork, .changeUser, .changeAllowances, .changeCluster, .rotateToken, .noteBackup, .updateNode,
-            .removeNode,
+            .removeNode, .declareLost,
             .bootstrap, .addNode, .observeNodes, .approveMember, .changeTasks, .renewNode, .turnKeys, .hookResult,
             .rotationResult, .raiseLevel, .noteNotifications, .resetTimes:
             throw needsAdmin(to: "change the cluster itself")

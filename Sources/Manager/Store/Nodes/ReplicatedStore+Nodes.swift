@@ -58,6 +58,7 @@ extension ReplicatedStore {
             outcome.member = node.member
         }
         numberNode(&node, at)
+        if at.level >= FeatureLevel.keptData { awaitReturned(&node, at) }
         put(Self.withSpecDefaults(node), at, spec: true)
         return outcome
     }
@@ -140,13 +141,15 @@ extension ReplicatedStore {
             put(cluster, at)
         }
         if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
+        if at.level >= FeatureLevel.keptData { keepClaimedIdentities(on: node) }
         removeObject(node, at)
+        if node.isAwaited, !node.isLost { noteAbsent(node) }
         recordRemoval(of: node, at)
         return Self.successOutcome(node.id, at)
     }
 
     @inline(never)
-    private static func isReady(_ node: Node) -> Bool {
+    static func isReady(_ node: Node) -> Bool {
         guard let status = node.status else { return false }
         return status.state == .ready
     }
@@ -159,8 +162,10 @@ extension ReplicatedStore {
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
             if at.level >= FeatureLevel.volumes { noticeVolumes(of: &node, after: before) }
+            if at.level >= FeatureLevel.keptData { Self.noticeAnswer(of: &node, after: before) }
             if at.level >= FeatureLevel.places { noticePlaces(of: node, after: before) }
             if node != before { put(node, at) }
+            if at.level >= FeatureLevel.keptData { noticeKeptData(of: node, after: before, at) }
             if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }
             if at.level >= FeatureLevel.returns { takeBackTasks(observation.keptTasks, from: node, at) }
         }

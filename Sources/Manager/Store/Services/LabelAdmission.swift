@@ -2,8 +2,8 @@ import Model
 import Text
 import Wire
 
-/// Checks the service labels `conclave.docker-api`, `conclave.drain` and `conclave.volume-policy`, and sets the spec's
-/// level from the first.
+/// Checks the service labels `conclave.docker-api`, `conclave.drain`, `conclave.volume-policy` and
+/// `conclave.disposable-volumes`, and sets the spec's level from the first.
 ///
 /// The leader does this before it proposes a spec, so the labels mean the same from every client.
 package struct LabelAdmission {
@@ -23,10 +23,12 @@ package struct LabelAdmission {
         let level = spec.labels[DockerAPILevel.label].flatMap(DockerAPILevel.init(word:))
         let policy = spec.labels[VolumePolicy.label].flatMap(VolumePolicy.init)
         let hasDrain = spec.statedDrainMilliseconds != nil
+        let hasPaths = DisposablePaths.paths(in: spec.labels[DisposablePaths.label]).allSatisfy(DisposablePaths.isValid)
         let labels = [
             (DockerAPILevel.label, level != nil, "discover, engine or default", FeatureLevel.gateway),
             (ServiceSpec.drainLabel, hasDrain, "a duration from 0s to 1h, such as 20s", FeatureLevel.gateway),
             (VolumePolicy.label, policy != nil, "wait or move", FeatureLevel.volumes),
+            (DisposablePaths.label, hasPaths, DisposablePaths.example, FeatureLevel.keptData),
         ]
         let heldLabels = held?.labels ?? StringMap()
         for (key, isValid, advice, needed) in labels {

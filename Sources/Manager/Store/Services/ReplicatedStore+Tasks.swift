@@ -21,6 +21,7 @@ extension ReplicatedStore {
             if task.nodeID != before.nodeID || change.recordsHomes && task.isPlaced {
                 recordHomes(of: task, isConfirmed: change.recordsHomes, at)
             }
+            if task.nodeID != before.nodeID, at.level >= FeatureLevel.keptData { recordShares(of: task, at) }
             if task.hasEnded, !before.hasEnded { settleHomes(of: task, at) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil

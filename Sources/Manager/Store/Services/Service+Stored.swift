@@ -42,6 +42,7 @@ struct ServiceIndexes: Sendable {
     var grants = OrderedMap<ServiceID, Present>()
     var global = OrderedMap<ServiceID, Present>()
     var held = OrderedMap<ServiceID, Present>()
+    var withKeptVolumes = OrderedMap<ServiceID, Present>()
     /// Covers previous specs.
     var byPreviousSource = OrderedMap<CompositeKey<Source, ServiceID>, Present>()
     /// Covers current specs, and those that a running update may roll back to, and those that run while a deploy is held.
@@ -67,6 +68,7 @@ extension Indexes {
         if service.isGrant { services.grants[id] = mark }
         if service.isGlobal { services.global[id] = mark }
         if service.isHeld { services.held[id] = mark }
+        if service.hasKeptVolumes { services.withKeptVolumes[id] = mark }
         for secret in service.secrets { services.bySecret[CompositeKey(secret, id)] = mark }
         for config in service.configs { services.byConfig[CompositeKey(config, id)] = mark }
         for source in service.previousSources { services.byPreviousSource[CompositeKey(source, id)] = mark }
@@ -87,6 +89,7 @@ private struct IndexedService: Equatable {
     var isGrant: Bool
     var isGlobal: Bool
     var isHeld: Bool
+    var hasKeptVolumes: Bool
     var secrets: [SecretID]
     var configs: [ConfigID]
     var previousSources: [Source]
@@ -95,6 +98,7 @@ private struct IndexedService: Equatable {
     init(_ service: Service) {
         (id, name, stack, ordinal) = (service.id, service.name, service.stack, service.userOrdinal)
         (isGrant, isGlobal, isHeld) = (service.kind == .grant, service.spec?.global != nil, service.hold != nil)
+        hasKeptVolumes = !service.keptVolumes.isEmpty
         (secrets, configs, previousSources) = (service.namedSecrets, service.namedConfigs, service.previousSources)
     }
 }

@@ -21,8 +21,9 @@ extension ReplicatedStore {
             task.serviceRevision != service.meta?.specRevision || !task.frozen.isEmpty, let own = nodes[task.nodeID]
         else { return nil }
         guard own.provesSuccessors else { return earlierProof(for: task, service, on: own) }
-        guard let spec = service.spec?.task, service.stopsFirst, service.updateStatus?.isPaused != true,
+        guard let spec = service.spec?.task, service.updateStatus?.isPaused != true,
             isOutdated(task) || service.hold == nil && !isOfSpec(task, status, service, on: own),
+            service.stopsFirst || KeptVolumes(of: service, in: self).handedOn(at: task.slot) != nil,
             let node = successorNode(of: task, service), node.provesSuccessors
         else { return nil }
         var question = NextImage { ($0.taskID, $0.revision) = (task.id, successorRevision(of: task, service)) }
@@ -91,9 +92,12 @@ extension ReplicatedStore {
     private func successorNode(of task: StoredTask, _ service: Service) -> Node? {
         guard let spec = service.spec?.task else { return nil }
         let finder = VolumeFinder(self, for: service)
-        func takes(_ node: Node) -> Bool { node.takesTasks && node.hasRunner(for: spec) && finder.suits(node) }
-        switch finder.demand(of: data(at: task.slot, of: service).ownPlaces) {
-        case .node(let home, _): return takes(home) ? home : nil
+        let shares = finder.requiredShares(of: spec)
+        func takes(_ node: Node) -> Bool {
+            node.takesTasks && node.hasRunner(for: spec) && finder.suits(node) && shares.allSatisfy(node.hasShare)
+        }
+        switch finder.demand(at: task.slot, for: spec) {
+        case .node(let home, _), .keptVolume(_, let home): return takes(home) ? home : nil
         case .blocked, .unknown: return nil
         case .none: break
         }

@@ -63,6 +63,7 @@ extension ReplicatedStore {
         index = nextBootstrapIndex
         // The removals below are not departures: tokens and keys stay, so that the workers can reconnect.
         guard var cluster else { return }
+        awaitAllNodes()
         if let backup { cluster.restore = restoreRecord(of: backup, at: time) }
         // No row counts as a member while the old managers are removed, whatever member ID it claims.
         configuration = Configuration()
@@ -84,6 +85,8 @@ extension ReplicatedStore {
         }
         suspendUsers()
         doubtHomes()
+        cluster.absentNodes = (self.cluster?.absentNodes ?? []).filter { $0.name.folded != manager.name.folded }
+        cluster.recreated = time
         cluster.lastMember = founder
         cluster.managersRevision = index
         cluster.certificateEpoch = epoch
@@ -100,6 +103,7 @@ extension ReplicatedStore {
         cluster.keyState?.lastEpoch += 1 << 16
         put(cluster, at)
         var row = manager
+        row.awaitReport(after: index)
         if let old = nodes[manager.id] {
             row.spec = old.spec
             row.spec?.role = .manager

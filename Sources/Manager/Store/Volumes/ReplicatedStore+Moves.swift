@@ -7,7 +7,11 @@ extension ReplicatedStore {
         guard node != nil || command.nodeID == .none else { throw Self.notFound("node", command.nodeID) }
         let owners = services(owning: volume)
         var homes = volumeHomes.rows(under: volume)
-        if at.level >= FeatureLevel.places, homes.isEmpty, let shown = shownVolumes.first(where: { $0.name == volume }),
+        let keepsData = at.level >= FeatureLevel.keptData
+        if keepsData, try endWait(withoutHome: command, isOwned: !owners.isEmpty, at) {
+            return Outcome { $0.revision = at.index }
+        }
+        if at.level >= FeatureLevel.places, homes.isEmpty, !keepsData || owners.isEmpty, let shown = shownVolumes.first(where: { $0.name == volume }),
             let kept = shown.kept.first
         {
             throw Failure(
@@ -57,15 +61,47 @@ extension ReplicatedStore {
                 ($0.nodeID, $0.nodeName) = (command.nodeID, node?.name ?? "")
                 $0.constraints = (owners.first { $0.name == old.service }?.spec?.task).constraintsHash
             }
+            if keepsData { recordChoice(command, in: &home, after: old) }
             putSilently(home)
+        }
+        if keepsData { _ = forgetShare(volume, at) }
+        if keepsData, var asked = node {
+            asked.askedAt = at.index
+            put(asked, at)
         }
         for var task in elsewhere {
             task.desired = .shutdown
             put(task, at)
         }
         // The planner and the watchers learn of the new home by the services' revisions.
-        for owner in moved { put(owner, at) }
+        for var owner in moved.compactMap({ services[$0.id] }) {
+            settleKeptVolumes(of: &owner, around: volume, acceptsEmpty: command.acceptsEmpty)
+            put(owner, at)
+        }
         return Outcome { $0.revision = at.index }
+    }
+
+    /// Handles the volumes that have no home, but for which tasks wait: a kept volume, and a share of several tasks.
+    ///
+    /// - Returns: whether the volume is one of these.
+    private mutating func endWait(withoutHome command: MoveVolume, isOwned: Bool, _ at: ApplyContext) throws(Failure)
+        -> Bool
+    {
+        guard !isOwned else { return false }
+        if command.acceptsEmpty, try giveUpKeptVolume(command.volume, at) { return true }
+        return forgetShare(command.volume, at)
+    }
+
+    /// Records the data that a person has confirmed, and the copies that the person has passed over.
+    private func recordChoice(_ command: MoveVolume, in home: inout VolumeHome, after old: VolumeHome) {
+        let node = nodes[command.nodeID]
+        home.identity = command.acceptsEmpty ? 0 : node?.facts(of: home.volume)?.identity ?? 0
+        home.awaitsIdentity = node != nil
+        home.hasOutlastedRestore = old.hasOutlastedRestore
+        guard wasRecreated else { return }
+        let holders = nodes(holding: home.volume).map(\.name)
+        let earlier = old.refusedCopies.filter { !holders.contains($0) }
+        home.refusedCopies = Array((earlier + holders).suffix(StoreLimits.refusedCopies))
     }
 
     /// The services of which one task has the volume to itself.

@@ -15,6 +15,9 @@ extension ReplicatedStore {
                 shown[kept.name]?.kept.append(kept)
             }
         }
+        for record in servicesWithKeptVolumes.flatMap(\.keptVolumes) where shown[record.name]?.kept.isEmpty != false {
+            shown[record.name, default: ShownVolume()].kept.append(record)
+        }
         for (_, service) in services where service.hasMounts {
             let finder = VolumeFinder(self, for: service)
             for data in slotData(of: service) {
@@ -30,7 +33,9 @@ extension ReplicatedStore {
         }
         // Nodes also report on paths that are no places.
         for (key, _) in indexes.nodes.byVolume where !PlaceName(key.first).isPath || shown[key.first] != nil {
-            shown[key.first, default: ShownVolume()].nodes.append(nodes[key.second]?.name ?? "")
+            let node = nodes[key.second]
+            guard node?.description?.places?.kept.contains(where: { $0.name == key.first }) != true else { continue }
+            shown[key.first, default: ShownVolume()].nodes.append(node?.name ?? "")
         }
         return shown.keys.sorted().filter { !isRemote($0) }.map { name in
             var volume = shown[name] ?? ShownVolume()

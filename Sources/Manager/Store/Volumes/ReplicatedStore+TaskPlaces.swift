@@ -1,4 +1,5 @@
 import Model
+import Text
 import Wire
 
 // MARK: - What a node is told about a task's data
@@ -8,7 +9,7 @@ extension ReplicatedStore {
     package func expectedPlaces(of task: StoredTask) -> [PlaceFacts] {
         guard level >= FeatureLevel.places, let service = serviceWithMounts(of: task) else { return [] }
         return data(of: task, service).ownPlaces.map { place in
-            let home = isRemote(place) ? nil : volumeHomes[CompositeKey(place, service.name)]
+            let home = isRemote(place) || service.shares.contains(place) ? nil : volumeHomes[CompositeKey(place, service.name)]
             return PlaceFacts { ($0.name, $0.identity) = (place, home?.identity ?? 0) }
         }
     }
@@ -24,9 +25,37 @@ extension ReplicatedStore {
         }
     }
 
-    /// Whether a container is one of several replicas, whose unnamed volumes end with them.
-    package func hasPeers(_ task: StoredTask) -> Bool {
-        task.slot > 0 && task.spec?.container != nil && services.read(task.serviceID) { $0.hasOneReplica } == false
+    /// The facts about a task's service that decide which of its unnamed volumes are kept, and that may change while it
+    /// runs.
+    package struct VolumeTraits: Equatable, Sendable {
+        /// Whether it is a container, and one of several replicas.
+        package var hasPeers = false
+        /// `nil`: the cluster is below level 13, or the task is no replica's container.
+        package var rules: VolumeRules?
+        package init() {}
+    }
+
+    package func volumeTraits(of task: StoredTask) -> VolumeTraits {
+        var traits = VolumeTraits()
+        guard task.slot > 0, task.spec?.container != nil, let service = services.shared(task.serviceID) else { return traits }
+        traits.hasPeers = !service.value.hasOneReplica
+        if level >= FeatureLevel.keptData { traits.rules = service.value.volumeRules }
+        return traits
+    }
+
+    /// The rules for a task's node: those of its traits, and what the node checks before the start.
+    package func volumeRules(of task: StoredTask, _ traits: VolumeTraits) -> VolumeRules? {
+        let hasMounts = task.spec?.program?.mounts.isEmpty == false
+        guard level >= FeatureLevel.keptData, task.isActive,
+            hasMounts || indexes.services.withKeptVolumes[task.serviceID] != nil, let service = services[task.serviceID]
+        else { return traits.rules }
+        var rules = traits.rules ?? service.volumeRules
+        let kept = KeptVolumes(of: service, in: self)
+        rules.shares = VolumeFinder(self, for: service).requiredShares(of: task.spec)
+        rules.needed = kept.needed(at: task.slot, on: task.nodeID, around: data(of: task, service).ownPlaces)
+        rules.notice = kept.left(at: task.slot, forNode: task.nodeID).prefix(2).map(\.leftNotice.printable)
+            .joined(separator: "; ")
+        return rules
     }
 
     private func serviceWithMounts(of task: StoredTask) -> Service? {

@@ -16,16 +16,31 @@ extension ReplicatedStore {
             var home = old ?? VolumeHome { ($0.volume, $0.service) = (volume, service.name) }
             home.stack = service.stack
             if home.place?.nodeID != node.id {
-                if home.claimedBy == .none { home.before = home.place }
-                (home.claimedBy, home.since, home.isMissing, home.identity) = (task.id, at.time, false, 0)
+                claim(&home, for: task, on: node, at)
             } else if home.claimedBy != .none {
                 home.claimedBy = task.id
             }
             home.place = Self.place(of: task, service, on: node)
             // A task that does not wait for its data takes whatever it finds.
             if !isConfirmed, service.volumePolicy(for: volume) != .wait { home.identity = 0 }
+            if isConfirmed, at.level >= FeatureLevel.keptData, task.meta?.specRevision ?? .zero < home.doubtedAt {
+                home.hasOutlastedRestore = true
+            }
             if isConfirmed { confirm(home) } else { putSilently(home) }
         }
+    }
+
+    /// The identity of the data outlives its node's removal and return, and a claim that is withdrawn.
+    private func claim(_ home: inout VolumeHome, for task: StoredTask, on node: Node, _ at: ApplyContext) {
+        let keepsIdentity = at.level >= FeatureLevel.keptData
+        if home.claimedBy == .none {
+            home.before = home.place
+            if keepsIdentity { home.before?.identity = home.identity }
+        }
+        if !keepsIdentity || self.node(at: home)?.id != node.id { home.identity = 0 }
+        home.claimedBy = task.id
+        home.since = at.time
+        home.isMissing = false
     }
 
     /// Whether the recorded homes of a running task's volumes do not match its node, as after an upgrade or scaling
@@ -66,6 +81,8 @@ extension ReplicatedStore {
                 confirm(home)
             } else if let before = home.before {
                 (home.place, home.before, home.claimedBy) = (before, nil, .none)
+                if at.level >= FeatureLevel.keptData { home.identity = before.identity }
+                home.place?.identity = 0
                 putSilently(home)
             } else {
                 removeSilently(home)
@@ -86,6 +103,7 @@ extension ReplicatedStore {
             home.leftBehind = home.leftBehind ?? before
         }
         (home.before, home.claimedBy) = (nil, .none)
+        home.awaitsIdentity = false
         if level >= FeatureLevel.places {
             (home.isLeft, home.doubtedAt) = (false, .zero)
             if home.identity == 0 { home.identity = node(at: home)?.facts(of: home.volume)?.identity ?? 0 }
@@ -107,16 +125,40 @@ extension ReplicatedStore {
     mutating func doubtHomes() {
         for var home in volumeHomes.map(\.value) where !home.isOpen {
             home.doubtedAt = index
+            home.awaitsIdentity = false
+            home.hasOutlastedRestore = false
+            home.refusedCopies = []
             putSilently(home)
         }
     }
 
-    /// Notes the identity of the data that tasks have begun to use on a node.
+    /// Notes the identity of the data that tasks have begun to use on a node, or that a person has confirmed there.
     mutating func noticePlaces(of node: Node, after before: Node) {
-        guard let rows = node.description?.places?.rows, rows != before.description?.places?.rows else { return }
+        let rows = node.description?.places?.rows ?? []
+        if level >= FeatureLevel.keptData, rows.isEmpty { keepClaimedIdentities(on: before) }
+        let isAnswer = before.askedAt != node.askedAt
+        // While the node owes an answer, its rows may be older than what a person has done there.
+        let owesAnswer = level >= FeatureLevel.keptData && node.askedAt != .zero
+        guard !owesAnswer, isAnswer || rows != before.description?.places?.rows else { return }
         for facts in rows where facts.identity != 0 {
+            for var home in volumeHomes.rows(under: facts.name) where home.place?.nodeID == node.id {
+                let isFirst = home.identity == 0 && home.claimedBy == .none && !home.isLeft
+                let isConfirmed = isAnswer && home.awaitsIdentity
+                guard isFirst || isConfirmed else { continue }
+                // An empty folder is not the data that the person has confirmed, but a disk that is not mounted.
+                if isFirst || node.hasData(in: facts.name) { home.identity = facts.identity }
+                home.awaitsIdentity = false
+                putSilently(home)
+            }
+        }
+    }
+
+    /// Called when a node's report is lost, with its daemon or its row. A task that is not known to have run yet may have
+    /// written to what the node last reported.
+    mutating func keepClaimedIdentities(on node: Node) {
+        for facts in node.description?.places?.rows ?? [] {
             for var home in volumeHomes.rows(under: facts.name)
-            where home.place?.nodeID == node.id && home.identity == 0 && home.claimedBy == .none && !home.isLeft {
+            where home.place?.nodeID == node.id && home.identity == 0 && home.claimedBy != .none {
                 home.identity = facts.identity
                 putSilently(home)
             }

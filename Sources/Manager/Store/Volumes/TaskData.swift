@@ -50,9 +50,22 @@ package struct TaskData {
     }
 }
 
+extension TaskSpec {
+    /// The places of its mounts that have the same name for all tasks.
+    package var plainPlaces: [String] {
+        (program?.mounts ?? []).filter { !Placeholders.isTemplate($0.source) }.compactMap(\.place)
+    }
+}
+
 extension Service {
     /// Whether the spec has a mount that may tie a task to a node.
     package var hasMounts: Bool { spec?.task?.program?.mounts.isEmpty == false }
+
+    /// The unnamed volumes that it mounts by their names, or would after a rollback.
+    package var namedVolumes: [String] {
+        let mounts = [spec, previousSpec, hold?.spec].flatMap { $0?.task?.program?.mounts ?? [] }
+        return mounts.filter { $0.type == .volume && KeptVolume.isPossibleName($0.source) }.map(\.source)
+    }
 }
 
 extension ReplicatedStore {
@@ -65,10 +78,15 @@ extension ReplicatedStore {
         TaskData(service.spec?.task, slot: slot, of: service, level: level)
     }
 
+    /// The places on which the nodes report only if there is room, to show shares and other writers.
+    package func sharedWatchedPlaces(of service: Service) -> [String] {
+        level >= FeatureLevel.keptData && service.kind != .grant ? service.spec?.task?.plainPlaces ?? [] : []
+    }
+
     /// The places and other paths on which the nodes report for a service's sake.
     package func watchedPlaces(of service: Service) -> [String] {
         guard level >= FeatureLevel.places, service.kind == .service, let mode = service.spec?.replicated else {
-            return creationPaths(of: service)
+            return creationPaths(of: service) + service.shares
         }
         var earlier = service
         earlier.spec = service.isBeingUpdated ? service.previousSpec : nil
@@ -76,7 +94,7 @@ extension ReplicatedStore {
             let slots = data(at: 1, of: version).hasSlotVolumes ? min(mode.replicas, StoreLimits.watchedSlots) : 1
             return (1...max(1, slots)).flatMap { data(at: $0, of: version).ownPlaces }
         }
-        return places + creationPaths(of: service)
+        return places + creationPaths(of: service) + service.shares
     }
 
     /// The data of each slot that a service has, or will get first; once if all slots name the same volumes.

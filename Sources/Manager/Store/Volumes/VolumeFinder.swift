@@ -17,8 +17,8 @@ package struct VolumeFinder {
         case replaced(on: Node)
         /// No home is recorded, or none that can be trusted, and these nodes have data under the name.
         case several([Node])
-        /// A node's report is needed, and on its way.
-        case unreported
+        /// The reports of these nodes are needed.
+        case unreported([Node])
     }
 
     let store: ReplicatedStore
@@ -32,7 +32,7 @@ package struct VolumeFinder {
     }
 
     package func locate(_ volume: String) -> Location {
-        guard !store.isRemote(volume) else { return .anywhere }
+        guard !store.isRemote(volume), !service.shares.contains(volume) else { return .anywhere }
         let homes = store.volumeHomes.rows(under: volume).filter { !isAbandoned($0) }
         if let own = homes.first(where: { $0.service == service.name }), !own.isOpen {
             if binds(own) { return location(of: own) }
@@ -41,7 +41,7 @@ package struct VolumeFinder {
         } else if homes.contains(where: \.isOpen) {
             return .anywhere
         }
-        guard !awaitsReport(on: volume) else { return .unreported }
+        if let owing = awaitedReports(on: volume) { return owing }
         let holders = store.nodes(holding: volume).filter(suits)
         guard holders.count > 1 else { return holders.first.map(Location.on) ?? .anywhere }
         return areRivals(holders, for: volume) ? .several(holders) : .anywhere
@@ -57,11 +57,16 @@ package struct VolumeFinder {
         home.isLeft && PlaceName(home.volume).isPath && store.node(at: home)?.facts(of: home.volume)?.exists == false
     }
 
-    private func awaitsReport(on place: String) -> Bool {
-        service.volumePolicy(for: place) == .wait
-            && store.nodes.contains { _, node in node.owesFacts(of: place) && suits(node) }
-            && store.watchedPlaces(of: service).contains(place)
+    /// The reports on a place that are on their way from the nodes that suit the service; `nil`: there are none.
+    private func awaitedReports(on place: String, from only: Node? = nil) -> Location? {
+        guard service.volumePolicy(for: place) == .wait else { return nil }
+        let asked = only.map { [$0] } ?? store.allNodes
+        let owing = asked.filter { ($0.owesFacts(of: place) || $0.isUnheardSinceRestore) && suits($0) }
+        return !owing.isEmpty && store.watchedPlaces(of: service).contains(place) ? .unreported(owing) : nil
     }
+
+    /// The nodes of a backup that could have run the service's task, and have not reported since the restore.
+    var awaitedNodes: [Node] { store.awaitedNodes.filter { $0.spec == nil || suits($0) } }
 
     /// The node with data of the volume that the service's constraints keep it from; `nil`: there is none.
     package func excludedHome(of volume: String) -> String? {
@@ -105,16 +110,21 @@ package struct VolumeFinder {
     private func doubt(about home: VolumeHome, on node: Node) -> Location? {
         guard store.level >= FeatureLevel.places else { return nil }
         let (place, isRestored) = (home.volume, home.doubtedAt != .zero)
-        if home.isLeft || isRestored, awaitsReport(on: place) { return .unreported }
+        if isRestored, case let awaited = awaitedNodes, !awaited.isEmpty { return .unreported(awaited) }
+        if let owing = awaitedReports(on: place, from: home.isLeft || isRestored ? nil : node) { return owing }
         if isRestored {
-            let isUnheard = { (node: Node) in node.status?.mayHoldLease == true && node.status?.state != .ready }
-            guard !store.nodes.contains(where: { isUnheard($1) && suits($1) }) else { return .unreported }
             let others = store.nodes(holding: place).filter { $0.id != node.id && suits($0) }
             if areRivals([node] + others, for: place), node.hasData(in: place) { return .several([node] + others) }
         }
         guard let facts = node.facts(of: place), facts.isOther(than: home.identity) else { return nil }
         return facts.exists ? .replaced(on: node) : .missing(from: node)
     }
+}
+
+extension Node {
+    /// Whether it may still run the tasks that it had when the cluster was recreated.
+    @inline(never)
+    fileprivate var isUnheardSinceRestore: Bool { status?.isUnheard == true && !isLost }
 }
 
 extension Optional<TaskSpec> {
@@ -139,19 +149,17 @@ extension ReplicatedStore {
         !indexes.nodes.byVolume.secondKeys(of: volume, from: NodeID.none).isEmpty
     }
 
-    /// The unnamed volumes of a service that lie below no place, and so have no home; the one used last comes first.
-    package func unnamedVolumes(of service: Service) -> [(node: Node, volume: KeptVolume)] {
-        let all = nodes.flatMap { _, node in
-            (node.description?.places?.kept ?? []).filter { $0.serviceID == service.id && $0.parent.isEmpty }.map {
-                (node: node, volume: $0)
+    /// The unnamed volumes that the nodes report for a service, each with its holder.
+    package func reportedVolumes(of service: Service) -> [KeptVolume] {
+        nodes.flatMap { _, node in
+            (node.description?.places?.kept ?? []).filter { $0.serviceID == service.id }.map { row in
+                var held = row
+                held.holder = VolumePlace()
+                held.holder?.nodeID = node.id
+                held.holder?.nodeName = node.name
+                return held
             }
         }
-        // A node that is away still reports its volume as being in use.
-        func lastUse(_ each: (node: Node, volume: KeptVolume)) -> Timestamp {
-            guard each.volume.until == .zero else { return each.volume.until }
-            return each.node.status?.state == .ready ? Timestamp(rawValue: .max) : each.node.status?.since ?? .zero
-        }
-        return all.sorted { lastUse($0) > lastUse($1) }
     }
 
     /// The home's node or, if that was removed, the node under which its host has joined again.

@@ -191,7 +191,7 @@ enum BackupCommands {
             if let portion = rest.take() { return portion }
             return try input.nextChunk()
         }
-        session.printWarning(reply.warning)
+        for line in reply.warning.split(separator: "\n") { session.printWarning(String(line)) }
         let joined = try SwarmCommands.joinedNode(reply)
         session.print(
             """

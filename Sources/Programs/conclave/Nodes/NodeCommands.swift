@@ -9,7 +9,7 @@ enum NodeCommands {
     static let group: Verb = Verb(
         "node", "Manage the nodes of the cluster",
         commands: [
-            RoleCommands.approve, CompromisedCommand.command, RoleCommands.demote, inspect, list, RoleCommands.promote,
+            RoleCommands.approve, CompromisedCommand.command, RoleCommands.demote, inspect, lost, list, RoleCommands.promote,
             tasks, remove, update,
         ],
         refusedCommands: DockerHabits.node)
@@ -113,6 +113,30 @@ enum NodeCommands {
             _ = try session.askDaemon(.deleteNode(delete))
             session.print(reference)
         }
+    }
+
+    private static let lost: Verb = Verb(
+        "lost", "Declare nodes lost, so that nothing waits for them",
+        discussion: """
+            Declare nodes lost, so that nothing waits for them.
+
+            After a restore or a recovery, a task with data waits until every node that could have run it has reported. A \
+            migration waits for a silent node on which it may still run. This command ends those waits, also for nodes \
+            that were removed. Make sure first that the hosts are off, or will never reach your data again.
+
+            A task whose own data is on such a node goes on waiting, so that you can restore that data first; the \
+            command names it. With --empty, it starts without the data.
+            """,
+        examples: [Example("conclave node lost m2 m3", "Go on without two managers of a backup")],
+        flags: [.boolean("empty", nil, "Let the tasks whose data is on these nodes start without it")],
+        arguments: [Argument("NODE", .several, offering: [.nodes])]
+    ) { session throws(Failure) in
+        var lost = DeclareLost()
+        lost.nodes = session.parsed.arguments
+        lost.acceptsEmpty = session.parsed.has("empty")
+        _ = try session.askDaemon(.declareLost(lost))
+        for name in lost.nodes { session.print(name) }
+        return 0
     }
 
     private static let update: Verb = Verb(

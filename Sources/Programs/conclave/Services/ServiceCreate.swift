@@ -62,6 +62,7 @@ enum ServiceCreate {
                 "Placement preference that spreads tasks over the values of a label, such as spread=node.labels.zone"),
             .list("mount", nil, "mount", "Attach a filesystem mount, such as type=bind,source=/a,target=/b,readonly")
                 .offering([.mount]),
+            .list("disposable", nil, "path", "Path in the container whose unnamed volume holds nothing to keep"),
             .list(
                 "network", nil, "network",
                 "Network to attach: NAME, name=NAME,alias=ALIAS, or one of none, host and bridge"
@@ -113,6 +114,7 @@ enum ServiceCreate {
         }
         spec.labels = session.labels(parsed.list("label"))
         SpecFlags.applyVolumePolicy(&spec.labels, session)
+        try SpecFlags.applyDisposablePaths(&spec.labels, adding: "disposable", session)
         try ModeFlags.setMode(&spec, session)
         spec.task = try task(of: spec, session)
         try PortFlags.applyPortFlags(&spec, session)

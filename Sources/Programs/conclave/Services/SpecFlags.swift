@@ -73,6 +73,17 @@ enum SpecFlags {
         if let policy = session.parsed.text("volume-policy") { labels[VolumePolicy.label] = policy }
     }
 
+    /// - Parameter flag: the option that adds paths.
+    static func applyDisposablePaths(_ labels: inout StringMap, adding flag: String, removing removed: [String] = [], _ session: Session) throws(Failure) {
+        let added = session.parsed.list(flag)
+        if let wrong = added.first(where: { !DisposablePaths.isValid($0) }) {
+            throw Failure(
+                .invalid, "--\(flag) can't be \"\(wrong.printable)\"",
+                try: "one absolute path in the container, without commas or quotes; repeat the option for more")
+        }
+        if !added.isEmpty || !removed.isEmpty { DisposablePaths.change(&labels, adding: added, removing: removed) }
+    }
+
     /// Refuses a `--docker-api` that the service's label would override.
     static func checkDockerAPI(against labels: StringMap, _ session: Session) throws(Failure) {
         guard let word = session.parsed.text("docker-api"), let label = labels[DockerAPILevel.label], word != label

@@ -38,7 +38,9 @@ enum VolumeCommands {
             }
             let unnamed = volume.kept.first.map {
                 "unnamed: \($0.target) of task \($0.task)"
-                    + ($0.until == .zero ? "" : ", last used \(session.ago($0.until))")
+                    + ($0.isInUse ? "" : ", last used \(session.ago($0.until))")
+                    + ($0.isWritten && $0.bytes > 0 ? ", \(Quantities.bytes(Int64(clamping: $0.bytes)))" : "")
+                    + ($0.holder.map { ", last seen on \($0.nodeName)" } ?? "")
             }
             listing.append(
                 id: volume.name.printable,
@@ -64,7 +66,7 @@ enum VolumeCommands {
             --empty. With --empty and no node, the task starts on any suitable node.
 
             The command also confirms a copy that you have restored, and lets a new service start although another \
-            container writes to its data.
+            container writes to its data. With --empty, it gives up an unnamed volume whose node or disk is gone.
             """,
         examples: [
             Example("conclave volume move shop_db w2", "Use the copy that you have made on w2"),
@@ -82,7 +84,7 @@ enum VolumeCommands {
         let before = try? listVolumes(session.objectRequest(change.volume), session).first
         _ = try session.askDaemon(.changeVolume(change))
         session.print(change.volume)
-        if change.acceptsEmpty, let before { warnOfCopies(of: before, on: change.node, session) }
+        if change.acceptsEmpty, let before, before.kept.isEmpty { warnOfCopies(of: before, on: change.node, session) }
         return 0
     }
 

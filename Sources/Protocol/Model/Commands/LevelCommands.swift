@@ -46,6 +46,7 @@ extension Command {
         case .rotationResult: FeatureLevel.drivers
         case .noteNotifications, .resetTimes: FeatureLevel.slowFaults
         case .moveVolume: FeatureLevel.volumes
+        case .declareLost: FeatureLevel.keptData
         case .undoDeploy: FeatureLevel.provenSpecs
         case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks

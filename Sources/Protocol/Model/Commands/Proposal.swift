@@ -80,6 +80,7 @@ public indirect enum Command: OneOf {
     case recordAccess(RecordAccess)
     case noteNotifications(NoteNotifications)
     case resetTimes(ResetTimes)
+    case declareLost(DeclareLost)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -199,6 +200,9 @@ public indirect enum Command: OneOf {
         }
         try coder.message(86, "reset_times", &value, Self.resetTimes) {
             if case .resetTimes(let message) = $0 { message } else { nil }
+        }
+        try coder.message(87, "declare_lost", &value, Self.declareLost) {
+            if case .declareLost(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -55,6 +55,7 @@ public indirect enum Operation: OneOf {
     case changeAllowances(ChangeAllowances)
     case listReaders(ListReaders)
     case logIn(LogIn)
+    case declareLost(DeclareLost)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -211,6 +212,9 @@ public indirect enum Operation: OneOf {
         try coder.message(117, "log_in", &value, Self.logIn) {
             if case .logIn(let message) = $0 { message } else { nil }
         }
+        try coder.message(118, "declare_lost", &value, Self.declareLost) {
+            if case .declareLost(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -240,6 +244,7 @@ extension Operation {
         case .listNodes(let list): Row(.leader, .lists(list), .view, .node)
         case .changeNode: Row(.leader, .changes, .update, .node)
         case .deleteNode: Row(.leader, .changes, .remove, .node)
+        case .declareLost: Row(.leader, .changes, .update, .node, level: FeatureLevel.keptData)
 
         case .listSecrets(let list): Row(.leader, .lists(list), list.filtersByHash ? .read : .view, .secret)
         case .putSecret(let put) where put.concernsRotation:

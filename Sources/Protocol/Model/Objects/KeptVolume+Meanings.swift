@@ -5,12 +5,22 @@ package enum DisposablePaths {
     /// The marks are a label of the service, so setting one replaces no task, and every client can do it.
     package static let label = "conclave.disposable-volumes"
 
+    /// What the label's value must be, for an error's advice.
+    package static let example = "absolute paths in the container, separated by commas, such as /cache,/var/spool"
+
     /// Programs keep only temporary files, caches and logs there.
     private static let ofSystem = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "/var/log"]
 
     /// The paths in the label's value, which separates them by commas.
     package static func paths(in value: String?) -> [String] {
         (value ?? "").split(separator: ",").map(String.init)
+    }
+
+    /// Changes the marks among a service's labels.
+    package static func change(_ labels: inout StringMap, adding added: [String], removing removed: [String] = []) {
+        let kept = Set(paths(in: labels[label]).map(PlaceName.normalised)).subtracting(removed.map(PlaceName.normalised))
+        let marks = kept.union(added.map(PlaceName.normalised))
+        labels[label] = marks.isEmpty ? nil : marks.sorted().joined(separator: ",")
     }
 
     /// Whether `path` can stand in the label.
@@ -48,6 +58,9 @@ extension KeptVolume {
     /// The hexadecimal digits that follow the task's name in a kept volume's name.
     package static let suffixDigits = 12
 
+    /// Begins the labels that say whose a volume is. No spec may set one, or a stack could claim another's volumes.
+    package static let labelPrefix = "conclave.volume."
+
     package var isKept: Bool { kind != .disposable && !DisposablePaths.include(target) }
 
     /// Whether a container still has it.
@@ -57,6 +70,9 @@ extension KeptVolume {
     package var mayBeWritten: Bool { isWritten || isInUse }
 
     package var slot: UInt64 { task.split(separator: ".").last.flatMap { UInt64($0) } ?? 0 }
+
+    /// When its latest container was created, also for a row of an earlier release.
+    package var lastUse: Timestamp { max(lastStart, since) }
 
     /// The places above and below it, whose home it shares.
     package var anchors: [String] { [parent, child].filter { !$0.isEmpty } }

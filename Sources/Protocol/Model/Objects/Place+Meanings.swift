@@ -52,13 +52,15 @@ extension Node {
 
     /// Whether the node's report on a place is on its way.
     package func owesFacts(of place: String) -> Bool {
-        guard status?.state == .ready, !isShuttingDown, description?.places?.isCut == false, facts(of: place) == nil
-        else { return false }
-        return PlaceName(place).isPath || description?.volumes?.local.contains(place) == true
+        guard status?.state == .ready, !isShuttingDown, !isLost, description?.places?.isCut == false else { return false }
+        guard askedAt == .zero else { return true }
+        guard facts(of: place) == nil else { return false }
+        guard !PlaceName(place).isPath else { return true }
+        // An engine that is known to fail may not answer for days. Its last list stands in until then.
+        let fails = description?.recordedFaults.contains { [.engineFailed, .volumesUnlisted].contains($0.reason) }
+        return description?.volumes?.local.contains(place) == true || owesVolumes && fails == false
     }
-}
 
-extension Node {
     /// Whether the node reports that a volume or a path leads to a server.
     package func hasShare(_ source: String) -> Bool {
         guard PlaceName(source).isPath else { return volumes?.remote.contains(source) == true }

@@ -16,6 +16,8 @@ public struct PreparedTask: Equatable, Sendable {
     package var volumeNotice = ""
     /// Whether it has a kept volume that another task of its slot still has.
     package var sharesKeptVolume = false
+    /// Whether it has a kept volume or a place, of which the leader must have heard before it starts.
+    package var keepsData = false
 
     public init() {}
 }

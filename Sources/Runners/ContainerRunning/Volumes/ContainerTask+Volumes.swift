@@ -32,6 +32,9 @@ extension AttachedVolumes {
     fileprivate var answer: JSON {
         var volumes = JSONObject()
         for (target, name) in names.sorted(by: <) { volumes[target] = JSON(name) }
-        return ["Volumes": .object(volumes), "Notice": JSON(notices.joined(separator: "; "))]
+        return [
+            "Volumes": .object(volumes), "Notice": JSON(notices.joined(separator: "; ")), "Kept": JSON(hasKeptVolume),
+            "Shared": JSON(sharesKeptVolume),
+        ]
     }
 }

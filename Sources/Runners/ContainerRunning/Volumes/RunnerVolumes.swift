@@ -33,9 +33,10 @@ final class RunnerVolumes: VolumeEngine {
     func findDisk(done: @escaping (UInt64) -> Void) {
         guard let host = runner?.host, let engine = runner?.engine else { return done(0) }
         engine.readInfo { info in
-            guard let root = (try? info.get())?.folders.first else { return done(0) }
+            // Its folder of volumes may be a disk of its own, and Podman makes that only for its first volume.
+            let folders = ((try? info.get())?.folders ?? []).prefix(2).reversed()
             let files = host.files
-            host.work.diskJob({ files.examinePlace(root).identity }, done: done)
+            host.work.diskJob({ folders.map { files.examinePlace($0).identity }.first { $0 != 0 } ?? 0 }, done: done)
         }
     }
 
@@ -149,9 +150,11 @@ extension EnginePlaces {
         for row in volumes["Volumes"]?.array ?? [] {
             if let name = row["Name"]?.string { folders[name] = row["Mountpoint"]?.string ?? "" }
         }
-        for container in (containers.array ?? []).map(SurveyedContainer.init(dockerJSON:)) where !container.isOurs {
-            let name = container.name.prefix(bytes: 64)
-            for place in container.writable { writers[place] = min(writers[place] ?? name, name) }
+        let strangers = (containers.array ?? []).map(SurveyedContainer.init(dockerJSON:)).filter { !$0.isOurs }
+        // The last one counts: a task of Swarm before any other container, and the first name among equals.
+        for container in strangers.sorted(by: { ($0.serviceID.isEmpty ? 1 : 0, $0.name) > ($1.serviceID.isEmpty ? 1 : 0, $1.name) }) {
+            for place in container.writable { writers[place] = container.name.prefix(bytes: 64) }
+            if !container.serviceID.isEmpty { placesOfSwarm.formUnion(container.writable) }
         }
     }
 }

@@ -11,6 +11,8 @@ final class VolumeWatch {
     /// Set once the engine has failed to list them for a minute.
     private(set) var fault: Fault?
     var changed: () -> Void = {}
+    /// The unnamed volumes that are listed too, since a spec may mount them by their names.
+    var unnamedVolumes: () -> Set<String> = { [] }
     /// When the first of the requests was sent that have brought no list.
     private var unlistedSince: Moment?
     private var lastError: EngineError?
@@ -48,7 +50,7 @@ final class VolumeWatch {
     }
 
     func takeList(_ list: JSON) {
-        let found = NodeVolumes(dockerJSON: list)
+        let found = NodeVolumes(dockerJSON: list, including: unnamedVolumes())
         (unlistedSince, lastError) = (nil, nil)
         let hadFault = fault.take() != nil
         if exchange(&volumes, with: found) != found || hadFault { changed() }

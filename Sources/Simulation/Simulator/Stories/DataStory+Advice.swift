@@ -10,6 +10,9 @@ extension DataStory {
     func followAdvice(for stopped: [StoryService]) throws(Failure) {
         let open = try problems()
         var deploysAgain = false
+        for problem in open where StoryStack.all.map(\.migration).contains(problem.object?.name ?? "") {
+            _ = try runFirst(of: Self.commands(in: problem.words), for: stopped[0])
+        }
         for service in stopped {
             let own = open.filter { $0.object?.name == service.name }
             let commands = own.flatMap { Self.commands(in: $0.words) }
@@ -38,6 +41,7 @@ extension DataStory {
             }
             cluster.noteInStory("the operator runs: conclave \(words.joined(separator: " "))")
             if case .changeVolume = operation { judge.excuse(service.name) }
+            if case .declareLost = operation { judge.allowsSecondMigration = true }
             return true
         }
         return false
@@ -45,6 +49,7 @@ extension DataStory {
 
     private func operation(of words: [String], for service: StoryService) -> Operation? {
         let arguments = words.dropFirst(2).filter { $0 != "--empty" }
+        if words.starts(with: ["node", "lost"]) { return .declareLost(DeclareLost { $0.nodes = arguments }) }
         guard words.starts(with: ["volume", "move"]), let volume = arguments.first else { return nil }
         var change = ChangeVolume()
         change.volume = volume

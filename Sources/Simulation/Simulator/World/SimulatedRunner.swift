@@ -45,6 +45,7 @@ package final class SimulatedRunner: Runner {
     private var images: [TaskID: String] = [:]
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
+    private var changed: () -> Void = {}
     private let engine: SimulatedVolumeEngine
     /// `nil`: its tasks have no volumes.
     private let keeper: VolumeKeeper?
@@ -70,19 +71,20 @@ package final class SimulatedRunner: Runner {
         for orphan in host.files.engineDisk.containers.keys where !tasks.contains(orphan) {
             engine.removeContainer(of: orphan, keepsVolumes: true)
         }
+        self.changed = changed
         keeper?.startKeeping(changed: changed)
-        pollEngine(changed: changed)
+        pollEngine()
     }
 
-    private func pollEngine(changed: @escaping () -> Void) {
+    private func pollEngine() {
         world.plan(after: 2_000_000, in: process) { [self] in
             if exchange(&fault, with: needsDeadEngine ? Self.deadEngine : nil) != fault { changed() }
-            listVolumes(changed: changed)
-            pollEngine(changed: changed)
+            listVolumes()
+            pollEngine()
         }
     }
 
-    private func listVolumes(changed: () -> Void) {
+    private func listVolumes() {
         guard let keeper else { return }
         let found = NodeVolumes { $0.local = host.files.engineDisk.volumes.keys.sorted() }
         guard exchange(&volumes, with: found) != found else { return }
@@ -91,7 +93,11 @@ package final class SimulatedRunner: Runner {
     }
 
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) {
-        if keeper == nil { done(nil) } else { engine.listPlaces(done: done) }
+        guard keeper != nil else { return done(nil) }
+        engine.listPlaces { [self] places in
+            listVolumes()
+            done(places)
+        }
     }
 
     package func prepareTask(
@@ -125,6 +131,8 @@ package final class SimulatedRunner: Runner {
             engine.createContainer(launch, image: image, attached: attached.names)
             var prepared = fetched
             prepared.volumeNotice = attached.notices.joined(separator: "; ")
+            prepared.keepsData = attached.hasKeptVolume
+            prepared.sharesKeptVolume = attached.sharesKeptVolume
             done(.success(prepared))
         }
     }

@@ -27,6 +27,7 @@ final class SimulatedVolumeEngine: VolumeEngine {
         serve(done) { [self] in
             var places = EnginePlaces()
             for name in disk.volumes.keys { places.folders[name] = SimulatedEngineDisk.root + name }
+            places.disk = disk.identity
             return places
         }
     }

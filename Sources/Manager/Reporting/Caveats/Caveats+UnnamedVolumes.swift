@@ -1,0 +1,66 @@
+import Model
+import Store
+import Text
+import Wire
+
+// A command that waits hears of unnamed volumes from the task's node. These warnings are for one that does not.
+
+extension Caveats {
+    func unnamedVolumeCaveats(_ service: Service) -> [String] {
+        guard service.meta?.specRevision ?? .zero >= store.index, service.mayHaveKeptVolumes else { return [] }
+        let replaced = store.tasks(of: service.id).filter { $0.isPlaced && $0.spec != service.spec?.task }
+        guard !replaced.isEmpty else { return [] }
+        let hasNewImage = replaced.contains { $0.spec?.container?.image != service.spec?.task?.container?.image }
+        return (hasNewImage ? newImageCaveats(service) : []) + [orderCaveat(service)].compactMap(\.self)
+    }
+
+    /// Warnings for the start-first services that a rollout restarts.
+    func orderCaveats(_ rollout: Rollout) -> [String] {
+        guard rollout.state == .running else { return [] }
+        let restarted = Set(rollout.steps.flatMap { store.restartingServices(for: $0.source) })
+        return restarted.sorted().compactMap(store.service).compactMap(orderCaveat)
+    }
+
+    private func orderCaveat(_ service: Service) -> String? {
+        guard service.spec?.startsFirst == true else { return nil }
+        let kept = KeptVolumes(of: service, in: store)
+        guard let target = kept.slots.lazy.compactMap(kept.handedOn).first?.target.printable else { return nil }
+        return "service \(service.name) is start-first, but its new task starts only after the old one has exited, since "
+            + "it gets that task's unnamed volume at \(target); to start first, mount a named volume there, or, if it "
+            + "holds nothing to keep: conclave service update --disposable-add \(target.shellWord) \(service.name)"
+    }
+
+    private func newImageCaveats(_ service: Service) -> [String] {
+        let kept = KeptVolumes(of: service, in: store)
+        return unnamedVolumesInUse(of: service).compactMap { volume in
+            let place = "\(volume.target.printable); the present data stays on node \(volume.holder?.nodeName ?? ""), in volume \(volume.name.printable)"
+            guard volume.kind == .kept, kept.all.contains(where: { $0.name == volume.name }) else {
+                return "the new image of service \(service.name) gets an empty unnamed volume at \(place)"
+            }
+            guard volume.isWritten, volume.imageFiles?.hasFiles != false else { return nil }
+            return "if the new image of service \(service.name) has other files there, it gets a new unnamed volume at \(place)"
+        }
+    }
+
+    func unnamedCaveats(ofNode id: NodeID) -> [String] {
+        guard let node = store.nodes[id] else { return [] }
+        let services = Set((node.description?.places?.kept ?? []).map(\.serviceID)).sorted().compactMap(store.service)
+        return services.filter { !hasFinished($0) }.flatMap { service -> [String] in
+            let own = store.slotData(of: service).flatMap(\.ownPlaces)
+            if case .blocked = VolumeFinder(store, for: service).demand(of: own) { return [] }
+            return unnamedVolumesInUse(of: service).filter { $0.holder?.nodeID == id }.map { volume in
+                let copies = store.reportedVolumes(of: service).filter { $0.holder?.nodeID != id && $0.target == volume.target }
+                return "service \(service.name) moves, and the data of its unnamed volume at \(volume.target.printable) "
+                    + "stays behind on node \(node.name)" + Self.olderCopies(on: copies.compactMap { store.node($0.holder?.nodeID ?? .none) })
+            }
+        }
+    }
+
+    /// Those that lie below no place, and whose paths may hold data.
+    private func unnamedVolumesInUse(of service: Service) -> [KeptVolume] {
+        let marks = service.volumeRules.disposable
+        return store.reportedVolumes(of: service).filter {
+            $0.isInUse && $0.parent.isEmpty && !DisposablePaths.include($0.target, marks: marks)
+        }
+    }
+}
