@@ -29,6 +29,7 @@ import Wire
                 outcome.asked.append(operation)
                 call.supplyFinding(daemon(operation).map { answer in .daemon(Reply { $0.result = answer }) })
             case .ask(.later): break
+            case .ask(.registry): call.supplyFinding(.failure(Failure(.unavailable, "curl: (7) Failed to connect")))
             case .ask: call.supplyFinding(.success(.engine(status: 200, body: Array(engine.utf8))))
             case .answer(let answer):
                 if case .json(let status, let json) = answer { (outcome.status, outcome.json) = (status, json) }
@@ -71,6 +72,28 @@ import Wire
             return .success(.secrets(SecretList { $0.secrets = [ShownSecret { $0.secret = secret }] }))
         }
         #expect(outcome.status == status && outcome.asked.count == 2 + changes)
+    }
+
+    @Test(arguments: [true, false])
+    func `an update with a bare tag keeps the digest while the registry is away`(isInName: Bool) {
+        let digest = "sha256:" + String(repeating: "9", count: 64)
+        let container = ContainerSpec { $0.image = isInName ? "app:1@\(digest)" : "app:1" }
+        var spec = ServiceSpec { $0.name = "web" }
+        spec.task = TaskSpec { $0.container = container }
+        var service = Service { $0.spec = spec }
+        service.meta = Meta { $0.specRevision = Index(7) }
+        service.imageDigest = isInName ? "" : digest
+        let list = ServiceList { $0.services = [ShownService { $0.service = service }] }
+        let body: JSON = ["Name": "web", "TaskTemplate": ["ContainerSpec": ["Image": "app:1"], "ForceUpdate": 1]]
+        var sent: ServiceSpec?
+        let outcome = call("POST", "/services/web/update", [("version", "7")], body: body) { operation in
+            if case .listServices = operation { return .success(.services(list)) }
+            if case .listNetworks = operation { return .success(.networks(NetworkList())) }
+            if case .replaceService(let replace) = operation { sent = replace.spec }
+            return .success(nil)
+        }
+        #expect(sent?.task?.container == container)
+        #expect(outcome.json["Warnings"]?.array?.first?.string?.contains("keeps its digest") == true)
     }
 
     @Test func `a body may have a byte order mark, and one in UTF-16 is named`() throws {

@@ -69,6 +69,16 @@ extension ContainersTests {
                 #expect(text.contains("\(image) was not resolved") && text.contains(named), "\(text)")
             }
         }
+
+        // While the registry is away, the service keeps its digest and its task.
+        let tasks = try conclave("service ps -q --filter desired-state=running shop_web")
+        let pinned = try conclave("service ls --no-trunc --format {{.Image}}")
+        registry.stop()
+        for line in ["\(deploy) --resolve-image always", "service update --image \(image) shop_web"] {
+            #expect(try conclave(line).contains("service shop_web keeps its digest"), "\(line)")
+            #expect(try conclave("service ls --no-trunc --format {{.Image}}") == pinned, "\(line)")
+            #expect(try conclave("service ps -q --filter desired-state=running shop_web") == tasks, "\(line)")
+        }
     }
 
     @Test func `a file's owner reads it where Docker remaps users, also after a rotation`() throws {

@@ -25,6 +25,20 @@ import Wire
         return task.container
     }
 
+    /// The service `web`, with lookup 4.
+    private static func service(_ image: String, digest: String) -> Service {
+        var container = ContainerSpec()
+        container.image = image
+        container.lookup = 4
+        var spec = ServiceSpec()
+        spec.name = "web"
+        spec.task = TaskSpec { $0.container = container }
+        var service = Service()
+        service.spec = spec
+        service.imageDigest = digest
+        return service
+    }
+
     @Test func `an unchanged name is looked up only by always, and only if its tag may have moved`() throws {
         #expect(try deployed(.always, "app:1", .digest("new"))?.lookup == 5)
         #expect(try deployed(.always, "app:1", .unknown(""))?.lookup == 5)
@@ -36,6 +50,75 @@ import Wire
         for mode in [nil, .changed, .never] as [ImageResolution.Mode?] {
             #expect(try deployed(mode, "app:1", .digest("new")) == kept)
         }
+    }
+
+    @Test func `a deploy keeps the digest of a tag that is not resolved, and warns`() throws {
+        try expectKeptDigest(after: .away("no route"))
+        try expectKeptDigest(after: .unknown(TagLookup.missingTag))
+        try expectKeptDigest(after: .refused(.login))
+    }
+
+    private func expectKeptDigest(after outcome: TagLookup.Outcome) throws {
+        let digest = "sha256:" + String(repeating: "9", count: 64)
+        let pinned = [
+            Self.service("app:1", digest: digest), Self.service("docker.io/library/app:1", digest: digest),
+            Self.service("app:1@\(digest)", digest: ""),
+        ]
+        for held in pinned {
+            for mode in [ImageResolution.Mode.always, .changed] {
+                var resolution = ImageResolution(mode) { (_) throws(Failure) in outcome }
+                var container = ContainerSpec { $0.image = "app:1" }
+                try resolution.applyMode(to: &container, held: held)
+                var task = TaskSpec { $0.container = container }
+                task.keepOneOffRequests(of: held.spec?.task, level: FeatureLevel.returns)
+                #expect(task == held.spec?.task)
+                let isWarned = resolution.warnings.contains { $0.hasPrefix("service web keeps its digest") }
+                #expect(isWarned == (mode == .always))
+            }
+        }
+    }
+
+    @Test func `a lookup after a rollback does not repeat the number of the release that was rolled back`() throws {
+        var held = Self.service("app:1", digest: "old")
+        held.meta = Meta { $0.specRevision = Index(70) }
+        var resolution = ImageResolution(.always) { (_) throws(Failure) in .digest("new") }
+        var container = ContainerSpec { $0.image = "app:1" }
+        try resolution.applyMode(to: &container, held: held)
+        #expect(container.lookup == 70)
+    }
+
+    @Test func `an update leaves a lookup to the nodes only if they may succeed and can fall back`() throws {
+        let digest = "sha256:" + String(repeating: "9", count: 64)
+        func updated(_ held: Service, _ outcome: TagLookup.Outcome) throws -> ContainerSpec {
+            let pinned = try #require(PinnedTag(of: held, namedBy: "app:latest"))
+            var container = ContainerSpec { $0.image = "app:latest" }
+            _ = pinned.lookUpOrKeep(in: &container, after: outcome)
+            return container
+        }
+        let resolved = Self.service("app", digest: digest)
+        #expect(try updated(resolved, .away("no route")) == resolved.spec?.task?.container)
+        #expect(try updated(resolved, .refused(.login)).lookup == 5)
+        #expect(try updated(resolved, .refused(.login)).image == "app")
+        let named = Self.service("app:latest@\(digest)", digest: "")
+        #expect(try updated(named, .refused(.login)) == named.spec?.task?.container)
+        #expect(try updated(named, .digest("new")).lookup == 5)
+        #expect(try updated(named, .digest("new")).image == "app:latest")
+    }
+
+    @Test func `a registry is away only if it is silent or out of order`() {
+        func outcome(_ send: @escaping (TagLookup.Options) throws(Failure) -> RegistryResponse) -> TagLookup.Outcome {
+            TagLookup(image: ImageName("r.test/app:2"), login: nil, send: send).resolveTag()
+        }
+        for said in ["curl: (7) Failed to connect", "curl: (6) Could not resolve host", "it took too long"] {
+            let found = outcome { (_) throws(Failure) in throw Failure(.unavailable, said) }
+            #expect(found == .away(said))
+        }
+        for said in ["curl: (60) SSL certificate problem", "curl: (35) wrong version number", "env: 'curl': No such"] {
+            let found = outcome { (_) throws(Failure) in throw Failure(.unavailable, said) }
+            #expect(found == .unknown(said))
+        }
+        let broken = outcome { (_) throws(Failure) in RegistryResponse(parsing: "HTTP/2 503\r\n\r\n") }
+        #expect(broken == .away("the registry answers with status 503"))
     }
 
     @Test func `a new name is looked up by always and changed, and left unpinned by never`() throws {

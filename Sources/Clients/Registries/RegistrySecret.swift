@@ -65,7 +65,7 @@ extension RegistrySecret {
             case .refused(.login): objection = "the registry refuses the new login for \(image.reference)"
             case .refused: return objection
             case .unknown(TagLookup.missingTag): continue
-            case .unknown: return objection
+            case .unknown, .away: return objection
             }
         }
         return objection

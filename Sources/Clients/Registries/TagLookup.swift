@@ -11,6 +11,26 @@ package struct TagLookup {
         case refused(RegistryRefusal)
         /// This machine can't tell, but a node may have another route or a stored login.
         case unknown(String)
+        /// The registry does not answer, or answers that it is out of order.
+        case away(String)
+
+        /// Why the tag was not resolved; `nil`: it was.
+        package var complaint: String? {
+            switch self {
+            case .digest: nil
+            case .refused(let refusal): "\(refusal)"
+            case .unknown(let why), .away(let why): why
+            }
+        }
+
+        /// Whether the fault is the registry's, so that a node's login or certificates would not help.
+        package var failsForNodes: Bool {
+            switch self {
+            case .digest, .refused: false
+            case .unknown(let why): why == TagLookup.missingTag
+            case .away: true
+            }
+        }
     }
 
     package typealias Options = [(name: String, value: String?)]
@@ -31,6 +51,12 @@ package struct TagLookup {
         "docker.distribution.manifest.v2",
     ].map { "application/vnd.\($0)+json" }.joined(separator: ", ")
 
+    /// What curl says of a registry that answers with a certificate that this machine does not trust, or without TLS.
+    private static let tlsComplaints = [
+        "curl: (51)", "curl: (60)", "curl: (77)", "wrong version number", "packet length too long",
+        "unexpected TLS packet",
+    ]
+
     /// - Parameter send: runs `curl` with the `configuration` of its options.
     package init(
         image: ImageName, login: RegistryLogin?, send: @escaping (Options) throws(Failure) -> RegistryResponse
@@ -42,21 +68,34 @@ package struct TagLookup {
 
     package func resolveTag() -> Outcome {
         let response: RegistryResponse
-        do throws(Failure) { response = try askRegistry() } catch { return .unknown(error.message) }
+        do throws(Failure) { response = try askRegistry() } catch { return Self.outcome(of: error) }
         if let refusal = RegistryRefusal(status: response.status) {
             return login == nil && refusal == .login ? .unknown("\(refusal)") : .refused(refusal)
         }
         if response.status == 404 {
             return .unknown(Self.missingTag)
         }
+        if response.status >= 500 { return .away("the registry answers with status \(response.status)") }
         guard response.status == 200, let digest = response.headers["docker-content-digest"], ImageName.isDigest(digest)
         else { return .unknown("the registry answers with status \(response.status) and no digest") }
         return .digest(digest)
     }
 
+    /// Whether the image's registry is on the machine that asks for it, so that each machine means another one.
+    package static func isOnLoopback(_ image: ImageName) -> Bool {
+        ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" })
+    }
+
+    private static func outcome(of failure: Failure) -> Outcome {
+        // `env` starts curl, and complains if there is none.
+        let hasCurlRun = failure.code == .unavailable && !failure.message.hasPrefix("env: ")
+        let hasAnswered = tlsComplaints.contains { failure.message.contains($0) }
+        return hasCurlRun && !hasAnswered ? .away(failure.message) : .unknown(failure.message)
+    }
+
     private var isUsual: Bool { RegistryLogin.host(image.registry) == ImageName.usualRegistry }
     /// Only a registry on this machine is asked without TLS, as by Docker.
-    private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" }) }
+    private var isLocal: Bool { Self.isOnLoopback(image) }
 
     private var repository: String {
         let prefix = image.registry + "/"

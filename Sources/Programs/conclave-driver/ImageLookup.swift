@@ -25,7 +25,7 @@ enum ImageLookup {
         case .refused(.login), .unknown("\(RegistryRefusal.login)"):
             throw Failure("the login is refused", exit: .refused)
         case .unknown(TagLookup.missingTag): throw Failure("the registry lacks the image", exit: .gone)
-        case .refused(.rateLimit), .unknown: throw Failure("the registry gives no verdict", exit: .away)
+        case .refused(.rateLimit), .unknown, .away: throw Failure("the registry gives no verdict", exit: .away)
         }
     }
 }

@@ -18,8 +18,21 @@ extension APICall {
             ]
             return .json(200, ["Descriptor": descriptor, "Platforms": []])
         case .refused(let refusal): throw APIError(403, "\(refusal)")
-        case .unknown(let why): throw APIError(500, why)
+        case .unknown(let why), .away(let why): throw APIError(500, why)
         }
+    }
+
+    /// Docker's clients send a bare tag when they can't resolve it, which must not cost the service its digest.
+    ///
+    /// - Returns: a warning if the service keeps its digest.
+    func keepDigestIfUnresolved(of held: Service, in spec: inout ServiceSpec) throws -> [String] {
+        guard spec.task?.isOfSameImage(as: held.spec?.task) == false, var container = spec.task?.container,
+            let pinned = PinnedTag(of: held, namedBy: container.image)
+        else { return [] }
+        let outcome = try lookUp(pinned.tag).outcome
+        let warning = pinned.lookUpOrKeep(in: &container, after: outcome)
+        spec.task?.container = container
+        return warning.map { [$0] } ?? []
     }
 
     /// Asks the image's registry with the login that came with the request.

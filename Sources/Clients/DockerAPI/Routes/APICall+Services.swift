@@ -45,6 +45,7 @@ extension APICall {
         let held = shown.service ?? Service()
         guard held.meta?.specRevision == revision else { throw APIError.outOfSequence }
         var requested = ReplaceService { ($0.reference, $0.expected) = (held.id.description, revision) }
+        var warnings: [String] = []
         switch request.text("rollback") {
         case "previous":
             guard held.previousSpec != nil || shown.isCut else {
@@ -58,13 +59,15 @@ extension APICall {
                 requested.operate(from: held.spec ?? ServiceSpec(), to: spec)
                 break
             }
+            warnings = try keepDigestIfUnresolved(of: held, in: &spec)
             try attachLogin(to: &spec)
             try checkNoJobIsScaled(held, to: spec)
             try keepExternalSecrets(of: spec)
             requested.spec = spec
         default: throw APIError(400, "unrecognized rollback option \(request.text("rollback").printable)")
         }
-        let warnings = Self.warnings(try askDaemon(.replaceService(requested)))
+        let reply = try askDaemon(.replaceService(requested))
+        warnings += Self.warnings(reply)
         return .json(200, ["Warnings": warnings.isEmpty ? .null : warnings.dockerJSON])
     }
 

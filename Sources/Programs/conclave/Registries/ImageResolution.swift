@@ -10,7 +10,7 @@ import Wire
 /// `stack deploy --resolve-image`: which services have their tags looked up at the registry.
 ///
 /// Nodes resolve a tag when they start a task. So that a deployment replaces no task for a tag that has not moved, the
-/// command asks the registry first.
+/// command asks the registry first. While the registry is away, a service keeps its digest: see `PinnedTag`.
 struct ImageResolution {
     enum Mode: String, CaseIterable {
         case always, changed, never
@@ -44,7 +44,7 @@ struct ImageResolution {
     init(_ session: Session) {
         self.init(session.parsed.text("resolve-image").flatMap { Mode(rawValue: $0) }) { (image) throws(Failure) in
             let login = try RegistryLogins.ofUser().login(for: image.registry, warn: session.printWarning)
-            return TagLookup.resolve(image, with: login)
+            return TagLookup.resolve(image, with: login, forNodesOf: session)
         }
         glance = { image in
             let login = try? RegistryLogins.ofUser().login(for: image.registry, warn: { _ in })
@@ -88,9 +88,11 @@ struct ImageResolution {
     {
         let (image, mode) = (ImageName(container.image), mode ?? (isAlwaysPulled ? .always : nil))
         guard image.digest == nil, image.isValid else { return }
+        let asksRegistry = (mode == .always || mode == .changed) && !container.neverPulls
+        if asksRegistry, let held { try keepNameIfUnresolved(of: held, in: &container) }
         guard let held, let before = held.spec?.task?.container, before.image == container.image else {
             container.unpinned = mode == .never
-            if mode == .always || mode == .changed, !container.neverPulls {
+            if asksRegistry {
                 container.lookup = 1
                 if self.mode != nil { _ = try outcome(for: image) }
             }
@@ -101,17 +103,35 @@ struct ImageResolution {
             if hasMoved(image, for: held) { moved.append(held.name) }
         }
         guard mode == .always else { return }
-        guard !container.neverPulls else {
-            return container.lookup = before.lookup &+ (rebuilt.contains(held.id) ? 1 : 0)
-        }
+        // An image without a digest may have been built on its node.
+        let isRebuilt = rebuilt.contains(held.id)
+        guard !container.neverPulls else { return container.lookup = isRebuilt ? held.nextLookup : before.lookup }
+        let answer = try outcome(for: image)
         let isDue =
-            switch try outcome(for: image) {
+            switch answer {
             case .digest(let digest): digest != held.imageDigest
-            case .refused: rebuilt.contains(held.id)
-            // An image without a digest may have been built on its node.
-            case .unknown: !held.imageDigest.isEmpty || rebuilt.contains(held.id)
+            case .refused, .away: isRebuilt
+            case .unknown: isRebuilt || !held.imageDigest.isEmpty && !answer.failsForNodes
             }
-        if isDue { container.lookup = before.lookup &+ 1 }
+        if isDue {
+            container.lookup = held.nextLookup
+        } else if answer.complaint != nil, PinnedTag(of: held, namedBy: image.reference) != nil {
+            warnOfKeptDigest(of: held.name)
+        }
+    }
+
+    /// Any other name clears a service's digest, even the same tag in another spelling, or without the `@sha256:…` that
+    /// it had. So such a name is taken only if the registry can give a digest for it.
+    private mutating func keepNameIfUnresolved(of held: Service, in container: inout ContainerSpec) throws(Failure) {
+        guard let pinned = PinnedTag(of: held, namedBy: container.image), container.image != pinned.heldImage else {
+            return
+        }
+        let answer = try outcome(for: pinned.tag)
+        if answer.complaint != nil { container.image = pinned.heldImage }
+    }
+
+    private mutating func warnOfKeptDigest(of service: String) {
+        warnings.append("service \(service) keeps its digest, since its tag was not resolved")
     }
 
     /// Gives a service the image that Docker's client has written for the same tag, with its digest, unless the tag is to
@@ -120,7 +140,11 @@ struct ImageResolution {
         guard let theirs = spec.dockersImage(in: held?.spec), let own = spec.task?.container?.image else { return }
         let (image, mode) = (ImageName(own), mode ?? (isAlwaysPulled ? .always : nil))
         if image.digest == nil, let pinned = ImageName(theirs).digest {
-            if mode == .always, case .digest(let digest) = try outcome(for: image), digest != pinned { return }
+            if mode == .always {
+                let answer = try outcome(for: image)
+                if case .digest(let digest) = answer, digest != pinned { return }
+                if answer.complaint != nil { warnOfKeptDigest(of: spec.name) }
+            }
             keepsImage = keepsImage || mode == nil
             if mode == nil, hasMoved(image, from: pinned) { moved.append(spec.name) }
         }
@@ -144,7 +168,7 @@ struct ImageResolution {
         switch outcome {
         case .digest: break
         case .refused(let refusal): warnings.append("\(image.reference) was not resolved: \(refusal)")
-        case .unknown(let why):
+        case .unknown(let why), .away(let why):
             warnings.append("\(image.reference) was not resolved from this machine: \(why.printable)")
         }
         return outcome

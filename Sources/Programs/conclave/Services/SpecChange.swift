@@ -16,7 +16,7 @@ enum SpecChange {
         try ModeFlags.applyModeFlags(&spec, session)
         var task = spec.task ?? TaskSpec()
         try changeProgram(&task, session)
-        try changeContainer(&task, session)
+        try changeContainer(&task, of: service, session)
         try changePlacement(&task, session)
         try SpecFlags.checkDockerAPI(against: spec.labels, session)
         try SpecFlags.apply(&task, session)
@@ -112,16 +112,11 @@ enum SpecChange {
 
     // MARK: - Image, networks and placement
 
-    private static func changeContainer(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
+    private static func changeContainer(_ task: inout TaskSpec, of service: Service, _ session: Session) throws(Failure)
+    {
         let parsed = session.parsed
         if var container = task.container {
-            if let image = parsed.text("image") {
-                // Giving the same tag again requests a new lookup of its digest.
-                let isSame = ImageName(image) == ImageName(container.image)
-                container.lookup = isSame && ImageName(image).digest == nil ? container.lookup &+ 1 : 0
-                container.image = image
-                container.unpinned = false
-            }
+            if let image = parsed.text("image") { changeImage(of: &container, to: image, in: service, session) }
             RegistrySecret.carryOverLogin(task.container, in: &container)
             changeLabels(&container.labels, "container-label", session)
             task.container = container
@@ -132,6 +127,21 @@ enum SpecChange {
             }
         }
         try changeItems(&task.networks, by: \.network, "network", session, ProgramInputs.network)
+    }
+
+    /// Giving the same tag again requests a new lookup of its digest.
+    private static func changeImage(
+        of container: inout ContainerSpec, to image: String, in service: Service, _ session: Session
+    ) {
+        let isSame = ImageName(image) == ImageName(container.image)
+        container.lookup = isSame && ImageName(image).digest == nil ? service.nextLookup : 0
+        container.image = image
+        container.unpinned = false
+        guard let pinned = PinnedTag(of: service, namedBy: image) else { return }
+        // The nodes have a login of their own, so one that can't be read here does not stop the update.
+        let login = try? RegistryLogins.ofUser().login(for: pinned.tag.registry, warn: { _ in })
+        let outcome = TagLookup.resolve(pinned.tag, with: login, forNodesOf: session)
+        if let warning = pinned.lookUpOrKeep(in: &container, after: outcome) { session.printWarning(warning) }
     }
 
     private static func changePlacement(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
