@@ -66,6 +66,9 @@ struct DataSafetyTests {
             #expect(try rig.must(1, "\(line); echo ${PIPESTATUS[0]} $(cat said); cmp in out") == "3 late\n")
         }
         #expect(try rig.must(1, "conclave service run plain cat <in").contains("does not get it without -i"))
+        #expect(try rig.must(1, "conclave exec db.1 cat <in").contains("does not get it without -i"))
+        #expect(try rig.must(1, "conclave exec -T db.1 wc -c <in") == "6000000\n")
+        #expect(try rig.must(1, "conclave service run -T plain wc -c <in") == "6000000\n")
         #expect(try rig.run(on: "m1", "conclave service run db").output.contains("a second time"))
 
         let read = "echo $BUILD $(cat /x/data/rows /cache/rows 2>/dev/null)"

@@ -89,6 +89,16 @@ func session(_ words: [String]) throws -> Session {
     #expect(try session(["service", "update", "web", "--", "/bin/x", "-y"]).parsed.beforeDashes == 1)
 }
 
+@Test(arguments: [
+    ("exec", false), ("exec -i", true), ("exec -T", true), ("exec --no-TTY", true), ("exec --no-tty", true),
+    ("exec -T --interactive=false", false), ("exec -dT", false), ("service run", false), ("service run -T", true),
+])
+func `a program gets input with -i or with Compose's -T`(line: String, isPassed: Bool) throws {
+    let words = line.split(separator: " ").map(String.init) + ["db", "psql"]
+    let parsed = try session(words).parsed
+    #expect(InputFlags.passesInput(parsed) == isPassed)
+}
+
 @Test func `--docker-api sets a level, without which a deployment advises one`() throws {
     var task = TaskSpec { $0.program = ProgramSpec() }
     task.program?.mounts = [Mount { ($0.type, $0.source) = (.bind, "/run/docker.sock") }]

@@ -20,8 +20,9 @@ struct OneOffRun {
             ports, is not reachable under the service's DNS names, has no health check, and is never restarted. It \
             keeps the versions of secrets that it started with.
 
-            conclave passes on the task's output byte for byte, and with -i its input. It exits with the task's exit \
-            code, or fails if output was lost. Ctrl-C stops the task. It has no terminal; for a shell, use "conclave exec".
+            conclave passes on the task's output byte for byte, and with -i or -T its input. It exits with the task's \
+            exit code, or fails if output was lost. Ctrl-C stops the task. It has no terminal; for a shell, use \
+            "conclave exec".
 
             While a service's only task writes to a volume, a command is required: a second server would damage the data.
             """,
@@ -34,6 +35,7 @@ struct OneOffRun {
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
             .text("entrypoint", nil, "command", "Override the image's entry point"),
             .boolean("interactive", "i", "Pass standard input to the command"),
+            InputFlags.noTerminal,
             .text("user", "u", "string", "User to run the command as: USER or USER:GROUP, by name or number"),
             .text("workdir", "w", "string", "Working directory of the command"),
             .boolean("rm", nil, "Has no effect: the task is always removed"),
@@ -136,11 +138,8 @@ struct OneOffRun {
     }
 
     private static func chooseStreams(of job: inout ServiceSpec, _ session: Session) throws(Failure) {
-        let wantsInput = session.parsed.has("interactive")
-        var input = stat()
-        if !wantsInput, unsafe fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFREG, input.st_size > 0 {
-            session.printWarning("standard input is a file, and the command does not get it without -i")
-        }
+        let wantsInput = InputFlags.passesInput(session.parsed)
+        InputFlags.warnOfIgnoredInput(session)
         // The managers refuse input that they can't pass on.
         guard try session.hasLevel(FeatureLevel.steps) || wantsInput else { return }
         job.task?.isAttached = true
@@ -212,7 +211,7 @@ struct OneOffRun {
     /// Returns when all output has come, or the command was interrupted.
     private mutating func passStreams(of task: StoredTask, until deadline: ContinuousClock.Instant) throws(Failure) {
         var start = ExecStart { ($0.task, $0.attaches) = (task.id.description, true) }
-        start.input = session.parsed.has("interactive")
+        start.input = InputFlags.passesInput(session.parsed)
         let code: Int32
         do throws(Failure) {
             code = try session.client().exec(start) { unsafe Self.interruption != 0 || ContinuousClock.now >= deadline }

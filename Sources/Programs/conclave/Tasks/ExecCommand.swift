@@ -13,16 +13,20 @@ enum ExecCommand {
             service with one task. The task need not have passed its health check. All words after TASK are passed to \
             the program, and conclave exits with the program's exit code.
 
+            The program gets standard input only with -i or -T. Without them, conclave warns if that input is a file.
+
             conclave does not wait for processes that the program leaves in the background. Redirect their output: the \
             output of exec is closed shortly after the program exits.
             """,
         examples: [
             Example("conclave exec web.1 cat /run/secrets/db-password", "Read a secret as the task sees it"),
             Example("conclave exec -it web.1 sh", "Open a shell inside a task"),
+            Example("conclave exec -i shop_db psql <dump.sql", "Load a dump"),
         ],
         flags: [
             .boolean("interactive", "i", "Pass standard input to the program"),
             .boolean("tty", "t", "Give the program a terminal"),
+            InputFlags.noTerminal,
             .boolean("detach", "d", "Return as soon as the program runs, and discard its output"),
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),
@@ -39,8 +43,9 @@ enum ExecCommand {
         start.user = parsed.text("user") ?? ""
         start.directory = parsed.text("workdir") ?? ""
         start.detached = parsed.has("detach")
-        start.terminal = parsed.has("tty") && !start.detached
-        start.input = parsed.has("interactive") && !start.detached
+        start.terminal = parsed.has("tty") && !parsed.has("no-tty") && !start.detached
+        start.input = InputFlags.passesInput(parsed)
+        InputFlags.warnOfIgnoredInput(session)
         if start.terminal, start.input, !Output.isTerminal(STDIN_FILENO) {
             throw Failure(.invalid, "the input device is not a TTY", try: "leave out -t")
         }
