@@ -82,6 +82,17 @@ struct DataSafetyTests {
         try rig.waitFor(1, "conclave volume ls --no-trunc | grep 'unnamed: /cache of task db.1, last used'")
     }
 
+    @Test func `an interrupted cp leaves a mounted file as it was`() throws {
+        let rig = try Rig("cut", ["m1": "docker"])
+        defer { rig.tearDown() }
+        let mount = "--mount type=bind,source=/srv/rows,target=/rows"
+        try rig.must(1, "echo old >rows; \(Self.create) --name db \(mount) centos sleep 1d")
+        _ = try rig.run(on: "m1", "(echo part; sleep 3) | timeout -s INT 2 conclave cp /dev/stdin db:/rows")
+        #expect(try rig.must(1, "cat rows") == "old\n")
+        #expect(try rig.must(1, "echo whole | conclave cp /dev/stdin db:/rows; cat rows") == "whole\n")
+        #expect(try rig.must(1, "echo direct | conclave cp --in-place /dev/stdin db:/rows; cat rows") == "direct\n")
+    }
+
     @Test func `a migration ends whatever comes meanwhile, and a rollback brings a pruned service back`() throws {
         let rig = try Rig("steps", ["m1": "none"])
         defer { rig.tearDown() }

@@ -76,6 +76,65 @@ import Testing
         }
     }
 
+    /// Runs `script` in a root of its own, whose only room is a `/tmp` of 256 KiB. There, `/data` is a mounted file with
+    /// the content `old`. The script's input is `archive`.
+    ///
+    /// - Returns: the script's exit code, and the content of that file.
+    private func runBesideMountedFile(_ script: String, archive: [UInt8]) throws -> (code: Int32, content: String) {
+        try Data(archive).write(to: URL(filePath: folder["archive"]))
+        let setup = """
+            set -e; cd \(folder.path); printf old >data; mount -t tmpfs root named; cp helper named
+            mkdir named/tmp; touch named/data; mount -o remount,ro named
+            mount -t tmpfs -o size=256k tmp named/tmp; mount --bind data named/data
+            set +e; (\(script)) <archive 2>/dev/null; code=$?
+            [ -z "$(ls -A named/tmp)" ] || exit 99
+            exit $code
+            """
+        let process = try Process.run(URL(filePath: "/usr/bin/unshare"), arguments: ["-m", "/bin/sh", "-c", setup])
+        while process.isRunning { usleep(500) }
+        let content = files.contents(atPath: folder["data"]) ?? Data()
+        return (process.terminationStatus, String(decoding: content, as: UTF8.self))
+    }
+
+    private static let unpackMounted = "unshare --root named /helper tool unpack /data data"
+
+    /// A file that does not fit into the `/tmp` of `runBesideMountedFile`.
+    private func largeFile(isInPlace: Bool) -> [UInt8] {
+        var archive = record("f", ".")
+        archive[1] = isInPlace ? 1 : 0
+        for _ in 0..<5 { archive += record("c", String(repeating: "x", count: 60_000)) }
+        return archive + record("e")
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "mounting needs user 0"))
+    func `a mounted file changes only once its copy is whole`() throws {
+        let cut = try runBesideMountedFile(Self.unpackMounted, archive: Array(file(".").dropLast()))
+        #expect(cut.code == 3)
+        #expect(cut.content == "old")
+        let shorter = record("f", ".") + record("c", "n") + record("e")
+        let whole = try runBesideMountedFile(Self.unpackMounted, archive: shorter)
+        #expect(whole.code == 0)
+        #expect(whole.content == "n")
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "mounting needs user 0"))
+    func `without room for a second copy, a mounted file is overwritten only if the user allows it`() throws {
+        let refused = try runBesideMountedFile(Self.unpackMounted, archive: largeFile(isInPlace: false))
+        #expect(refused.code == 4)
+        #expect(refused.content == "old")
+        let allowed = try runBesideMountedFile(Self.unpackMounted, archive: largeFile(isInPlace: true))
+        #expect(allowed.code == 0)
+        #expect(allowed.content.utf8.count == 300_000)
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "mounting needs user 0"))
+    func `a task can't allow the client to overwrite a file in place`() throws {
+        let script = "unshare --root named /helper copy whole unpack /data data"
+        let refused = try runBesideMountedFile(script, archive: largeFile(isInPlace: true))
+        #expect(refused.code == 4)
+        #expect(refused.content == "old")
+    }
+
     @Test(arguments: Effort.seeds(UInt64(1)...5))
     func `random and damaged archives write nothing outside`(seed: UInt64) throws {
         var chance = SplitMix(seed: seed)

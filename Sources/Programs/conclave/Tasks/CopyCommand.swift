@@ -21,8 +21,12 @@ enum CopyCommand {
 
             You need the same rights as for exec. In the task, cp reads and writes as the user of the task's first \
             process. Copies get their source's mode, less the umask, and hard links become separate files. New files \
-            belong to whoever writes them. A file is replaced only once its copy is whole. But a mounted file, and one \
-            in a folder that you may not write to, is overwritten in place.
+            belong to whoever writes them. A file is replaced only once its copy is whole.
+
+            A file that is itself a mount, or is in a folder that you may not write to, can only be overwritten. cp \
+            first receives all of it into temporary space, and refuses if there is no room for that second copy. With \
+            --in-place, and on a node of release 0.10.0, such a file is overwritten as the copy arrives, so an \
+            interruption leaves only a part of it.
             """,
         examples: [
             Example("conclave cp shop_db:/tmp/dump.sql .", "Fetch a file"),
@@ -30,6 +34,7 @@ enum CopyCommand {
         ],
         flags: [
             .boolean("follow-link", "L", "Follow the source if it is a link, as cp always does"),
+            .boolean("in-place", nil, "Overwrite a mounted file without a second copy; an interruption damages it"),
             .boolean("quiet", "q", "Print only errors and warnings, as cp always does"),
         ], refused: ["archive": "files belong to the user who writes them"],
         arguments: ["SOURCE", "DESTINATION"].map { Argument($0, offering: [.files]) }
@@ -45,6 +50,9 @@ enum CopyCommand {
         return 0
     }
 
+    /// The exit code of the helper's `unpack` when a file has no room for its second copy.
+    private static let noRoom: Int32 = 4
+
     private static func copy(from source: CopyPath, to target: CopyPath, _ session: Session) throws(Failure) {
         let (pack, unpack) = ((ExecTool.pack, [source.path]), (ExecTool.unpack, [target.path, source.name]))
         let (here, there) = source.task == nil ? (pack, unpack) : (unpack, pack)
@@ -52,19 +60,27 @@ enum CopyCommand {
         (start.tool, start.toolArguments) = there
         let (client, remote) = (try session.client(), ToolMessages())
         let local: LocalTool
-        do throws(SystemError) { local = try LocalTool(here.0, here.1, client.loop) } catch {
+        do throws(SystemError) {
+            local = try LocalTool(here.0, here.1, isInPlace: session.parsed.has("in-place"), client.loop)
+        } catch {
             throw Failure(.unspecified, "cp can't start its helper", why: "\(error)")
         }
         var ends = ExecEnds(errors: remote.append)
         if start.input { ends.input = local.pipe } else { ends.output = local.pipe }
         let result = Result { () throws(Failure) in try client.exec(start, ends) }
-        let isWhole = local.finish()
+        let localStatus = local.finish()
         let lines =
             local.messages.lines + remote.lines.map { "in \(start.task): \($0)" }
             + (local.messages.isFull || remote.isFull ? ["and more"] : [])
-        guard try result.get() == 0, isWhole else {
+        let remoteCode = try result.get()
+        guard remoteCode == 0, localStatus == .exited(0) else {
             let why = lines.isEmpty ? "the task has ended, or has stopped the copy" : lines.joined(separator: "\n")
-            throw Failure(.unspecified, "\(session.parsed.arguments[0]) was not copied, or only in part", why: why)
+            let lacksRoom = source.task == nil ? remoteCode == noRoom : localStatus == .exited(noRoom)
+            let advice =
+                "that file is unchanged; make room, such as in /tmp, or add --in-place to overwrite it directly"
+            throw Failure(
+                .unspecified, "\(session.parsed.arguments[0]) was not copied, or only in part", why: why,
+                try: lacksRoom ? advice : "")
         }
         lines.forEach(session.printWarning)
     }
@@ -108,10 +124,11 @@ private final class LocalTool: ConnectionEvents {
     private var status: ExitStatus?
     private var hasSaidAll = false
 
-    init(_ tool: ExecTool, _ arguments: [String], _ loop: Loop) throws(SystemError) {
+    init(_ tool: ExecTool, _ arguments: [String], isInPlace: Bool, _ loop: Loop) throws(SystemError) {
+        let mode = isInPlace ? "in-place" : "whole"
         let (archive, report) = (try loop.openPipe(), try loop.openPipe())
         var request = SpawnRequest(
-            program: try Helper.path(for: loop), arguments: ["conclave-cp", "tool", tool.word] + arguments,
+            program: try Helper.path(for: loop), arguments: ["conclave-cp", "copy", mode, tool.word] + arguments,
             environment: [])
         request.descriptors = [
             (0, tool == .pack ? .standardInput : archive.read), (1, tool == .pack ? archive.write : .standardOutput),
@@ -126,11 +143,11 @@ private final class LocalTool: ConnectionEvents {
         errors.startEvents(self)
     }
 
-    /// Waits for the tool's end, and returns whether it has succeeded.
-    func finish() -> Bool {
+    /// Waits for the tool's end, and returns how it has ended.
+    func finish() -> ExitStatus? {
         pipe.close()
         while !loop.run(until: { [self] in status != nil && hasSaidAll }, limit: .seconds(1)) {}
-        return status == .exited(0)
+        return status
     }
 
     func bytesReceived(_ bytes: Bytes) { messages.append(bytes) }

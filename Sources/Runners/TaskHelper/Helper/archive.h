@@ -1,15 +1,22 @@
 // The tools behind `conclave cp`: one end packs, and the other unpacks. `proto/README.md` has the format.
 //
 // An archive may be hostile. Each of its entries is one plain name in a folder that is already open, and no link is
-// followed below the path that the user named. So nothing is written outside that path.
+// followed below the path that the user named. So nothing is written outside that path, but for the nameless files of
+// `spool.h`.
+#include <linux/falloc.h>
 
 enum { PIECE_BYTES = 65536, NAME_BYTES = 256, DEEPEST = 256 };
 /// The exit code of `unpack` for an archive that ends too early. Its sender has the reason.
 enum { CUT_SHORT = 3 };
+/// The exit code of `unpack` for a file that it could only overwrite in place, which the user has not allowed.
+enum { NO_ROOM = 4 };
+/// A record's flag: the user allows the file to be overwritten as it arrives. It is not an argument of `unpack`, since
+/// the helper of release 0.10.0 refuses a further argument. That helper ignores the flag, and always overwrites.
+enum { IN_PLACE = 1 };
 
 /// Both processors are little-endian.
 struct record {
-    byte kind, zero;
+    byte kind, flags;
     unsigned short mode;
     unsigned int size;
     long seconds;
@@ -19,6 +26,9 @@ static struct { struct record head; char payload[PIECE_BYTES + 1]; } piece;
 /// The entry that is being copied, for messages.
 static char shown_path[PATH_BYTES];
 static int has_skipped;
+/// Whether this is the client's end, which has the user's options. It takes no flags from a task.
+static int is_client;
+static byte client_flags;
 
 /// Returns the earlier length, to which the caller cuts the path again.
 static word extend_path(const char *name) {
@@ -41,7 +51,7 @@ static int is_dots(const char *name) { return same(name, ".") || same(name, ".."
 
 /// Sends `piece`, whose payload is filled in.
 static void send_record(byte kind, long size, const struct statx *status) {
-    piece.head = (struct record){kind, 0, status ? status->stx_mode & 0777 : 0, (unsigned int)size,
+    piece.head = (struct record){kind, client_flags, status ? status->stx_mode & 0777 : 0, (unsigned int)size,
                                  status ? status->stx_mtime.tv_sec : 0};
     if (write_all(1, (char *)&piece, (long)sizeof piece.head + size) < 0) leave(1);
 }
@@ -152,6 +162,63 @@ static void publish_partial(long folder, const char *name) {
     partial_folder = -1;
 }
 
+__attribute__((noreturn)) static void refuse_for_room(void) {
+    explain_name(2, "no room for a second copy, which keeps an interruption from damaging ", shown_path, 0);
+    give_up(NO_ROOM);
+}
+
+/// Writes the spool over the file's content. Returns 0 or an error.
+static long write_spool(long file, long old_bytes) {
+    for (int at = 0; at < spool.count; at++) {
+        for (long done = 0, got; done < spool.parts[at].bytes; done += got) {
+            got = CALL4(pread64, spool.parts[at].file, piece.payload, PIECE_BYTES, done);
+            if (got <= 0) return got == 0 ? -EIO : got;
+            long result = write_all(file, piece.payload, got);
+            if (result < 0) return result;
+        }
+    }
+    long result = old_bytes > spool.bytes ? CALL2(ftruncate, file, spool.bytes) : 0;
+    if (result == 0) result = CALL1(fsync, file);
+    // The kernel's own files have nothing to sync.
+    return result == -EINVAL ? 0 : result;
+}
+
+/// Receives all of a file's content, and only then writes it over the old one.
+static void overwrite_when_whole(long folder, long file) {
+    open_spool(folder, file, !is_client);
+    while (receive_record() == 'c') if (!append_to_spool(piece.payload, piece.head.size, partial_name)) refuse_for_room();
+    if (piece.head.kind != 'e') refuse_archive();
+    if (!settle_spool()) refuse_for_room();
+    struct statx old;
+    require(CALL5(statx, file, "", AT_EMPTY_PATH, STATX_SIZE, &old));
+
+    // From here on, stopping would leave a mixture. A lost client sends a signal, and the node kills this process's
+    // parent a few seconds later; both must wait.
+    word all = ~0ul, before;
+    int parent_signal = 0;
+    CALL4(rt_sigprocmask, SIG_BLOCK, &all, &before, 8);
+    CALL2(prctl, PR_GET_PDEATHSIG, &parent_signal);
+    CALL2(prctl, PR_SET_PDEATHSIG, 0);
+    // A file that grows gets its blocks before its first byte changes. Not every file system can promise them.
+    long reserved = spool.bytes == 0 ? 0 : CALL4(fallocate, file, FALLOC_FL_KEEP_SIZE, 0, spool.bytes);
+    if (reserved == -ENOSPC || reserved == -EDQUOT) {
+        // Gives back the blocks that it did get.
+        if (CALL5(statx, file, "", AT_EMPTY_PATH, STATX_SIZE, &old) == 0) CALL2(ftruncate, file, old.stx_size);
+        refuse_for_room();
+    }
+    require(write_spool(file, (long)old.stx_size));
+    require(CALL1(close, file));
+    close_spool();
+    CALL2(prctl, PR_SET_PDEATHSIG, parent_signal);
+    CALL4(rt_sigprocmask, SIG_SETMASK, &before, 0, 8);
+}
+
+static int is_mounted_file(long folder, const char *name) {
+    struct statx status;
+    if (CALL5(statx, folder, name, 0, STATX_TYPE, &status) < 0) return 0;
+    return (status.stx_mode & S_IFMT) == S_IFREG && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
 /// `is_named`: the user wrote this very path, so a link or a device there is written through.
 static void unpack_file(long folder, const char *name, int is_named) {
     struct { long seconds, nanoseconds; } times[2] = {{piece.head.seconds, 0}, {piece.head.seconds, 0}};
@@ -162,7 +229,12 @@ static void unpack_file(long folder, const char *name, int is_named) {
     long file = in_place ? -1 : CALL4(openat, folder, partial_name, O_WRONLY | O_CREAT | O_EXCL, piece.head.mode & 0777);
     // A file may be writable in a folder that is not.
     if (kind == S_IFREG && (file == -EACCES || file == -EROFS)) in_place = 1;
-    if (in_place) file = CALL3(openat, folder, name, O_WRONLY | O_TRUNC | O_NOCTTY | (is_named ? 0 : O_NOFOLLOW));
+    int opening = O_WRONLY | O_NOCTTY | (is_named ? 0 : O_NOFOLLOW);
+    int allows_in_place = (is_client ? client_flags : piece.head.flags) & IN_PLACE;
+    // Any other link, such as /dev/stdout, stands for a stream.
+    if (in_place && !allows_in_place && (kind == S_IFREG || is_mounted_file(folder, name)))
+        return overwrite_when_whole(folder, require(CALL3(openat, folder, name, opening)));
+    if (in_place) file = CALL3(openat, folder, name, opening | O_TRUNC);
     else if (file >= 0) partial_folder = folder;
     require(file);
     // The file's reader must not lose it. Only a privileged user can give it away.
@@ -237,4 +309,11 @@ __attribute__((noreturn)) static void unpack_main(char *path, const char *name) 
     }
     unpack_entry(folder, last, 1, 0);
     leave(0);
+}
+
+/// The client's end of a copy: MODE, and then the words of `pack` or `unpack`. MODE is `whole` or `in-place`.
+__attribute__((noreturn)) static void copy_main(char **words) {
+    is_client = 1;
+    client_flags = same(words[0], "in-place") ? IN_PLACE : 0;
+    tool_main(words + 1);
 }

@@ -100,7 +100,9 @@ __attribute__((noreturn)) static void attend(const struct drop *drop, long child
             if (have == sizeof order) {
                 have = 0;
                 struct window window = {order.first, order.second, 0, 0};
-                if (order.kind == 's' && order.first < 65) signal_program(child, order.first);
+                // A relay sends SIGKILL for a client that it has lost, and a tool may have a write to finish.
+                int is_softened = drop->is_tool && order.first == SIGKILL;
+                if (order.kind == 's' && order.first < 65) signal_program(child, is_softened ? SIGTERM : order.first);
                 if (order.kind == 'w' && master >= 0) CALL3(ioctl, master, TIOCSWINSZ, &window);
             }
         }

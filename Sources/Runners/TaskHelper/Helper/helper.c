@@ -10,6 +10,7 @@
 //   hook  OPTION… -- PROGRAM        on a manager: runs PROGRAM without any privilege, and ends all that it leaves
 //   keep  OPTION… -- PROGRAM ARG…   holds a task's Docker socket, and runs its gateway PROGRAM without any privilege
 //   tool  TOOL ARG…                 one of `tool_main`'s jobs; `enter` and `join` do it in a task, with the option `tool`
+//   copy  MODE TOOL ARG…            the client's end of `conclave cp`
 //   trial                           exits with 0: the program of a task that only shows that tasks can run
 //   linger | export PATH            in a Docker Swarm, for an import: keeps its task alive; prints a secret's file
 //
@@ -36,6 +37,7 @@
 #include "cell.h"
 #include "keep.h"
 #include "connect.h"
+#include "spool.h"
 #include "archive.h"
 
 __attribute__((noreturn)) static void tool_main(char **words) {
@@ -63,6 +65,7 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "hook")) hook_main(words + 2, environment);
     if (count >= 2 && same(words[1], "keep")) keep_main(words + 2);
     if (count >= 2 && same(words[1], "tool")) tool_main(words + 2);
+    if (count >= 3 && same(words[1], "copy")) copy_main(words + 2);
     if (count == 2 && same(words[1], "trial")) leave(0);
     if (count == 2 && same(words[1], "linger")) linger_main();
     if (count == 3 && same(words[1], "export")) export_main(words[2]);
