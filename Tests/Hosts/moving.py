@@ -238,6 +238,10 @@ def swarm_checks():
         expect(code == 11 and "picky_web has 0 of 1" in said, "a service that stays sick takes the move back", said)
         expect("picky_web 1/1" in swarm.replicas("docker"), "Swarm runs it again", said)
 
+        swarm.must(f"{MOVE} --stack cache --force")
+        swarm.is_refused("--back --stack cache", ["unnamed volume", "at /data on w1"], "a written one holds up --back")
+        swarm.must(f"{MOVE} --back --stack cache --force")
+
         swarm.must(f"{MOVE} --stack app --force")
         expect(swarm.replicas("conclave") == ["app_web 1/1"], "a forced move starts beside the other writer")
         swarm.must("echo new | conclave secret update --wait --monitor 1s app_key -")

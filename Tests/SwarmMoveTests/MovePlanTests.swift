@@ -207,6 +207,82 @@ struct MovePlanTests {
             ])
     }
 
+    /// The cluster after the move of `a_db`, whose task runs on w1 in the container `c1`.
+    private mutating func moveDatabase() throws -> ReturnPlan.Origin {
+        try scene.add("a_db")
+        var service = Service()
+        service.id = ServiceID(high: 7, low: 7)
+        service.spec = try scene.journal.services[0].clusterSpec(on: scene.plan.hosts, isPinned: false)
+        var status = TaskStatus()
+        status.state = .running
+        status.containerID = "c1"
+        var task = StoredTask()
+        task.serviceID = service.id
+        task.nodeID = scene.cluster.nodes[1].id
+        task.slot = 1
+        task.status = status
+        var cluster = ReturnPlan.Origin()
+        cluster.nodes = scene.cluster.nodes
+        cluster.surveys = scene.cluster.surveys
+        cluster.services = [service]
+        cluster.tasks = [task]
+        return cluster
+    }
+
+    private static var unnamedVolume: KeptVolume {
+        var volume = KeptVolume()
+        volume.name = "v1"
+        volume.target = "/data"
+        volume.serviceID = ServiceID(high: 7, low: 7)
+        return volume
+    }
+
+    /// The objections that `--force` accepts.
+    private func objectionsToReturn(from cluster: ReturnPlan.Origin) -> [String] {
+        let plan = ReturnPlan(for: ["a"], in: scene.journal, from: cluster, to: scene.swarm)
+        return plan.objections.filter(\.isForceable).map(\.failure.message)
+    }
+
+    @Test mutating func `the way back objects to an unnamed volume that a single replica has written to`() throws {
+        var cluster = try moveDatabase()
+        let node = cluster.nodes[1].id
+        var container = SurveyedContainer { $0.id = "c1" }
+        cluster.surveys[node]?.containers = [container]
+        #expect(ReturnPlan.containers(of: cluster.tasks) == ["c1"])
+        #expect(objectionsToReturn(from: cluster) == [])
+        container.writtenVolumes = [Self.unnamedVolume]
+        cluster.surveys[node]?.containers = [container]
+        #expect(
+            objectionsToReturn(from: cluster) == ["service a_db has written to the unnamed volume v1 at /data on w1"])
+        cluster.services[0].spec?.replicated?.replicas = 2
+        #expect(objectionsToReturn(from: cluster) == ["service a_db was scaled since the move"])
+    }
+
+    @Test mutating func `without a running task, the way back goes by the volumes that the nodes keep`() throws {
+        var cluster = try moveDatabase()
+        cluster.tasks = []
+        var volume = Self.unnamedVolume
+        volume.until = Timestamp(seconds: 100)
+        cluster.nodes[1].description?.places = NodePlaces { $0.kept = [volume] }
+        cluster.nodes[1].description?.level = 12
+        let doubt = "service a_db may have written to the unnamed volume v1 at /data on w1"
+        #expect(objectionsToReturn(from: cluster) == [doubt])
+        cluster.nodes[1].description?.level = 13
+        #expect(objectionsToReturn(from: cluster) == [])
+        volume.isWritten = true
+        cluster.nodes[1].description?.places = NodePlaces { $0.kept = [volume] }
+        #expect(
+            objectionsToReturn(from: cluster) == ["service a_db has written to the unnamed volume v1 at /data on w1"])
+    }
+
+    @Test mutating func `the way back objects if a node can't be asked about unnamed volumes`() throws {
+        var cluster = try moveDatabase()
+        let node = cluster.nodes[1].id
+        cluster.surveys[node] = EngineSurvey(failure: Failure(.unavailable, "it is down"))
+        let silence = "node w1 can't be asked whether service a_db has written to an unnamed volume"
+        #expect(objectionsToReturn(from: cluster).contains(silence))
+    }
+
     @Test mutating func `a task counts once it has kept running, and only one that has never failed gets more time`()
         throws
     {

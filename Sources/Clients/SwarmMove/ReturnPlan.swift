@@ -37,12 +37,20 @@ package struct ReturnPlan {
             let service = cluster.services.first { $0.name == moved.name }
             if let service { compare(service, with: &moved) }
             // The home of a service that was never created is from an earlier move.
-            if service != nil || journal.steps[moved.stack] == .moved { follow(service, into: &moved) }
+            if service != nil || journal.steps[moved.stack] == .moved {
+                follow(service, into: &moved)
+                objections += UnnamedData(of: moved, as: service, in: cluster).objections
+            }
             checkHomes(of: &moved, in: swarm)
             services.append(moved)
         }
         for network in journal.networks(of: stacks) { checkSubnet(of: network, in: swarm) }
         findOtherUsers(of: journal.movingNetworks(of: stacks))
+    }
+
+    /// The containers of these tasks that the nodes must examine for written unnamed volumes.
+    package static func containers(of tasks: [StoredTask]) -> [String] {
+        tasks.filter { !$0.hasEnded }.compactMap { $0.status?.containerID }.filter { !$0.isEmpty }
     }
 
     /// - Parameter then: 0 if the cluster's content was not Swarm's even at the move.

@@ -32,7 +32,7 @@ struct StackReturn {
                 try: run.command("--back \(group.options)"))
         }
         let arrived = self.arrived(stacks)
-        if !arrived.isEmpty, run.report(try plan(for: arrived).objections) {
+        if !arrived.isEmpty, run.report(try plan(for: arrived, examinesVolumes: true).objections) {
             throw Failure(.conflict, "nothing was taken back", try: "again, once the reasons above are gone")
         }
         guard !run.isDry else {
@@ -51,11 +51,14 @@ struct StackReturn {
         stacks.filter { [.starting, .moved].contains(run.journal.steps[$0]) }
     }
 
-    private func plan(for stacks: Set<String>) throws(Failure) -> ReturnPlan {
+    /// - Parameter examinesVolumes: searching volumes takes time, and serves only the objections.
+    private func plan(for stacks: Set<String>, examinesVolumes: Bool) throws(Failure) -> ReturnPlan {
         var cluster = ReturnPlan.Origin()
         (cluster.nodes, cluster.services) = (try NodeCommands.allNodes(session), try run.listServices())
-        (cluster.versions, cluster.surveys) = (try run.listVersions(), try run.survey(cluster.nodes))
+        cluster.versions = try run.listVersions()
         cluster.tasks = try run.listTasks(of: run.journal.services(of: stacks), session.askDaemon)
+        let containers = examinesVolumes ? ReturnPlan.containers(of: cluster.tasks) : []
+        cluster.surveys = try run.survey(cluster.nodes, examining: containers)
         cluster.homes = try VolumeCommands.listVolumes(ListObjects(), session).flatMap(\.homes)
         return ReturnPlan(for: stacks, in: run.journal, from: cluster, to: try run.swarm.readState())
     }
@@ -66,7 +69,7 @@ struct StackReturn {
         do throws(Failure) {
             let arrived = arrived(stacks)
             if !arrived.isEmpty {
-                let plan = try plan(for: arrived)
+                let plan = try plan(for: arrived, examinesVolumes: false)
                 // Stacks that run well are not stopped without a record. The others must get back even on a full disk.
                 let isRunning = arrived.contains { run.journal.steps[$0] == .moved }
                 try record(isNeeded: isRunning) { $0.record(plan, for: arrived) }
