@@ -295,7 +295,8 @@ let targets: [Target] = [
         "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Networking", "Noise",
         "Planning",
         "Provisioning", "Raft", "RaftLog", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
-        "StoreAPIs", "Supervision", "SwarmMove", "TestSupport", "Text", "VolumePlugin", "WebTokens", "Wire", "Worker"),
+        "StoreAPIs", "Supervision", "SwarmMove", "TestSupport", "Text", "UnnamedVolumes", "VolumePlugin", "WebTokens",
+        "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
@@ -353,7 +354,7 @@ let targets: [Target] = [
     tests(
         "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
         "HostNetworking", "Linux", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles", "Supervision",
-        "TaskHelper", "TestSupport", "TestTraits", "Text", "Wire"),
+        "TaskHelper", "TestSupport", "TestTraits", "Text", "UnnamedVolumes", "Wire"),
     tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),

@@ -73,7 +73,8 @@ import Wire
     private static let onlyForAdministrators: Set = [
         "init_cluster", "join_cluster", "leave_cluster", "restore_cluster", "unlock_node", "claim_folder",
         "get_join_token",
-        "change_node", "delete_node", "change_cluster", "get_unlock_key", "read_audit", "create_backup", "note_backup",
+        "change_node", "delete_node", "declare_lost", "change_cluster", "get_unlock_key", "read_audit", "create_backup",
+        "note_backup",
         "convert_network", "list_grants", "delete_grant", "list_users", "change_user", "change_allowances",
         "list_readers",
     ]

@@ -4,17 +4,45 @@ import TestSupport
 import TestTraits
 import Testing
 
-/// Compose is the judge: whatever it still has after a story, Conclave has too, or has said beforehand that it would go.
+/// Compose is the judge: whatever it still has after a story, Conclave has too. Compose has no rotations or rollbacks:
+/// there, a rotation recreates the container, and a rollback deploys the variables from before.
 @Suite(
     .ownProcess, .serialized,
     .enabled(if: RealEngine.canRun && FetchedProgram.compose != nil, "needs root, docker.io and micromamba"))
 struct ComposeStoriesTests {
-    private enum Event: CaseIterable {
-        case changeVariable, rebuild, changeMigration, crash, reboot, removeAndDeploy
+    enum Event: CaseIterable {
+        case changeVariable, rebuild, changeMigration, crash, reboot, removeAndDeploy, rotation, rollback
     }
 
-    /// A named volume, a bind mount, the image's volume below the named one, and one of its own.
-    private static let folders = ["/named", "/bound", "/named/inner", "/alone"]
+    struct Story: CustomTestStringConvertible {
+        var engine = "docker"
+        var order = "start-first"
+        var events: [Event]
+
+        var testDescription: String { "\(engine), \(order): \(events)" }
+    }
+
+    /// A named volume, a bind mount, and the image's volumes: below the named one, by itself, and with a file in it.
+    private static let folders = ["/named", "/bound", "/named/inner", "/alone", "/filled"]
+
+    private static var stories: [Story] {
+        guard Effort.current == .soak else {
+            return [
+                Story(events: [.rotation, .rebuild, .rollback, .changeMigration]),
+                Story(engine: "podman", order: "stop-first", events: [.rebuild, .crash, .removeAndDeploy, .rotation]),
+                Story(order: "stop-first", events: seededEvents(2)),
+            ]
+        }
+        return Effort.seeds(UInt64(1)...20).map { seed in
+            let order = seed.isMultiple(of: 2) ? "stop-first" : "start-first"
+            return Story(engine: seed.isMultiple(of: 5) ? "podman" : "docker", order: order, events: seededEvents(seed))
+        }
+    }
+
+    private static func seededEvents(_ seed: UInt64) -> [Event] {
+        var random = SplitMix(seed: seed)
+        return (0..<4).map { _ in Event.allCases[Int(random.next() % UInt64(Event.allCases.count))] }
+    }
 
     private static let file = """
         services:
@@ -33,7 +61,12 @@ struct ComposeStoriesTests {
             env_file: level.env
             volumes: [named:/named, ./bound:/bound]
             depends_on: {migrate: {condition: service_completed_successfully}}
-            deploy: {update_config: {monitor: 100ms}, restart_policy: {condition: any, delay: 100ms}}
+            secrets: [{source: login, x-on-change: restart}]
+            deploy:
+              update_config: {monitor: 100ms, order: ORDER}
+              rollback_config: {monitor: 100ms, order: ORDER}
+              restart_policy: {condition: any, delay: 100ms}
+        secrets: {login: {file: login}}
         volumes: {named: }
         configs: {schema: {file: schema.sql}}
         """
@@ -44,9 +77,9 @@ struct ComposeStoriesTests {
         let (deploy, remove, enter): (String, String, String)
     }
 
-    @Test(arguments: Effort.seeds(Effort.current == .soak ? UInt64(1)...20 : 2...2))
-    func `a story loses nothing that Compose keeps`(seed: UInt64) throws {
-        let rig = try Rig("story", ["m1": "docker"])
+    @Test(arguments: stories)
+    func `a story loses nothing that Compose keeps`(story: Story) throws {
+        let rig = try Rig("story", ["m1": story.engine])
         defer { rig.tearDown() }
         // The host's own folder outlasts a reboot.
         let home = rig.cluster.folder("m1").path
@@ -59,31 +92,40 @@ struct ComposeStoriesTests {
             folder: "\(home)/ours",
             deploy: "conclave stack deploy -q --wait --resolve-image always -c compose.yml ours",
             remove: "conclave stack rm ours", enter: "conclave exec ours_app.1")
-        var said = ""
-        func play(_ line: (Player) -> String) throws {
-            try rig.must(on: "m1", "cd \(judge.folder) && \(line(judge))")
-            said += try rig.must(on: "m1", "cd \(ours.folder) && \(line(ours))")
+        func play(judge own: String, ours other: String) throws {
+            try rig.must(on: "m1", "cd \(judge.folder) && \(own)")
+            try rig.must(on: "m1", "cd \(ours.folder) && \(other)")
+        }
+        func play(_ line: (Player) -> String) throws { try play(judge: line(judge), ours: line(ours)) }
+        func buildImage(_ build: Int) throws {
+            try rig.buildImage(
+                build, volumes: Array(Self.folders.suffix(3)), files: "mkdir /filled; echo 1 >/filled/index")
         }
         for folder in [judge.folder, ours.folder] {
-            _ = try rig.run(on: "m1", "mkdir -p \(folder)/bound && cat >\(folder)/compose.yml", input: Self.file)
+            _ = try rig.run(
+                on: "m1", "mkdir -p \(folder)/bound && cat >\(folder)/compose.yml",
+                input: Self.file.replacing("ORDER", with: story.order))
         }
-        let volumes = Array(Self.folders.suffix(2))
-        try rig.buildImage(0, volumes: volumes)
-        try play { "echo 0 >schema.sql; echo LEVEL=0 >level.env; \($0.deploy)" }
+        try buildImage(0)
+        try play { "echo 0 >schema.sql; echo 0 >login; echo LEVEL=0 >level.env; \($0.deploy)" }
 
-        var random = SplitMix(seed: seed)
-        let story = (0..<4).map { _ in Event.allCases[Int(random.next() % UInt64(Event.allCases.count))] }
-        for (number, event) in zip(1..., story) {
+        for (number, event) in zip(1..., story.events) {
             let writes = Self.folders.map { "echo \(number) >>\($0)/rows" }.joined(separator: "; ")
             try play { "\($0.enter) sh -c '\(writes); touch /old'" }
-            let told = said
             switch event {
             case .changeVariable: try play { "echo LEVEL=\(number) >level.env; \($0.deploy)" }
             case .changeMigration: try play { "echo \(number) >schema.sql; \($0.deploy)" }
             case .removeAndDeploy: try play { "\($0.remove) && \($0.deploy)" }
             case .rebuild:
-                try rig.buildImage(number, volumes: volumes)
+                try buildImage(number)
                 try play(\.deploy)
+            case .rotation:
+                try play(
+                    judge: "echo \(number) >login; \(judge.deploy) --force-recreate app",
+                    ours: "echo \(number) >login; conclave secret update --wait --monitor 100ms ours_login login")
+            case .rollback:
+                try play { "cp level.env good.env; echo LEVEL=bad >level.env; \($0.deploy); mv good.env level.env" }
+                try play(judge: judge.deploy, ours: "conclave stack rollback -q ours")
             case .crash, .reboot:
                 if event == .crash {
                     try play { "\($0.enter) kill 1 || true" }
@@ -103,13 +145,9 @@ struct ComposeStoriesTests {
                 .split(separator: "\n").map { $0.dropFirst().split(separator: " ") }
             }
             let (kept, own) = (both[0], both[1])
-            let context: Comment = "seed \(seed), after \(story.prefix(number)): Compose has \(kept), Conclave \(own)"
+            let context: Comment = "after \(story.events.prefix(number)): Compose has \(kept), Conclave \(own)"
             #expect(kept.count == reads.count && own.last == kept.last, context)
-            for (folder, (wanted, found)) in zip(Self.folders, zip(kept, own)) where !Set(wanted).isSubset(of: found) {
-                let mayGo = story.prefix(number).contains(.rebuild)
-                #expect(
-                    mayGo && told.contains("\(folder) is an unnamed volume, and its data will not survive"), context)
-            }
+            for (wanted, found) in zip(kept, own) { #expect(Set(wanted).isSubset(of: found), context) }
         }
     }
 }

@@ -56,7 +56,7 @@ struct DataSafetyTests {
         let created = try rig.must(
             1, "\(Self.create) --name db --restart-delay 100ms --mount source=outer,target=/x \(Rig.ownImage) sleep 1d")
         #expect(
-            created.contains("/cache is an unnamed volume, and its data will not survive a new image"), "\(created)")
+            created.contains("/cache is an unnamed volume, and its data will not survive a move"), "\(created)")
         try rig.must(
             1, "conclave service create -d --name plain --process -- sleep 1d; head -c 6000000 /dev/urandom >in")
         for service in ["db", "plain"] {
@@ -78,7 +78,8 @@ struct DataSafetyTests {
         try rig.waitFor(1, "conclave exec db.1 test ! -e /crashed")
         #expect(try rig.exec(in: "db.1", read) == ["1 kept cached"])
         try rig.must(1, "conclave service update -q --force db")
-        #expect(try rig.exec(in: "db.1", read) == ["2 kept"])
+        #expect(try rig.exec(in: "db.1", read) == ["2 kept cached"])
+        try rig.must(1, "conclave service rm db")
         try rig.waitFor(1, "conclave volume ls --no-trunc | grep 'unnamed: /cache of task db.1, last used'")
     }
 

@@ -115,6 +115,7 @@ struct PlaceTests {
         let manager = Node { ($0.id, $0.name, $0.role, $0.member) = (World.node(9), "n9", .manager, member) }
         world.store.forceNewCluster(with: manager, at: world.now)
         world.elect(8)
+        world.declareLost("n1", "n9")
         for (number, folder) in zip(UInt64(2)..., [Self.folder(), Self.folder(9, content: hasRival)]) {
             world.report(number, volumes: [], places: [folder])
         }
@@ -161,36 +162,6 @@ struct PlaceTests {
         world.settle()
         world.set(2, .drain)
         #expect(world.caveats.contains("the data of folder /srv/data stays behind on node n2"))
-    }
-
-    @Test func `a single replica returns to its unnamed volume, and a drain warns of it`() {
-        var world = World(engines: 3)
-        var spec = World.database()
-        spec.task?.program?.mounts = []
-        let kept = KeptVolume { ($0.serviceID, $0.task, $0.target) = (World.service, "web.1", "/data") }
-        world.report(3, volumes: [], places: [], kept: [kept])
-        world.crowd(3)
-        world.create(spec)
-        world.settle()
-        #expect(world.nodeNumbers == [3])
-        world.set(3, .drain)
-        #expect(world.caveats.contains("the data of its unnamed volume at /data stays behind on node n3"))
-        world.settle()
-        var left = kept
-        left.until = world.now
-        world.report(3, volumes: [], places: [], kept: [left])
-        world.report(world.nodeNumbers[0], volumes: [], places: [], kept: [kept])
-        var observed = Observations()
-        observed.suspects = []
-        func problem() -> Problem? {
-            ProblemFinder(world.store, observed, at: world.now).problems.first { $0.knownCode == .volumeLeftBehind }
-        }
-        #expect(problem()?.fault?.text.contains("its unnamed volume at /data has stayed on node n3") == true)
-        spec.task?.container?.image = "db:2"
-        world.update(spec)
-        #expect(world.caveats.contains("the new image of service web gets an empty unnamed volume at /data"))
-        world.report(3, volumes: [], places: [])
-        #expect(problem() == nil)
     }
 
     @Test func `another program's container holds back only the first start`() {

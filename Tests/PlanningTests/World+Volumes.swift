@@ -17,7 +17,9 @@ extension World {
     ///
     /// - Parameter places: if given, the node is of a release that reports on places and proves successors.
     mutating func report(
-        _ number: UInt64, volumes: [String], remote: [String] = [], places: [PlaceFacts]? = nil, kept: [KeptVolume] = []
+        _ number: UInt64, volumes: [String], remote: [String] = [], places: [PlaceFacts]? = nil,
+        kept: [KeptVolume] = [],
+        disk: UInt64 = 1
     ) {
         var observation = NodeObservation { $0.id = Self.node(number) }
         observation.status = NodeStatus { ($0.state, $0.since) = (.ready, now) }
@@ -28,6 +30,8 @@ extension World {
                 places.map { rows in NodePlaces { ($0.rows, $0.kept) = (rows, kept) } }, places != nil
             )
         }
+        observation.description?.places?.keptDisk = disk
+        observation.description?.places?.answered = store.node(Self.node(number))?.askedAt ?? .zero
         silent.remove(observation.id)
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
     }
@@ -54,7 +58,37 @@ extension World {
 
     @discardableResult
     mutating func moveVolume(_ volume: String = "data", to number: UInt64?) -> Outcome {
-        run(.moveVolume(MoveVolume { ($0.volume, $0.nodeID) = (volume, number.map(Self.node) ?? .none) }))
+        defer { if let number { answerQuestion(number) } }
+        return run(.moveVolume(MoveVolume { ($0.volume, $0.nodeID) = (volume, number.map(Self.node) ?? .none) }))
+    }
+
+    /// Lets a node say that its places are still as it has reported them.
+    mutating func answerQuestion(_ number: UInt64) {
+        guard let node = store.node(Self.node(number)), node.askedAt != .zero, !silent.contains(node.id) else { return }
+        var observation = NodeObservation { $0.id = node.id }
+        observation.description = node.description
+        observation.description?.places?.answered = node.askedAt
+        run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+    }
+
+    @discardableResult
+    mutating func declareLost(_ names: String..., acceptsEmpty: Bool = false) -> Outcome {
+        var lost = DeclareLost()
+        lost.nodes = names
+        lost.acceptsEmpty = acceptsEmpty
+        return run(.declareLost(lost))
+    }
+
+    /// Ends every program once, and waits for what follows.
+    mutating func crashPrograms() {
+        fails = true
+        _ = settle(within: 50) { $0.running.isEmpty }
+        fails = false
+        settle(150)
+    }
+
+    func problems(_ code: ProblemCode) -> [Problem] {
+        ProblemFinder(store, Observations(tasks: observed), at: now).problems.filter { $0.knownCode == code }
     }
 
     /// The nodes of the running tasks of the service `web`, by slot.

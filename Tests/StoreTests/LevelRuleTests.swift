@@ -37,6 +37,23 @@ struct LevelRuleTests {
         #expect(hand.run(.moveVolume(move)).failure?.code == code)
     }
 
+    @Test(arguments: [FeatureLevel.keptData - 1, FeatureLevel.keptData])
+    func `a service remembers its kept volumes from level 13 on, also those that were reported before`(level: UInt32)
+        throws
+    {
+        var hand = makeCluster(at: level)
+        _ = hand.service(hand.spec("web"))
+        let service = try #require(hand.store.service(named: "web"))
+        var description = NodeDescription { $0.level = FeatureLevel.keptData }
+        description.places = NodePlaces { $0.kept = [KeptVolume { $0.serviceID = service.id }] }
+        var observation = NodeObservation { $0.id = node }
+        observation.description = description
+        hand.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+        #expect(hand.store.service(service.id)?.keptVolumes.count == (level < FeatureLevel.keptData ? 0 : 1))
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.keptData }))
+        #expect(hand.store.service(service.id)?.keptVolumes.count == 1)
+    }
+
     @Test(arguments: [FeatureLevel.steps - 1, FeatureLevel.steps])
     func `only a one-off job may be attached to a client, once tasks can be`(level: UInt32) {
         var hand = makeCluster(at: level)

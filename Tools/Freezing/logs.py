@@ -60,6 +60,7 @@ SCENARIOS = {
     "schedules": "--days 40",
     "sick-nodes": "",
     "slow-disks": "",
+    "stories": "",
     "team": "",
     "volumes": "",
     "years": "--episodes 3",

@@ -22,8 +22,9 @@ BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderS
 # They begin in this order, so a suite that takes long belongs near the top.
 HEAVY = ["Team", *BOOTED, "ShippedDrivers", "NetworkFaults", "GatewayReplay", "Containers", "Database"]
 HEAVY += ["ContainerPages", "GatewayClients", "Engine", "Roles", "ContainerTargets", "Web", "Locking", "StackLogins"]
-HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "Logs", "Lifetime", "GatewayDiscovery", "ConsumerPages"]
-HEAVY += ["NetworkPages", "ForeignNoise", "VolumePages", "ConsumerFaults", "TaskSocket", "RotationPages", "KeyCrash"]
+HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "ImageVolumes", "Logs", "Lifetime", "GatewayDiscovery"]
+HEAVY += ["ConsumerPages", "NetworkPages", "ForeignNoise", "VolumePages", "ConsumerFaults", "TaskSocket"]
+HEAVY += ["RotationPages", "KeyCrash"]
 HEAVY += ["Race", "Notify", "Variables", "KeyRotation", "ProgramPages", "Interface", "ComposeStories", "Verification"]
 HEAVY += ["SickNode", "Import", "ManualSite", "BrokenRuntime", "ComposeProject", "Client", "GatewayPages", "Sizes"]
 HEAVY += ["Freezing", "FaultMix"]
@@ -39,6 +40,8 @@ HEAVY_TESTS = [
     "a cluster under faults keeps acknowledged changes, sends values only where needed, and settles",
     "rollouts keep to their batches, come back whole and outlive their leaders",
     "tasks stay with their volumes, write alone, keep their order and return to what worked",
+    "a story that once lost data, or never ended, keeps all demands",
+    "a seeded story about data keeps all demands",
 ]
 # Tests that take minutes, and are left to --seeds. CI runs another case of the same feature.
 SOAK_TESTS = [

@@ -110,7 +110,8 @@ package struct VolumeLedger: Equatable {
     package static func choice(for fresh: KeptVolume, among candidates: [KeptVolume]) -> KeptVolume? {
         guard let latest = candidates.last, fresh.parent.isEmpty else { return candidates.last }
         func hasSameFiles(_ row: KeptVolume) -> Bool {
-            row.imageFiles == nil || fresh.imageFiles == nil ? row.image == fresh.image : row.imageFiles == fresh.imageFiles
+            row.imageFiles == nil || fresh.imageFiles == nil
+                ? row.image == fresh.image : row.imageFiles == fresh.imageFiles
         }
         // A volume hides an image's files, so it is handed on only if it has the same ones, and there is data to keep.
         if fresh.imageFiles?.hasFiles == true { return candidates.last { $0.isWritten && hasSameFiles($0) } }

@@ -28,7 +28,8 @@ struct PlaceSurvey {
     static let longestSurvey = Duration.seconds(5)
 
     /// The part of the node's description, in at most `room` bytes.
-    func report(volumes: NodeVolumes?, unnamed: (any UnnamedVolumeKeeper)?, links: [KeptLink], room: Int) -> NodePlaces {
+    func report(volumes: NodeVolumes?, unnamed: (any UnnamedVolumeKeeper)?, links: [KeptLink], room: Int) -> NodePlaces
+    {
         guard let watched else { return NodePlaces() }
         let local = Set(volumes?.local ?? [])
         let rows = watched.names.compactMap { name -> PlaceFacts? in

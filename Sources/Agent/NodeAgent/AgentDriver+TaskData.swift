@@ -45,7 +45,9 @@ extension AgentDriver {
             let fault =
                 zip(task.places, found).lazy.compactMap { Self.doubt(about: $1, expecting: $0.identity) }.first
                 ?? missingShare(among: rules.shares) ?? Self.missingVolume(among: rules.needed, engine)
-            if let fault { return stepAgent(.runner(task.id, .program(.failed(reason: Fault(.volumeAway, text: fault))))) }
+            if let fault {
+                return stepAgent(.runner(task.id, .program(.failed(reason: Fault(.volumeAway, text: fault)))))
+            }
             var checked = task
             checked.places = Array(found.prefix(task.places.count))
             done(checked)

@@ -89,7 +89,8 @@ extension VolumeKeeper {
         var work = unfinished
         let keeping = work.user.keeping ?? VolumeKeeping()
         let isAlone = !predecessors(of: work.user).contains { engine.programRuns($0.launch.task) }
-        let earlier = ledger.disposableVolume(for: fresh, handsOnAll: keeping.handsOnAll && !keeping.hasPeers && isAlone)
+        let earlier = ledger.disposableVolume(
+            for: fresh, handsOnAll: keeping.handsOnAll && !keeping.hasPeers && isAlone)
         if let earlier, !work.user.startsAfresh(in: fresh.parent), !sweep.removing.contains(earlier.name) {
             return attachNext(handOn(earlier, as: fresh, work))
         }
@@ -190,12 +191,14 @@ extension VolumeKeeper {
         let target = row.target.printable
         guard !DisposablePaths.include(row.target, marks: keeping.rules?.disposable ?? []) else { return nil }
         guard row.parent.isEmpty else {
-            return "\(target) is an unnamed volume, so its data is not in \(PlaceName(row.parent.printable)), and a copy "
+            return
+                "\(target) is an unnamed volume, so its data is not in \(PlaceName(row.parent.printable)), and a copy "
                 + "of that lacks it; mount that at \(target) itself"
         }
         guard !keeping.hasPeers else { return nil }
         let change = keeping.handsOnAll ? "a new image or " : "a new task or "
-        return "\(target) is an unnamed volume, and its data will not survive \(row.kind == .kept ? "" : change)a move to "
+        return
+            "\(target) is an unnamed volume, and its data will not survive \(row.kind == .kept ? "" : change)a move to "
             + "another node; to keep it, mount a named volume there"
     }
 

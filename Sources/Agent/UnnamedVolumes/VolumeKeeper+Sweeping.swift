@@ -140,7 +140,9 @@ extension VolumeKeeper {
         guard let user = user(task) else { return done(nil) }
         describeContainers(of: [user]) { [self] failure in
             guard failure == nil, user.volumes.contains(where: { ledger[$0] != nil }) else { return done(nil) }
-            examineVolumes(user.volumes[...]) { [self] in done(user.volumes.compactMap { ledger[$0] }.filter(\.isWritten)) }
+            examineVolumes(user.volumes[...]) { [self] in
+                done(user.volumes.compactMap { ledger[$0] }.filter(\.isWritten))
+            }
         }
     }
 

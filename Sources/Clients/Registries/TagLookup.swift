@@ -81,11 +81,6 @@ package struct TagLookup {
         return .digest(digest)
     }
 
-    /// Whether the image's registry is on the machine that asks for it, so that each machine means another one.
-    package static func isOnLoopback(_ image: ImageName) -> Bool {
-        ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" })
-    }
-
     private static func outcome(of failure: Failure) -> Outcome {
         // `env` starts curl, and complains if there is none.
         let hasCurlRun = failure.code == .unavailable && !failure.message.hasPrefix("env: ")
@@ -95,7 +90,7 @@ package struct TagLookup {
 
     private var isUsual: Bool { RegistryLogin.host(image.registry) == ImageName.usualRegistry }
     /// Only a registry on this machine is asked without TLS, as by Docker.
-    private var isLocal: Bool { Self.isOnLoopback(image) }
+    private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" }) }
 
     private var repository: String {
         let prefix = image.registry + "/"

@@ -8,8 +8,6 @@ struct UnnamedData {
     private let service: Service?
     private let cluster: ReturnPlan.Origin
 
-    /// The level from which a node says whether a kept volume is written.
-    private static let writtenLevel: UInt32 = 13
     private static let force = "have Swarm start without that data"
 
     init(of moved: MovedService, as service: Service?, in cluster: ReturnPlan.Origin) {
@@ -43,7 +41,7 @@ struct UnnamedData {
         let examined = examinedContainers(on: node).flatMap(\.writtenVolumes).filter { volume in
             isSingle || kept.contains { $0.name == volume.name }
         }
-        let marksWritten = (node.description?.level ?? 0) >= Self.writtenLevel
+        let marksWritten = node.reportsKeptData
         let reported = kept.filter { volume in
             let isListed = examined.contains { $0.name == volume.name }
             return !isListed && (volume.isWritten || !marksWritten)

@@ -31,7 +31,9 @@ extension RequestPlanner {
     func plan(_ lost: DeclareLost) throws(Failure) -> Planned {
         let fits = lost.nodes.allSatisfy { $0.utf8.count <= StoreLimits.addressBytes }
         guard fits, lost.nodes.count <= StoreLimits.absentNodes else {
-            throw Failure(.invalid, "too many nodes are named, or a name is too long", try: "name at most \(StoreLimits.absentNodes) at a time")
+            throw Failure(
+                .invalid, "too many nodes are named, or a name is too long",
+                try: "name at most \(StoreLimits.absentNodes) at a time")
         }
         var command = DeclareLost()
         command.nodes = lost.nodes

@@ -25,7 +25,9 @@ struct PlaceList {
         var hasChanged = false
         for id in services {
             let own = store.service(id).map {
-                OfService(places: store.watchedPlaces(of: $0), shared: store.sharedWatchedPlaces(of: $0), named: $0.namedVolumes)
+                OfService(
+                    places: store.watchedPlaces(of: $0), shared: store.sharedWatchedPlaces(of: $0),
+                    named: $0.namedVolumes)
             }
             guard own ?? OfService() != byService[id] ?? OfService() else { continue }
             byService[id] = own == OfService() ? nil : own
@@ -73,7 +75,8 @@ extension Dispatcher {
         for node in order { markDirty(node) }
     }
 
-    func takePlaces(_ session: inout WorkerSession, of node: NodeID, _ store: ReplicatedStore) -> [AssignmentPlan.Step] {
+    func takePlaces(_ session: inout WorkerSession, of node: NodeID, _ store: ReplicatedStore) -> [AssignmentPlan.Step]
+    {
         guard store.level >= FeatureLevel.places, session.claims.description?.value.places != nil else { return [] }
         var list = places.watched
         // A question that has been answered is no reason to send the list again.

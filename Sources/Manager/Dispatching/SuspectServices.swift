@@ -44,6 +44,7 @@ extension Service {
     /// Whether the service can have a problem although all its replicas run. Those of jobs, grants, global services and
     /// volumes also depend on the nodes.
     fileprivate var mayHaveOtherProblem: Bool {
-        kind != .service || spec?.global != nil || hold != nil || hasMounts || !keptVolumes.isEmpty || updateStatus?.isPaused == true
+        kind != .service || spec?.global != nil || hold != nil || hasMounts || !keptVolumes.isEmpty
+            || updateStatus?.isPaused == true
     }
 }

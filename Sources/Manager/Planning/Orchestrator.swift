@@ -212,7 +212,9 @@ extension Orchestrator {
                 // The slot counts as new: its earlier tasks are ignored.
                 positions[next] = Occupied(next)
                 wanted.append(next)
-            } else if occupied?.isLeaving == true, count == 1 || hasSlotVolumes(service) || keptSlots.contains(next.slot) {
+            } else if occupied?.isLeaving == true,
+                count == 1 || hasSlotVolumes(service) || keptSlots.contains(next.slot)
+            {
                 // Another number would mean other volumes, unnamed ones too, so the slot waits for its tasks to end.
                 wanted.append(next)
             }

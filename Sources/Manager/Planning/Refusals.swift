@@ -29,7 +29,8 @@ struct Refusals: Error {
 
     var fault: Fault {
         let lacksEngine = counts[.runner] != nil && runner == "container"
-        let ofCounts: FaultReason = counts[.share] != nil ? .volumeAway : lacksEngine ? .noContainerRunner : .unspecified
+        let ofCounts: FaultReason =
+            counts[.share] != nil ? .volumeAway : lacksEngine ? .noContainerRunner : .unspecified
         return Fault(sortedFaults.first?.key ?? ofCounts, text: explanation)
     }
 

@@ -45,7 +45,9 @@ struct Scheduler {
         let service =
             view.store.level >= FeatureLevel.volumes && task.slot > 0 ? view.store.service(task.serviceID) : nil
         var affinity = DataAffinity()
-        if task.isStep, let fault = silentRun(before: task) { return explainPending(Obstacle(fault: fault), task, &plan) }
+        if task.isStep, let fault = silentRun(before: task) {
+            return explainPending(Obstacle(fault: fault), task, &plan)
+        }
         if let service, task.spec?.program?.mounts.isEmpty == false || service.mayHaveKeptVolumes {
             affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
         }
@@ -91,7 +93,9 @@ struct Scheduler {
     /// A migration must not run twice at once, and only a person can tell that a silent node has stopped it (M10).
     private func silentRun(before task: StoredTask) -> Fault? {
         let earlier = view.store.sharedTasks(of: task.serviceID).filter { $0.value.slot == task.slot }
-        guard task.slot > 0, let node = earlier.compactMap({ view.store.silentNode(of: $0.value) }).first else { return nil }
+        guard task.slot > 0, let node = earlier.compactMap({ view.store.silentNode(of: $0.value) }).first else {
+            return nil
+        }
         return Fault(
             .nodeSilent,
             text: "its earlier run may go on, on node \(node), which is silent; bring that back, or run it again "
@@ -145,8 +149,11 @@ struct Scheduler {
             let isBeside = last.map { $0.isActive && $0.desired == .running && $0.nodeID == home.id } == true
             let result = tryNode(home.id, for: task)
             guard case .failure(let refusals) = result else { return result.mapError { _ in Obstacle() } }
-            if lacksRoomBeside(task, on: home, refusals), getsKeptVolume(task) { return .failure(Obstacle(reason: .awaitsVolume)) }
-            let fault = VolumeFinder.refusal(by: home, of: volume, refusals.fault.reason, refusals.reasons, isBeside: isBeside)
+            if lacksRoomBeside(task, on: home, refusals), getsKeptVolume(task) {
+                return .failure(Obstacle(reason: .awaitsVolume))
+            }
+            let fault = VolumeFinder.refusal(
+                by: home, of: volume, refusals.fault.reason, refusals.reasons, isBeside: isBeside)
             return .failure(Obstacle(fault: fault))
         case .keptVolume(let volume, let home):
             let result = tryNode(home.id, for: task)
@@ -179,7 +186,8 @@ struct Scheduler {
     }
 
     private func getsKeptVolume(_ task: StoredTask) -> Bool {
-        view.store.service(task.serviceID).flatMap { KeptVolumes(of: $0, in: view.store).handedOn(at: task.slot) } != nil
+        view.store.service(task.serviceID).flatMap { KeptVolumes(of: $0, in: view.store).handedOn(at: task.slot) }
+            != nil
     }
 
     private mutating func tryNode(_ node: NodeID, for task: StoredTask) -> Result<Int, Refusals> {

@@ -165,7 +165,9 @@ struct UpdateSupervisor {
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
-        guard view.store.level >= FeatureLevel.volumes, service.hasMounts || service.mayHaveKeptVolumes else { return .none }
+        guard view.store.level >= FeatureLevel.volumes, service.hasMounts || service.mayHaveKeptVolumes else {
+            return .none
+        }
         return VolumeFinder(view.store, for: service).demand(at: position.slot, for: spec)
     }
 

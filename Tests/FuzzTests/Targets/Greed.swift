@@ -175,7 +175,7 @@ private struct JoinedCores {
         case .awaitWithdrawal(let task): toAgent.append(.withdrawn(task))
         case .awaitIdle(let task, _): toAgent.append(.runner(task, .idle))
         case .prove(let next, _): toAgent.append(.runner(next.taskID, .proved(next.revision, digest: nil)))
-        case .watchPlaces: break
+        case .watchPlaces, .noteVolumeRules: break
         case .hangUp, .discard, .forget, .remember, .wakeAt, .view, .releaseHost: break
         }
     }

@@ -20,7 +20,11 @@ final class Rig: Hosts, @unchecked Sendable {
     ///   - hosts: each node's name and engine; the names that begin with `m` are managers.
     ///   - flags: for every daemon.
     ///   - isFormed: `false`: the daemons run, but are in no cluster.
-    init(_ name: String, _ hosts: KeyValuePairs<String, String>, flags: [String] = [], isFormed: Bool = true) throws {
+    ///   - programs: the folder of another release's programs.
+    init(
+        _ name: String, _ hosts: KeyValuePairs<String, String>, flags: [String] = [], isFormed: Bool = true,
+        programs: String? = nil
+    ) throws {
         cluster = try TestCluster(name, below: "/var/tmp")
         nodes = hosts.map(\.key)
         var engines: [String: RealEngine] = [:]
@@ -31,6 +35,7 @@ final class Rig: Hosts, @unchecked Sendable {
         self.engines = engines
         do {
             try control("start", hosts.map { "\($0)=\($1)" })
+            if let programs { try usePrograms(in: programs) }
             if isFormed {
                 try control("form", flags)
             } else {
@@ -52,6 +57,11 @@ final class Rig: Hosts, @unchecked Sendable {
         let finished = try IntegrationTests.run(
             Self.tool, [verb, cluster.base.path] + arguments, environment: ["CONCLAVE_BIN": productsFolder.path])
         guard finished.code == 0 else { throw TestFailure("Tools/rig \(verb) \(arguments): \(finished.all)") }
+    }
+
+    /// Later commands and daemons are the programs in `folder`.
+    func usePrograms(in folder: String) throws {
+        try "\(folder)\n".write(toFile: "\(cluster.base.path)/programs", atomically: true, encoding: .utf8)
     }
 
     func tearDown() { try? control("stop") }

@@ -80,8 +80,8 @@ enum StackFilePage {
             "creates it [only at the first](../Users/Services/DeployStack.md#where-relative-mounts-lie), and an absolute one only with `create_host_path`.",
         ],
         [
-            "An image's `VOLUME` without a mount", "keeps its data across images.",
-            "[leaves it behind](../Users/Services/Volumes.md#unnamed-volumes), with a warning.",
+            "An image's `VOLUME` without a mount", "keeps its files across images, even if nothing wrote to them.",
+            "[keeps what was written](../Users/Services/Volumes.md#unnamed-volumes), unless a new image brings other files.",
         ],
         ["A rebuilt image of the same tag", "runs it at the next `up`.", "runs it with `--resolve-image always`."],
         [

@@ -33,8 +33,8 @@ enum SettingLabels {
             - A label takes effect when you add or change it, and removing it clears its setting. An unchanged label does not \
             undo a later `conclave service update`.
             - Any other new label that starts with `\(prefix)` is refused. So is one of these labels on a container.
-            - With the `conclave` command, only `\(DockerAPILevel.label)`, `conclave.drain` and `\(VolumePolicy.label)` have \
-            an effect. Use its options and the extension keys for the rest.
+            - With the `conclave` command, only `\(DockerAPILevel.label)`, `conclave.drain`, `\(VolumePolicy.label)` and \
+            `\(DisposablePaths.label)` have an effect. Use its options and the extension keys for the rest.
             - On a secret or config, the label `\(ContentSpec.rotationLabel)=true` lets Docker's clients store changed content \
             as a new version.
             - The labels of swarm-cronjob work with every client: `swarm.cronjob.enable`, `swarm.cronjob.schedule`, \
@@ -65,6 +65,7 @@ enum SettingLabels {
         case .timeZone: ["`Europe/Berlin`", option]
         case .skipRunning: ["`true`", option]
         case .volumePolicy: ["`wait`, `move`", option]
+        case .disposableVolumes: ["`/var/cache/nginx,/tmp/work`", "`--disposable`"]
         case .drain:
             [
                 "`30s`, `0`",

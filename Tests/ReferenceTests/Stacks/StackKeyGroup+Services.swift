@@ -194,6 +194,12 @@ extension StackKeyGroup {
                 [volume](../Users/Services/Volumes.md). With `move`, it may start on another node, without the data.
                 """),
             Key(
+                "x-conclave-disposable", .extension,
+                """
+                A list of paths in the container whose [unnamed volumes](../Users/Services/Volumes.md#unnamed-volumes) \
+                hold nothing to keep.
+                """),
+            Key(
                 "x-conclave-docker-api", .extension,
                 """
                 What a task finds at [Docker's socket](../Users/Services/TaskSocket.md). With `default`, a task that \

@@ -64,7 +64,9 @@ struct ServiceReader {
     }
 
     private func warnOfGatewayLabels(_ labels: StringMap) {
-        let known = [StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label, DisposablePaths.label]
+        let known = [
+            StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label, DisposablePaths.label,
+        ]
         for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
             report.warning(
                 section.mark(of: "deploy"),
@@ -226,7 +228,8 @@ struct ServiceReader {
         if let wrong = paths.first(where: { !DisposablePaths.isValid($0) }) {
             report.error(
                 section.mark(of: key),
-                "\(section.name(key)): \(wrong.printable) must be an absolute path in the container, without commas or quotes")
+                "\(section.name(key)): \(wrong.printable) must be an absolute path in the container, without commas or quotes"
+            )
         }
         DisposablePaths.change(&labels, adding: paths)
     }

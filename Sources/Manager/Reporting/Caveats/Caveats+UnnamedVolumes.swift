@@ -25,7 +25,8 @@ extension Caveats {
         guard service.spec?.startsFirst == true else { return nil }
         let kept = KeptVolumes(of: service, in: store)
         guard let target = kept.slots.lazy.compactMap(kept.handedOn).first?.target.printable else { return nil }
-        return "service \(service.name) is start-first, but its new task starts only after the old one has exited, since "
+        return
+            "service \(service.name) is start-first, but its new task starts only after the old one has exited, since "
             + "it gets that task's unnamed volume at \(target); to start first, mount a named volume there, or, if it "
             + "holds nothing to keep: conclave service update --disposable-add \(target.shellWord) \(service.name)"
     }
@@ -33,12 +34,14 @@ extension Caveats {
     private func newImageCaveats(_ service: Service) -> [String] {
         let kept = KeptVolumes(of: service, in: store)
         return unnamedVolumesInUse(of: service).compactMap { volume in
-            let place = "\(volume.target.printable); the present data stays on node \(volume.holder?.nodeName ?? ""), in volume \(volume.name.printable)"
+            let place =
+                "\(volume.target.printable); the present data stays on node \(volume.holder?.nodeName ?? ""), in volume \(volume.name.printable)"
             guard volume.kind == .kept, kept.all.contains(where: { $0.name == volume.name }) else {
                 return "the new image of service \(service.name) gets an empty unnamed volume at \(place)"
             }
             guard volume.isWritten, volume.imageFiles?.hasFiles != false else { return nil }
-            return "if the new image of service \(service.name) has other files there, it gets a new unnamed volume at \(place)"
+            return
+                "if the new image of service \(service.name) has other files there, it gets a new unnamed volume at \(place)"
         }
     }
 
@@ -49,9 +52,13 @@ extension Caveats {
             let own = store.slotData(of: service).flatMap(\.ownPlaces)
             if case .blocked = VolumeFinder(store, for: service).demand(of: own) { return [] }
             return unnamedVolumesInUse(of: service).filter { $0.holder?.nodeID == id }.map { volume in
-                let copies = store.reportedVolumes(of: service).filter { $0.holder?.nodeID != id && $0.target == volume.target }
-                return "service \(service.name) moves, and the data of its unnamed volume at \(volume.target.printable) "
-                    + "stays behind on node \(node.name)" + Self.olderCopies(on: copies.compactMap { store.node($0.holder?.nodeID ?? .none) })
+                let copies = store.reportedVolumes(of: service).filter {
+                    $0.holder?.nodeID != id && $0.target == volume.target
+                }
+                return
+                    "service \(service.name) moves, and the data of its unnamed volume at \(volume.target.printable) "
+                    + "stays behind on node \(node.name)"
+                    + Self.olderCopies(on: copies.compactMap { store.node($0.holder?.nodeID ?? .none) })
             }
         }
     }

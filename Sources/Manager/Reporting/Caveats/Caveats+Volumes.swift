@@ -25,7 +25,8 @@ extension Caveats {
                 "service \(service.name) is start-first, so two of its programs will use \(PlaceName(volume)) at once during "
                     + "an update; a database needs stop-first")
         }
-        return lines + optionCaveats(service) + unnamedVolumeCaveats(service) + [unsharedCaveat(service)].compactMap(\.self)
+        return lines + optionCaveats(service) + unnamedVolumeCaveats(service)
+            + [unsharedCaveat(service)].compactMap(\.self)
     }
 
     private func unsharedCaveat(_ service: Service) -> String? {

@@ -18,7 +18,8 @@ package struct Caveats {
             switch change.object {
             case .service(let id): store.services[id].map(workloadCaveats) ?? []
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
-            case .rollout(let id): store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0) } ?? []
+            case .rollout(let id):
+                store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
             case .secret(let id): store.secrets[id].flatMap { programCaveat($0, change) }.map { [$0] } ?? []

@@ -62,7 +62,8 @@ package struct Notifier {
             var entry = entries[key] ?? Entry(problem: problem, record: record, since: now)
             if !entry.isPresent || entry.problem.accepted { entry.since = now }
             (entry.problem, entry.isPresent) = (problem, true)
-            let subject = [.tasksKeepFailing, .volumeLeftBehind].contains(problem.knownCode) ? problem.fault?.subject ?? "" : ""
+            let subject =
+                [.tasksKeepFailing, .volumeLeftBehind].contains(problem.knownCode) ? problem.fault?.subject ?? "" : ""
             if entry.isOwed { lastOwed[key]?.subject = subject }
             if lastOwed[key]?.subject != subject { lastOwed[key] = nil }
             if problem.accepted {

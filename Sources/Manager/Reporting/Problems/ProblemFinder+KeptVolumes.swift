@@ -20,7 +20,8 @@ extension ProblemFinder {
         let bytes = volumes.reduce(0) { $0 + Int64(min($1.bytes, 1 << 56)) }
         let size = bytes == 0 ? "data" : "\(Quantities.bytes(bytes)) of data"
         let places = volumes.reversed().prefix(4).map { "\($0.name.printable) \(whereabouts(of: $0))" }
-        let more = volumes.count > places.count ? ", and \(volumes.count - places.count) more in conclave volume ls" : ""
+        let more =
+            volumes.count > places.count ? ", and \(volumes.count - places.count) more in conclave volume ls" : ""
         var fault = Fault(
             text: "service \(service.name) has left \(size) behind that it wrote at \(latest.target.printable), in the "
                 + "unnamed volume\(volumes.count == 1 ? "" : "s") \(places.joined(separator: ", "))\(more)")
@@ -47,9 +48,12 @@ extension ProblemFinder {
         let first = isAtHand && node?.takesTasks == true ? "" : "bring its node and disk back, then "
         let inFile = { (lines: String) in service.stack.isEmpty ? "" : " (in the stack file: \(lines))" }
         let mount = "conclave service update --mount-add \("source=\(name),target=\(target)".shellWord) \(service.name)"
-        let mountLines = "volumes: [\"saved:\(target)\"], and at the top volumes: {saved: {external: true, name: \(name)}}"
+        let mountLines =
+            "volumes: [\"saved:\(target)\"], and at the top volumes: {saved: {external: true, name: \(name)}}"
         let mark = "conclave service update --disposable-add \(target.shellWord) \(service.name)"
-        let drop = isAtHand ? "docker volume rm \(name.shellWord) on its node" : "conclave volume move --empty \(name.shellWord)"
+        let drop =
+            isAtHand
+            ? "docker volume rm \(name.shellWord) on its node" : "conclave volume move --empty \(name.shellWord)"
         return "to use it again: \(first)\(mount)\(inFile(mountLines)); if the path holds nothing to keep: \(mark)"
             + "\(inFile("x-conclave-disposable: [\(target)]")); to give up only this volume: \(drop)"
     }

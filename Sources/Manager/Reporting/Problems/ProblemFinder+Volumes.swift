@@ -25,13 +25,15 @@ extension ProblemFinder {
             let known = [own, home.leftBehind?.nodeName ?? ""] + home.refusedCopies
             let other = store.nodes(holding: volume).first { node in
                 guard let facts = node.facts(of: volume), !facts.isFile else { return false }
-                return (1..<recreated.rawValue).contains(facts.identity) && !known.contains(node.name) && finder.suits(node)
+                return (1..<recreated.rawValue).contains(facts.identity) && !known.contains(node.name)
+                    && finder.suits(node)
             }
             guard let other else { continue }
             return Problem(
                 .volumeSecondCopy, ProblemObject(service), since: home.since,
                 Fault(
-                    text: "service \(service.name) uses \(PlaceName(volume)) on node \(own), but node \(other.name) has "
+                    text:
+                        "service \(service.name) uses \(PlaceName(volume)) on node \(own), but node \(other.name) has "
                         + "a copy from before the restore, which may be newer"),
                 try: "compare them; to stay: conclave volume move \(volume.shellWord) \(own); to use the other: "
                     + "conclave volume move \(volume.shellWord) \(other.name)")
@@ -47,7 +49,8 @@ extension ProblemFinder {
             let data = store.data(of: task, service)
             let readOnly = (task.spec?.program?.mounts ?? []).filter(\.readOnly).map(\.source)
             let written = (data.ownPlaces + data.sharedPlaces).filter { !readOnly.contains($0) && !store.isRemote($0) }
-            guard let node = store.node(task.nodeID), let facts = written.compactMap(node.facts).first(where: \.isWriterOfSwarm)
+            guard let node = store.node(task.nodeID),
+                let facts = written.compactMap(node.facts).first(where: \.isWriterOfSwarm)
             else { continue }
             let other = facts.writer.prefix { $0 != "." }
             return Problem(

@@ -37,7 +37,9 @@ extension ReplicatedStore {
 
     /// Remembers a node that was removed while it was awaited, unless its host has joined again.
     mutating func noteAbsent(_ removed: Node) {
-        guard nodes(named: removed.name).isEmpty, cluster?.absentNodes.count ?? 0 < StoreLimits.absentNodes else { return }
+        guard nodes(named: removed.name).isEmpty, cluster?.absentNodes.count ?? 0 < StoreLimits.absentNodes else {
+            return
+        }
         var absent = Node()
         absent.id = removed.id
         absent.name = removed.name
@@ -98,13 +100,15 @@ extension ReplicatedStore {
         let named = nodes(named: reference)
         let rows = named.isEmpty ? [try? findNode(reference)].compactMap(\.self) : named
         let places =
-            volumeHomes.compactMap { $1.place } + servicesWithKeptVolumes.flatMap { $0.keptVolumes.compactMap(\.holder) }
+            volumeHomes.compactMap { $1.place }
+            + servicesWithKeptVolumes.flatMap { $0.keptVolumes.compactMap(\.holder) }
         let removed =
             places.filter { $0.nodeID != .none && nodes[$0.nodeID] == nil }.map { (id: $0.nodeID, name: $0.nodeName) }
             + (cluster?.absentNodes ?? []).map { (id: $0.id, name: $0.name) }
         let silent = rows.filter { $0.isAwaited || !Self.isReady($0) }.map(\.id)
         guard silent.isEmpty, let ready = rows.first else {
-            let found = silent + removed.filter { $0.name.folded == reference.folded || $0.id == NodeID(reference) }.map(\.id)
+            let found =
+                silent + removed.filter { $0.name.folded == reference.folded || $0.id == NodeID(reference) }.map(\.id)
             guard !found.isEmpty else {
                 throw Failure(.notFound, "nothing waits for a node \(reference.quoted)", try: "conclave problem ls")
             }

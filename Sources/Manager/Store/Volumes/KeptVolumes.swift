@@ -83,7 +83,9 @@ package struct KeptVolumes {
     /// The volume that a slot's running task has, and that its successor is expected to get.
     package func handedOn(at slot: UInt64) -> KeptVolume? {
         guard store.level >= FeatureLevel.keptData else { return nil }
-        return volumes(at: slot).last { $0.isInUse && $0.isHandedOn && store.isAtHand($0) && node(of: $0)?.reportsKeptData == true }
+        return volumes(at: slot).last {
+            $0.isInUse && $0.isHandedOn && store.isAtHand($0) && node(of: $0)?.reportsKeptData == true
+        }
     }
 
     /// - Parameter why: what is wrong with the volume's node, and what to do about that.
@@ -98,7 +100,8 @@ package struct KeptVolumes {
     static func absence(of volume: KeptVolume) -> Fault {
         Fault(
             .volumeAway,
-            text: "the container engine of node \(volume.holder?.nodeName ?? "") no longer has the disk with the unnamed "
+            text:
+                "the container engine of node \(volume.holder?.nodeName ?? "") no longer has the disk with the unnamed "
                 + "volume at \(volume.target.printable); mount that disk and restart the engine, or start without the "
                 + "data: conclave volume move --empty \(volume.name.printable)")
     }
@@ -136,6 +139,7 @@ package struct KeptVolumes {
 extension Service {
     /// A test that needs no search.
     package var mayHaveKeptVolumes: Bool {
-        kind == .service && spec?.replicated != nil && (!keptVolumes.isEmpty || hasOneReplica && spec?.task?.container != nil)
+        kind == .service && spec?.replicated != nil
+            && (!keptVolumes.isEmpty || hasOneReplica && spec?.task?.container != nil)
     }
 }

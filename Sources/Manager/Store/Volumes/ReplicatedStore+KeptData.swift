@@ -49,7 +49,8 @@ extension ReplicatedStore {
         holder.nodeID = node.id
         holder.nodeName = node.name
         let reportedNames = Set(report.kept.map(\.name))
-        var records = service.keptVolumes.filter { !reportedNames.contains($0.name) }.compactMap { record -> KeptVolume? in
+        var records = service.keptVolumes.filter { !reportedNames.contains($0.name) }.compactMap {
+            record -> KeptVolume? in
             guard isHolder(node, of: record), let disk = report.keptDisk else { return record }
             // A volume that is missing from the disk that had it was deleted.
             guard disk != record.disk else { return nil }
@@ -111,7 +112,9 @@ extension ReplicatedStore {
 
     func services(withDataOn lost: Set<NodeID>) -> [Service] {
         let owners = homes(on: lost).compactMap { service(named: $0.service) }
-        let keepers = servicesWithKeptVolumes.filter { $0.keptVolumes.contains { lost.contains($0.holder?.nodeID ?? .none) } }
+        let keepers = servicesWithKeptVolumes.filter {
+            $0.keptVolumes.contains { lost.contains($0.holder?.nodeID ?? .none) }
+        }
         return Set((owners + keepers).map(\.id)).sorted().compactMap { services[$0] }
     }
 

@@ -11,7 +11,8 @@ extension ReplicatedStore {
         if keepsData, try endWait(withoutHome: command, isOwned: !owners.isEmpty, at) {
             return Outcome { $0.revision = at.index }
         }
-        if at.level >= FeatureLevel.places, homes.isEmpty, !keepsData || owners.isEmpty, let shown = shownVolumes.first(where: { $0.name == volume }),
+        if at.level >= FeatureLevel.places, homes.isEmpty, !keepsData || owners.isEmpty,
+            let shown = shownVolumes.first(where: { $0.name == volume }),
             let kept = shown.kept.first
         {
             throw Failure(

@@ -9,7 +9,8 @@ extension ReplicatedStore {
     package func expectedPlaces(of task: StoredTask) -> [PlaceFacts] {
         guard level >= FeatureLevel.places, let service = serviceWithMounts(of: task) else { return [] }
         return data(of: task, service).ownPlaces.map { place in
-            let home = isRemote(place) || service.shares.contains(place) ? nil : volumeHomes[CompositeKey(place, service.name)]
+            let home =
+                isRemote(place) || service.shares.contains(place) ? nil : volumeHomes[CompositeKey(place, service.name)]
             return PlaceFacts { ($0.name, $0.identity) = (place, home?.identity ?? 0) }
         }
     }
@@ -37,7 +38,9 @@ extension ReplicatedStore {
 
     package func volumeTraits(of task: StoredTask) -> VolumeTraits {
         var traits = VolumeTraits()
-        guard task.slot > 0, task.spec?.container != nil, let service = services.shared(task.serviceID) else { return traits }
+        guard task.slot > 0, task.spec?.container != nil, let service = services.shared(task.serviceID) else {
+            return traits
+        }
         traits.hasPeers = !service.value.hasOneReplica
         if level >= FeatureLevel.keptData { traits.rules = service.value.volumeRules }
         return traits

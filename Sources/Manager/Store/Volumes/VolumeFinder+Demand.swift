@@ -25,7 +25,8 @@ extension VolumeFinder {
         /// Waits for the reports of `nodes` on `subject`.
         package static func reports(of nodes: [Node], on subject: String) -> Demand {
             let names = Set(nodes.map(\.name)).sorted()
-            let silent = Set(nodes.filter { $0.isAwaited || !ReplicatedStore.isReady($0) || $0.meta == nil }.map(\.name))
+            let silent = Set(
+                nodes.filter { $0.isAwaited || !ReplicatedStore.isReady($0) || $0.meta == nil }.map(\.name))
             let who = names.count == 1 ? "node \(names[0]) has" : "nodes \(Names.list(names)) have"
             let advice =
                 silent.isEmpty
@@ -94,7 +95,8 @@ extension VolumeFinder {
                 "\(place) is no longer on node \(node.name); restore it there and confirm that with conclave volume move, "
                 + "or \(waysOut)"
         case .replaced(let node):
-            let empty = node.hasData(in: volume) ? "" : "; to start empty: conclave volume move --empty \(volume) \(node.name)"
+            let empty =
+                node.hasData(in: volume) ? "" : "; to start empty: conclave volume move --empty \(volume) \(node.name)"
             text =
                 "\(place) on node \(node.name) is not the one that had the data; mount the right one, or, once this one "
                 + "is complete, confirm it: conclave volume move \(volume) \(node.name)\(empty)"
@@ -128,7 +130,8 @@ extension VolumeFinder {
         return spec.plainPlaces.filter { source in
             guard service.volumePolicy(for: source) == .wait else { return false }
             return service.shares.contains(source)
-                || store.isRemote(source) && store.nodes.contains { $1.reportsKeptData && $1.hasShare(source) && suits($1) }
+                || store.isRemote(source)
+                    && store.nodes.contains { $1.reportsKeptData && $1.hasShare(source) && suits($1) }
         }
     }
 
@@ -142,7 +145,9 @@ extension VolumeFinder {
         else { return nil }
         let owing = able.filter { shares.contains(where: $0.owesFacts) }
         guard owing.isEmpty else { return .reports(of: owing, on: "\(PlaceName(share))") }
-        let advice = service.shares.contains(share) ? ", or use that node's own disk: conclave volume move --empty \(share) \(first.name)" : ""
+        let advice =
+            service.shares.contains(share)
+            ? ", or use that node's own disk: conclave volume move --empty \(share) \(first.name)" : ""
         return .blocked(
             Fault(
                 .volumeAway,

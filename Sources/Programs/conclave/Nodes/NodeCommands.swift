@@ -9,7 +9,8 @@ enum NodeCommands {
     static let group: Verb = Verb(
         "node", "Manage the nodes of the cluster",
         commands: [
-            RoleCommands.approve, CompromisedCommand.command, RoleCommands.demote, inspect, lost, list, RoleCommands.promote,
+            RoleCommands.approve, CompromisedCommand.command, RoleCommands.demote, inspect, lost, list,
+            RoleCommands.promote,
             tasks, remove, update,
         ],
         refusedCommands: DockerHabits.node)

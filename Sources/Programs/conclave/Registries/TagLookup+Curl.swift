@@ -18,8 +18,8 @@ extension TagLookup {
     /// Asks the image's registry from this machine, to learn what the nodes would find.
     static func resolve(_ image: ImageName, with login: RegistryLogin?, forNodesOf session: Session) -> Outcome {
         let outcome = resolve(image, with: login)
-        // A laptop's loopback is not that of the nodes, so its silence says nothing about their registry.
-        guard case .away(let why) = outcome, isOnLoopback(image), !session.isOnNode else { return outcome }
+        // A laptop or a CI runner may have no route to a registry that the nodes reach, so its silence says nothing.
+        guard case .away(let why) = outcome, !session.isOnNode else { return outcome }
         return .unknown(why)
     }
 }

@@ -53,7 +53,9 @@ enum ServiceUpdate {
             .list("mount-add", nil, "mount", "Add or change a mount, such as type=bind,source=/a,target=/b,readonly")
                 .offering([.mount]),
             .list("mount-rm", nil, "list", "Remove a mount by its target path"),
-            .list("disposable-add", nil, "path", "Mark a path in the container whose unnamed volume holds nothing to keep"),
+            .list(
+                "disposable-add", nil, "path", "Mark a path in the container whose unnamed volume holds nothing to keep"
+            ),
             .list("disposable-rm", nil, "path", "Remove such a mark, so that the path's unnamed volume is kept"),
             .list("network-add", nil, "network", "Add a network: NAME, or name=NAME,alias=ALIAS").offering([
                 .networks, .builtInNetworks,

@@ -12,7 +12,8 @@ enum SpecChange {
         var spec = service.spec ?? ServiceSpec()
         changeLabels(&spec.labels, "label", session)
         SpecFlags.applyVolumePolicy(&spec.labels, session)
-        try SpecFlags.applyDisposablePaths(&spec.labels, adding: "disposable-add", removing: parsed.list("disposable-rm"), session)
+        try SpecFlags.applyDisposablePaths(
+            &spec.labels, adding: "disposable-add", removing: parsed.list("disposable-rm"), session)
         try ModeFlags.applyModeFlags(&spec, session)
         var task = spec.task ?? TaskSpec()
         try changeProgram(&task, session)

@@ -74,7 +74,9 @@ enum SpecFlags {
     }
 
     /// - Parameter flag: the option that adds paths.
-    static func applyDisposablePaths(_ labels: inout StringMap, adding flag: String, removing removed: [String] = [], _ session: Session) throws(Failure) {
+    static func applyDisposablePaths(
+        _ labels: inout StringMap, adding flag: String, removing removed: [String] = [], _ session: Session
+    ) throws(Failure) {
         let added = session.parsed.list(flag)
         if let wrong = added.first(where: { !DisposablePaths.isValid($0) }) {
             throw Failure(

@@ -18,7 +18,8 @@ package enum DisposablePaths {
 
     /// Changes the marks among a service's labels.
     package static func change(_ labels: inout StringMap, adding added: [String], removing removed: [String] = []) {
-        let kept = Set(paths(in: labels[label]).map(PlaceName.normalised)).subtracting(removed.map(PlaceName.normalised))
+        let kept = Set(paths(in: labels[label]).map(PlaceName.normalised)).subtracting(
+            removed.map(PlaceName.normalised))
         let marks = kept.union(added.map(PlaceName.normalised))
         labels[label] = marks.isEmpty ? nil : marks.sorted().joined(separator: ",")
     }

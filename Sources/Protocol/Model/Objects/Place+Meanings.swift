@@ -52,7 +52,9 @@ extension Node {
 
     /// Whether the node's report on a place is on its way.
     package func owesFacts(of place: String) -> Bool {
-        guard status?.state == .ready, !isShuttingDown, !isLost, description?.places?.isCut == false else { return false }
+        guard status?.state == .ready, !isShuttingDown, !isLost, description?.places?.isCut == false else {
+            return false
+        }
         guard askedAt == .zero else { return true }
         guard facts(of: place) == nil else { return false }
         guard !PlaceName(place).isPath else { return true }
@@ -70,7 +72,7 @@ extension Node {
     }
 
     /// Whether the node's release examines kept volumes, and answers `askedAt`.
-    package var reportsKeptData: Bool { description?.level ?? 0 >= FeatureLevel.keptData }
+    package var reportsKeptData: Bool { description?.level ?? 0 >= FeatureLevel.keptData && description?.places != nil }
 
     /// Whether the node has a container engine that has not listed its volumes since the daemon started.
     package var owesVolumes: Bool {

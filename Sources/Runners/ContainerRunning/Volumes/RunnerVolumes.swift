@@ -152,7 +152,9 @@ extension EnginePlaces {
         }
         let strangers = (containers.array ?? []).map(SurveyedContainer.init(dockerJSON:)).filter { !$0.isOurs }
         // The last one counts: a task of Swarm before any other container, and the first name among equals.
-        for container in strangers.sorted(by: { ($0.serviceID.isEmpty ? 1 : 0, $0.name) > ($1.serviceID.isEmpty ? 1 : 0, $1.name) }) {
+        for container in strangers.sorted(by: {
+            ($0.serviceID.isEmpty ? 1 : 0, $0.name) > ($1.serviceID.isEmpty ? 1 : 0, $1.name)
+        }) {
             for place in container.writable { writers[place] = container.name.prefix(bytes: 64) }
             if !container.serviceID.isEmpty { placesOfSwarm.formUnion(container.writable) }
         }

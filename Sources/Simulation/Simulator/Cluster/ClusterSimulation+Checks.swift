@@ -91,7 +91,7 @@ extension ClusterSimulation {
         if let known = states.updateValue(store.stateHash, forKey: store.index), known != store.stateHash {
             recordViolation("S1: \(node.host.name) has another state at \(store.index)")
         }
-        if store.index >= committed { checkKeys(store) }
+        if store.index >= committed, !isRestored { checkKeys(store) }
         rotation?.checkStore(store)
         // This check reads the whole store, so it runs only occasionally.
         if store.index.rawValue.isMultiple(of: 16), let rule = store.brokenInvariant() {

@@ -57,6 +57,8 @@ package final class ClusterSimulation {
     var committed = Index.zero
     /// The cluster keys that have come into use, for K3.
     var usedKeys: [KeyEpoch] = []
+    /// A backup knows none of the keys that nodes have made since, so K2 and K3 don't hold after a restore.
+    var isRestored = false
     var disks: [MemberID: StoredLog] = [:]
     /// Where and when a task of each name last started.
     var lastStarts: [String: (place: Int, at: UInt64)] = [:]

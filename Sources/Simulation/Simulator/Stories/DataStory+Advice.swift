@@ -58,8 +58,7 @@ extension DataStory {
         guard change.node == "NODE" else { return .changeVolume(change) }
         // The operator looks for the data on the nodes that take tasks.
         let holders = hosts.filter { node in
-            node.leaseEnd > world.now && desk.daemon?.store?.nodes(named: node.host.name).first?.takesTasks == true
-                && service.mount.flatMap(HostDisks(of: node.host).folder)?.files.isEmpty == false
+            takesTasks(node) && service.mount.flatMap(HostDisks(of: node.host).folder)?.files.isEmpty == false
         }
         guard let holder = holders.first else { return nil }
         change.node = holder.host.name

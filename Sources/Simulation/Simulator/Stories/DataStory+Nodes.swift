@@ -19,12 +19,14 @@ struct StoryBackup {
 extension DataStory {
     /// The node leaves and is removed. Its host keeps its disks, and joins again.
     func removeNode(_ node: SimulatedNode) throws(Failure) {
+        try keepQuorum(without: node)
         try restart(node) { node.loseDisk() }
         try removeRows(of: node)
         endTrouble = { [unowned self] () throws(Failure) in try joinAgain(node) }
     }
 
     func reinstall(_ node: SimulatedNode, keepsData: Bool) throws(Failure) {
+        try keepQuorum(without: node)
         try restart(node) {
             node.loseDisk()
             guard !keepsData else { return }
@@ -32,6 +34,13 @@ extension DataStory {
             HostDisks(emptyOn: node.host, shares: shares).mount(on: node.host)
         }
         try joinAgain(node)
+    }
+
+    /// One of two managers can't be spared, so the third joins first. Losing the quorum is the event `restore`.
+    private func keepQuorum(without node: SimulatedNode) throws(Failure) {
+        guard desk.daemon?.store?.configuration.voters.count == 2, cluster.managers.contains(where: { $0 === node })
+        else { return }
+        for other in cluster.managers.dropFirst() { try joinAgain(other) }
     }
 
     private func removeRows(of node: SimulatedNode) throws(Failure) {
@@ -137,7 +146,7 @@ extension ClusterSimulation {
         leaders = [:]
         states = [:]
         disks = [:]
-        usedKeys = []
+        isRestored = true
         committed = .zero
     }
 }

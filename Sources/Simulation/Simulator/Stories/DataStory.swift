@@ -52,7 +52,7 @@ package final class DataStory {
             try endEarlier?()
         }
         if let endLast = endTrouble.take() {
-            if world.pick([false, true]) { try bringServicesUp() }
+            if world.pick([false, true]), hosts.contains(where: takesTasks) { try bringServicesUp() }
             try endLast()
         }
         try bringServicesUp()
@@ -103,6 +103,10 @@ package final class DataStory {
             let programs = judge.programs(of: service.name)
             return programs.count != 1 || programs[0].program.isStopping
         }
+    }
+
+    func takesTasks(_ node: SimulatedNode) -> Bool {
+        node.leaseEnd > world.now && desk.daemon?.store?.node(node.daemon?.inspectedNode ?? .none)?.takesTasks == true
     }
 
     /// Waits until each service has had one program for some seconds, and no migration runs.

@@ -1,0 +1,23 @@
+import Simulator
+import TestSupport
+import Testing
+
+/// More by `Tools/simulate --pairs` and `--stories`.
+struct DataStoryTests {
+    /// Each story that has ever failed, with its seed.
+    private static let onceFailed: [(events: String, seed: UInt64)] = [
+        ("rotation,rotation,rotation,rotation,week", 2), ("new-image,rollback", 2), ("reinstall", 2), ("lost-state", 2),
+        ("late-disk", 2), ("restore", 2), ("remade-folder,crash", 2), ("new-variable,partition", 2),
+    ]
+
+    @Test(arguments: onceFailed)
+    func `a story that once lost data, or never ended, keeps all demands`(events: String, seed: UInt64) throws {
+        let story = DataStory(try #require(StoryEvent.story(named: events)), seed: seed)
+        #expect(throws: Never.self) { try story.play() }
+    }
+
+    @Test(arguments: Effort.seeds(UInt64(1)...8))
+    func `a seeded story about data keeps all demands`(seed: UInt64) {
+        #expect(throws: Never.self) { try DataStory(StoryEvent.story(seed: seed), seed: seed).play() }
+    }
+}
