@@ -95,7 +95,7 @@ import Wire
 
     @Test func `a request needs a higher level only for the fields of that level`() throws {
         let ofUsers = ["list_users", "change_user", "list_stacks", "change_allowances", "list_readers", "log_in"]
-        let ofVolumes = ["list_volumes", "change_volume"]
+        let ofVolumes = ["list_volumes", "change_volume", "declare_lost"]
         let ofNetworks: Set = ["put_network", "delete_network", "convert_network", "list_networks"]
         #expect(
             try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest }

@@ -1,4 +1,5 @@
 import Foundation
+import Model
 import TestSupport
 import TestTraits
 import Testing
@@ -25,7 +26,7 @@ struct SecretReportTests {
         try script(cluster, "secret create --generate password early; secret update --generate password early")
         cluster.stop("m1")
         try cluster.start("m1")
-        try #require(try eventually { try cluster.ask("status --format {{.Level}}").lines == ["12"] })
+        try #require(try eventually { try cluster.ask("status --format {{.Level}}").lines == ["\(FeatureLevel.own)"] })
         try makeCases(cluster)
 
         let expected = [

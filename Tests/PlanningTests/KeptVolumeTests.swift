@@ -72,7 +72,7 @@ struct KeptVolumeTests {
         #expect(world.status?.message.contains("the unnamed volume at /data is on node n1, which is paused") == true)
     }
 
-    @Test func `a drain warns, moves the task, and opens a problem that outlives the node`() throws {
+    @Test func `a drain warns, moves the task, and opens a problem`() throws {
         var world = started()
         world.set(1, .drain)
         #expect(world.caveats.contains("the data of its unnamed volume at /data stays behind on node n1"))
@@ -84,10 +84,20 @@ struct KeptVolumeTests {
         #expect(problem.advice.contains("--mount-add source=web.1-0123456789ab,target=/data web"))
         #expect(problem.advice.contains("--disposable-add /data web"))
         #expect(!problem.advice.contains("policy"))
-        var removal = RemoveNode { $0.id = World.node(1) }
+    }
+
+    @Test func `the problem outlives the node, until a person gives the volume up`() {
+        var world = World(engines: 3)
+        world.set(1, .drain)
+        world.create(Self.spec())
+        world.settle()
+        world.report(2, volumes: [], places: [], kept: [Self.volume()])
+        var removal = RemoveNode { $0.id = World.node(2) }
         removal.force = true
-        world.run(.removeNode(removal))
-        #expect(world.problems(.volumeLeftBehind).first?.fault?.text.contains("on the removed node n1") == true)
+        #expect(world.run(.removeNode(removal)).failure == nil)
+        world.settle()
+        #expect(world.nodeNumbers == [3])
+        #expect(world.problems(.volumeLeftBehind).first?.fault?.text.contains("on the removed node n2") == true)
         var move = MoveVolume { $0.volume = "web.1-0123456789ab" }
         move.acceptsEmpty = true
         #expect(world.run(.moveVolume(move)).failure == nil)

@@ -34,7 +34,8 @@ extension World {
         if let wake = plan.wakeAt, now > latest, wakeAt.map({ $0 > wake }) ?? true {
             fault("P3: the planner sleeps until \(wakeAt?.rawValue ?? 0) instead of \(wake.rawValue)")
         }
-        let ended = Dictionary(grouping: store.allTasks.filter { !$0.isAlive }, by: Position.init)
+        let ended = Dictionary(grouping: store.allTasks.filter { !$0.isAlive }, by: \.serviceID)
+            .values.flatMap { Dictionary(grouping: $0, by: Position.init) }
         // A running update keeps one more task, from which it measures progress.
         let kept = ClusterSpec().effectiveTaskHistory + ([.updating, .rollbackStarted].contains(status?.state) ? 1 : 0)
         for (position, tasks) in ended where tasks.count > kept {

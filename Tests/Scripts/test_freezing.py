@@ -26,7 +26,7 @@ class Source(unittest.TestCase):
     def test_every_scenario_with_a_store_is_recorded(self):
         source = (ROOT / logs.SIMULATOR / "Main.swift").read_text()
         options = set(re.findall(r'^        case "--([\w-]+)":', source, re.MULTILINE))
-        self.assertEqual(options - {"containers"}, set(logs.SCENARIOS))
+        self.assertEqual(options - {"containers", "pairs", "story"}, set(logs.SCENARIOS))
 
 
 class Collecting(unittest.TestCase):

@@ -43,7 +43,8 @@ PRINTED_ENTRY = re.compile(r"recorded (\d+) (\d+) (\d+) ([0-9a-f]+)$")
 # from which they become zeros. No store can open a value's ciphertext, and a config of that size only fills a disk.
 FILLERS = [((6, 6), 0), ((5, 20, 3), 100_000)]
 
-# The scenarios that have a store, by the option that chooses them. The others simulate consensus or an engine alone.
+# The scenarios that have a store, by the option that chooses them. The others simulate consensus or an engine alone, or
+# only choose among the stories.
 SCENARIOS = {
     "absence": "",
     "cluster": "--seconds 20",

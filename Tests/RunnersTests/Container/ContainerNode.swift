@@ -11,8 +11,8 @@ import Wire
 /// A node that runs containers.
 final class ContainerNode: RunnerNode<ContainerRunner> {
     let socket: String
-    /// How often the runner reported a change in its availability.
-    private(set) var changes = 0
+    /// Whether the engine was available, at each change that the runner has announced.
+    private(set) var availabilities: [Bool] = []
     /// Objects that must live as long as this node.
     var belongings: [AnyObject] = []
     private var tidied: Set<TaskID> = []
@@ -34,7 +34,12 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
 
     private func begin(_ kept: [TaskID]) {
         var isKnown = false
-        runner.startRunner(keeping: kept) { [weak self] in self?.changes += 1 }
+        runner.startRunner(keeping: kept) { [weak self] in
+            guard let self, case let isAvailable = runner.unavailable == nil, availabilities.last != isAvailable else {
+                return
+            }
+            availabilities.append(isAvailable)
+        }
         runner.whenKnown { isKnown = true }
         wait { isKnown }
     }

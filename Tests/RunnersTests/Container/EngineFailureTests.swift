@@ -232,12 +232,12 @@ import Wire
     @Test func `every change in an engine's availability is reported`() throws {
         var isAway = false
         let (node, _) = try fakeNode { _ in isAway ? .nothing : nil }
-        #expect(node.runner.unavailable == nil && node.changes == 1)
+        #expect(node.availabilities == [true])
         isAway = true
         node.wait { node.runner.unavailable != nil }
         isAway = false
         node.wait { node.runner.unavailable == nil }
-        #expect(node.changes == 3)
+        #expect(node.availabilities == [true, false, true])
     }
 
     @Test func `output is read only as fast as its reader consumes it`() throws {

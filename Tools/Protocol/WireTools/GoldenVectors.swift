@@ -169,7 +169,8 @@ extension GoldenVectors {
         let tested = ClusterStatus { $0.notificationTest = NotificationTest { $0.sender = "m1" } }
         return [
             append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }, tested,
-            Reply { $0.result = .report(SecretReport()) },
+            Reply { $0.result = .report(SecretReport()) }, Cluster { $0.absentNodes = [Node { $0.name = "m2" }] },
+            StoredTask { $0.volumeRules = VolumeRules { $0.keepsNone = true } },
         ]
     }
 

@@ -53,7 +53,7 @@ struct OneOffRun {
         _ = try session.client().sendRequest(.putService(PutService { $0.spec = spec }))
         defer { _ = try? session.askDaemon(.deleteService(.named(spec.name))) }
         var run = OneOffRun(job: spec.name, isAttached: spec.task?.isAttached == true, session: session)
-        return try run.followTask()
+        return try InputFlags.watchingInput(session) { () throws(Failure) in try run.followTask() }
     }
 
     /// The signal that has asked the command to end; 0: none.
@@ -139,7 +139,6 @@ struct OneOffRun {
 
     private static func chooseStreams(of job: inout ServiceSpec, _ session: Session) throws(Failure) {
         let wantsInput = InputFlags.passesInput(session.parsed)
-        InputFlags.warnOfIgnoredInput(session)
         // The managers refuse input that they can't pass on.
         guard try session.hasLevel(FeatureLevel.steps) || wantsInput else { return }
         job.task?.isAttached = true

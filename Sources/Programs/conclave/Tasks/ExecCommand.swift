@@ -13,7 +13,7 @@ enum ExecCommand {
             service with one task. The task need not have passed its health check. All words after TASK are passed to \
             the program, and conclave exits with the program's exit code.
 
-            The program gets standard input only with -i or -T. Without them, conclave warns if that input is a file.
+            The program gets standard input only with -i or -T. Without them, conclave warns if input is waiting.
 
             conclave does not wait for processes that the program leaves in the background. Redirect their output: the \
             output of exec is closed shortly after the program exits.
@@ -45,7 +45,6 @@ enum ExecCommand {
         start.detached = parsed.has("detach")
         start.terminal = parsed.has("tty") && !parsed.has("no-tty") && !start.detached
         start.input = InputFlags.passesInput(parsed)
-        InputFlags.warnOfIgnoredInput(session)
         if start.terminal, start.input, !Output.isTerminal(STDIN_FILENO) {
             throw Failure(.invalid, "the input device is not a TTY", try: "leave out -t")
         }
@@ -57,7 +56,7 @@ enum ExecCommand {
             }
         }
         do throws(Failure) {
-            return try session.client().exec(start)
+            return try InputFlags.watchingInput(session) { () throws(Failure) in try session.client().exec(start) }
         } catch {
             // Any other code could be the program's own.
             session.reportFailure(error)

@@ -134,7 +134,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// - Remedy: [Choose the data to use](../Users/Services/Volumes.md), as the problem's advice shows.
     case volumeLeftBehind = "volume-left-behind"
     /// After a restore, a node has turned up with another copy of a volume or folder, which may be the newer one.
-    /// - Remedy: [Choose the copy to use](../Users/Failures/AllManagersLost.md) with `conclave volume move`.
+    /// - Remedy: [Choose the copy to use](../Users/Failures/AllManagersLost.md#tasks-with-data) with `conclave volume move`.
     case volumeSecondCopy = "volume-second-copy"
     /// A container of Docker Swarm writes to the same volume or folder as a task, which can destroy the data.
     /// - Remedy: Remove Swarm's service, and stop whatever deploys it again.
