@@ -177,6 +177,17 @@ struct KeptVolumeTests {
         #expect(world.nodeNumbers == [node])
     }
 
+    @Test(arguments: [0, 1] as [UInt64])
+    func `no replica that is about to be scaled away counts as the single one`(replicas: UInt64) {
+        var world = World(engines: 3)
+        world.create(Self.spec(replicas: 2))
+        world.settle()
+        world.update(Self.spec(replicas: replicas))
+        #expect(world.running.map { world.store.volumeTraits(of: $0).hasPeers } == [true, true])
+        world.settle()
+        #expect(world.running.count { !world.store.volumeTraits(of: $0).hasPeers } == replicas)
+    }
+
     @Test func `a start-first task that has no room beside its volume's task replaces that, and the command says so`()
         throws
     {

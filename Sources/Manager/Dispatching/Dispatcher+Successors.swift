@@ -29,8 +29,13 @@ struct SuccessorTable {
 extension Dispatcher {
     /// Notes the nodes that have a successor to prove, or a task whose `VolumeTraits` have changed.
     mutating func noticeSuccessors(among objects: [Change.Object], _ store: ReplicatedStore) {
+        var services: Set<ServiceID> = []
+        for case .service(let id) in objects { services.insert(id) }
         for case .task(let id) in objects {
             if let node = successors.update(id, store) { markDirty(node) }
+            // The replica that stays may be the only one now.
+            guard let task = store.sharedTask(id), task.value.desired == .remove, task.value.isAlive else { continue }
+            if store.service(task.value.serviceID)?.hasOneReplica == true { services.insert(task.value.serviceID) }
         }
         // A proof may have waited for a node's report, or may be due again for a new login.
         if objects.contains(where: { $0.kind == .node || $0.kind == .secret }) {
@@ -38,7 +43,7 @@ extension Dispatcher {
                 noticeSuccessor(of: task, store)
             }
         }
-        for case .service(let id) in objects {
+        for id in services.sorted() {
             for row in store.sharedTasks(of: id) { noticeSuccessor(of: row.value, store) }
         }
     }

@@ -41,9 +41,20 @@ extension ReplicatedStore {
         guard task.slot > 0, task.spec?.container != nil, let service = services.shared(task.serviceID) else {
             return traits
         }
-        traits.hasPeers = !service.value.hasOneReplica
+        traits.hasPeers = !service.value.hasOneReplica || hasOtherPlacedSlot(task)
         if level >= FeatureLevel.keptData { traits.rules = service.value.volumeRules }
         return traits
+    }
+
+    /// After scaling down, no task is the single replica until the planner has chosen those that go.
+    private func hasOtherPlacedSlot(_ task: StoredTask) -> Bool {
+        var isFound = false
+        indexes.tasks.byService.scan(from: CompositeKey(task.serviceID, TaskID.none)) { key, _ in
+            guard key.first == task.serviceID else { return false }
+            isFound = tasks.shared(key.second).map { $0.value.isPlaced && $0.value.slot != task.slot } == true
+            return !isFound
+        }
+        return isFound
     }
 
     /// The rules for a task's node: those of its traits, and what the node checks before the start.
