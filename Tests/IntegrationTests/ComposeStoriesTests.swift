@@ -73,37 +73,47 @@ struct ComposeStoriesTests {
 
     /// The commands of one of the two, each in a folder of its own.
     private struct Player {
-        let folder: String
+        let rig: Rig
+        let name: String
         let (deploy, remove, enter): (String, String, String)
+
+        /// The host's own folder outlasts a reboot.
+        var folder: String { "\(rig.cluster.folder("m1").path)/\(name)" }
+
+        @discardableResult
+        func run(_ line: String) throws -> String { try rig.must(on: "m1", "cd \(folder) && \(line)") }
     }
 
     @Test(arguments: stories)
     func `a story loses nothing that Compose keeps`(story: Story) throws {
-        let rig = try Rig("story", ["m1": story.engine])
-        defer { rig.tearDown() }
-        // The host's own folder outlasts a reboot.
-        let home = rig.cluster.folder("m1").path
-        let host = "DOCKER_HOST=unix://\(rig.engineSocket("m1"))"
+        // Compose's first `up` of this file hangs on Debian's Podman, so the judge always has Docker.
+        var rigs = [try Rig("story", ["m1": story.engine])]
+        defer { for rig in rigs { rig.tearDown() } }
+        if story.engine != "docker" { rigs.append(try Rig("judge", ["m1": "docker"])) }
+        let court = try #require(rigs.last)
+        let host = "DOCKER_HOST=unix://\(court.engineSocket("m1"))"
         let compose = "\(host) \(try #require(FetchedProgram.compose)) --progress quiet"
         let judge = Player(
-            folder: "\(home)/judge", deploy: "\(compose) up -d", remove: "\(compose) down",
+            rig: court, name: "judge", deploy: "\(compose) up -d", remove: "\(compose) down",
             enter: "\(compose) exec -T app")
         let ours = Player(
-            folder: "\(home)/ours",
+            rig: rigs[0], name: "ours",
             deploy: "conclave stack deploy -q --wait --resolve-image always -c compose.yml ours",
             remove: "conclave stack rm ours", enter: "conclave exec ours_app.1")
         func play(judge own: String, ours other: String) throws {
-            try rig.must(on: "m1", "cd \(judge.folder) && \(own)")
-            try rig.must(on: "m1", "cd \(ours.folder) && \(other)")
+            try judge.run(own)
+            try ours.run(other)
         }
         func play(_ line: (Player) -> String) throws { try play(judge: line(judge), ours: line(ours)) }
         func buildImage(_ build: Int) throws {
-            try rig.buildImage(
-                build, volumes: Array(Self.folders.suffix(3)), files: "mkdir /filled; echo 1 >/filled/index")
+            for rig in rigs {
+                try rig.buildImage(
+                    build, volumes: Array(Self.folders.suffix(3)), files: "mkdir /filled; echo 1 >/filled/index")
+            }
         }
-        for folder in [judge.folder, ours.folder] {
-            _ = try rig.run(
-                on: "m1", "mkdir -p \(folder)/bound && cat >\(folder)/compose.yml",
+        for player in [judge, ours] {
+            _ = try player.rig.run(
+                on: "m1", "mkdir -p \(player.folder)/bound && cat >\(player.folder)/compose.yml",
                 input: Self.file.replacing("ORDER", with: story.order))
         }
         try buildImage(0)
@@ -130,19 +140,17 @@ struct ComposeStoriesTests {
                 if event == .crash {
                     try play { "\($0.enter) kill 1 || true" }
                 } else {
-                    try rig.control("reboot", ["m1"])
+                    for rig in rigs { try rig.control("reboot", ["m1"]) }
+                    try ours.rig.control("daemon", ["m1"])
                 }
-                if event == .reboot { try rig.control("daemon", ["m1"]) }
-                try rig.waitFor(1, "\(ours.enter) test ! -e /old")
-                try rig.waitFor(1, "cd \(judge.folder) && \(judge.deploy) && \(judge.enter) true")
+                try ours.rig.waitFor(1, "\(ours.enter) test ! -e /old")
+                try court.waitFor(1, "cd \(judge.folder) && \(judge.deploy) && \(judge.enter) true")
             }
             let reads =
                 Self.folders.map { "echo $(cat \($0)/rows 2>/dev/null)" } + ["echo $BUILD $LEVEL $(cat /bound/schema)"]
             let both = try [judge, ours].map {
-                try rig.must(
-                    on: "m1", "cd \($0.folder) && \($0.enter) sh -c '\(reads.joined(separator: "; "))' | sed 's/^/:/'"
-                )
-                .split(separator: "\n").map { $0.dropFirst().split(separator: " ") }
+                try $0.run("\($0.enter) sh -c '\(reads.joined(separator: "; "))' | sed 's/^/:/'")
+                    .split(separator: "\n").map { $0.dropFirst().split(separator: " ") }
             }
             let (kept, own) = (both[0], both[1])
             let context: Comment = "after \(story.events.prefix(number)): Compose has \(kept), Conclave \(own)"

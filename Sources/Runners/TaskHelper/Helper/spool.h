@@ -14,12 +14,12 @@ static struct spool {
     long bytes;
     /// The folder of the file that is replaced.
     long home;
-    /// Whether that file is in memory. It may then be a secret, which goes to a disk only as a last resort. Any other
-    /// file goes to memory only as a last resort, since that counts against the task's limit.
-    int prefers_memory;
+    /// Whether that file is in memory. It may then be a secret, which must not reach a disk. Any other file goes
+    /// to memory only as a last resort, since that counts against the task's limit.
+    int needs_memory;
     /// Whether any mounted folder may be used. In a task, a volume may be the only place with room.
     int searches_mounts;
-    /// The search runs through the folders twice: 0 for the preferred kind of storage, and 1 for the other.
+    /// The search through the folders: 0 for the file's own kind of storage, and 1 for the other.
     int round;
     int next_folder;
     const char *next_mount;
@@ -33,7 +33,7 @@ static void open_spool(long home, long target, int searches_mounts) {
     struct statfs system;
     memset(&spool, 0, sizeof spool);
     spool.home = home;
-    spool.prefers_memory = CALL2(fstatfs, target, &system) == 0 && is_in_memory(&system);
+    spool.needs_memory = CALL2(fstatfs, target, &system) == 0 && is_in_memory(&system);
     spool.searches_mounts = searches_mounts;
 }
 
@@ -74,7 +74,7 @@ static long create_part(const char *path, const char *passing_name) {
     long file = -ENOSPC;
     // The kernel's own file systems, such as /proc, have no blocks.
     int has_room = CALL2(fstatfs, folder, &system) == 0 && system.f_bfree > 0;
-    if (has_room && (is_in_memory(&system) == spool.prefers_memory) == (spool.round == 0))
+    if (has_room && (is_in_memory(&system) == spool.needs_memory) == (spool.round == 0))
         file = CALL4(openat, folder, ".", O_RDWR | O_TMPFILE | O_EXCL, 0600);
     if (file == -EOPNOTSUPP && passing_name != 0) {
         word all = ~0ul, before;
@@ -91,7 +91,8 @@ static long create_part(const char *path, const char *passing_name) {
 static int add_part(const char *passing_name) {
     static const char *const folders[] = {".", "/var/tmp", "/tmp", "/dev/shm"};
     if (spool.count > 0 && spool.parts[spool.count - 1].bytes == 0) CALL1(close, spool.parts[--spool.count].file);
-    while (spool.round < 2 && spool.count < MOST_PARTS) {
+    int rounds = spool.needs_memory ? 1 : 2;
+    while (spool.round < rounds && spool.count < MOST_PARTS) {
         int is_usual = spool.next_folder < (int)(sizeof folders / sizeof *folders);
         const char *path = is_usual ? folders[spool.next_folder++] : next_mount_point();
         if (path == 0) {

@@ -95,6 +95,8 @@ extension DataStory {
             cluster.boot(manager)
         }
         cluster.forgetHistory()
+        // No person restores a backup before the leases of the lost managers have ended.
+        try cluster.advanceSeconds(20)
         let disks = hosts.map { HostDisks(of: $0.host) } + lateDisks.values
         judge.forgetRows(notAmong: disks.reduce(into: Set(shares.values.flatMap(\.rows))) { $0.formUnion($1.rows) })
         var restore = RestoreCluster()

@@ -98,9 +98,10 @@ package final class DataStory {
 
     // MARK: - The end of a story
 
+    /// A program on a node that is cut off does not count: nobody reaches it, and its successor may run elsewhere.
     var stoppedServices: [StoryService] {
         StoryStack.services.filter { service in
-            let programs = judge.programs(of: service.name)
+            let programs = judge.programs(of: service.name).filter { $0.node.leaseEnd > world.now }
             return programs.count != 1 || programs[0].program.isStopping
         }
     }
