@@ -67,7 +67,7 @@ struct DataSafetyTests {
         }
         #expect(try rig.must(1, "conclave service run plain cat <in").contains("does not get it without -i"))
         #expect(try rig.must(1, "conclave exec db.1 cat <in").contains("does not get it without -i"))
-        #expect(try rig.must(1, "echo rows | conclave exec db.1 cat").contains("is a pipe"))
+        #expect(try rig.must(1, "{ sleep 2; echo rows; } | conclave exec db.1 cat").contains("is a pipe"))
         #expect(try rig.must(1, "true | conclave exec db.1 cat") == "")
         #expect(try rig.must(1, "conclave exec -T db.1 wc -c <in") == "6000000\n")
         #expect(try rig.must(1, "conclave service run -T plain wc -c <in") == "6000000\n")

@@ -89,7 +89,7 @@ struct ImageVolumesTests {
         let site = try Site("postgres-17", keys: "volumes: [data:/var/lib/postgresql]")
         let rig = site.rig
         try rig.buildImage(17, volumes: ["/var/lib/postgresql/data"], tag: "17")
-        #expect(try site.deploy("17").contains("mount that at /var/lib/postgresql/data itself"))
+        #expect(try site.deploy("17").contains("its data is not in volume site_data"))
         try site.run("echo rows >/var/lib/postgresql/data/table")
         try rig.must(1, "conclave backup create --to $(conclave backup keygen key 2>/dev/null) backup")
         try rig.must(1, "cp key backup \(rig.cluster.folder("m1").path)")
@@ -138,6 +138,17 @@ struct ImageVolumesTests {
         #expect(try site.problems() == "")
     }
 
+    /// Its entry point gives it the empty folder, to which it first writes when it is stopped.
+    @Test func `Redis keeps its folder while a start-first successor is prepared`() throws {
+        let site = try Site("redis-owner", order: "start-first")
+        let entry = "chown 998 /data; trap \\\"stat -c %u /data >/data/owner; exit\\\" TERM; sleep 1d & wait"
+        try site.rig.buildImage(1, volumes: ["/data"], files: "mkdir /data; echo \"\(entry)\" >/entry", tag: "1")
+        try site.deploy("1")
+        try site.rotate()
+        #expect(try site.run("cat /data/owner") == "998")
+        #expect(try site.rig.must(1, "conclave service run site_app true").contains("a new unnamed volume at /data"))
+    }
+
     @Test(arguments: ["docker", "podman"])
     func `nginx serves each image's pages, and pages that were added are reported and can be mounted`(engine: String)
         throws
@@ -166,6 +177,8 @@ struct ImageVolumesTests {
         try site.rig.must(1, "\(advice.output) -q")
         #expect(try site.run("echo $BUILD $(cat /html/*)") == "3 2 added")
         #expect(try site.problems() == "")
+        // The stack file does not have that mount.
+        #expect(try site.deploy("3").contains("the data at /html stays behind"))
     }
 
     @Test func `node_modules below a bind mount is always handed on, and a marked path is not`() throws {
@@ -180,6 +193,11 @@ struct ImageVolumesTests {
         try site.deploy("2")
         #expect(try site.run("echo $BUILD $(cat /app/node_modules/left-pad) $(ls /cache)") == "2 1")
         #expect(try site.problems() == "")
+        try site.rig.must(1, "conclave service scale site_app=0")
+        let volume = "$(docker volume ls -q --filter label=conclave.volume.target=/app/node_modules)"
+        try site.rig.waitFor(1, "docker volume rm \(volume)")
+        try site.rig.must(1, "conclave service scale site_app=1")
+        #expect(try site.run("cat /app/node_modules/left-pad") == "2")
     }
 
     /// The cluster begins with the programs in `CONCLAVE_EARLIER_BIN`, which should be those of 0.10.0. Without that, it

@@ -8,6 +8,7 @@ struct DataStoryTests {
     private static let onceFailed: [(events: String, seed: UInt64)] = [
         ("rotation,rotation,rotation,rotation,week", 2), ("new-image,rollback", 2), ("reinstall", 2), ("lost-state", 2),
         ("late-disk", 2), ("restore", 2), ("remade-folder,crash", 2), ("new-variable,partition", 2),
+        ("drain,restore", 331),
     ]
 
     @Test(arguments: onceFailed)

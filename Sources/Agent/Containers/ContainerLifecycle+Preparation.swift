@@ -91,7 +91,8 @@ extension ContainerLifecycle {
 
     private mutating func takeVolumes(_ found: JSON, _ work: Preparation) -> [Effect] {
         var work = work
-        work.needs.mountVolumes(found["Volumes"]?.object ?? JSONObject())
+        let held = (found["Held"]?.array ?? []).compactMap(\.string)
+        work.needs.mountVolumes(found["Volumes"]?.object ?? JSONObject(), held: held)
         work.result.volumeNotice = found["Notice"]?.string ?? ""
         work.result.keepsData = found["Kept"]?.bool == true
         work.result.sharesKeptVolume = found["Shared"]?.bool == true

@@ -56,13 +56,20 @@ extension ContainerNeeds {
     }
 
     /// - Parameter volumes: the engine's names by target.
-    mutating func mountVolumes(_ volumes: JSONObject) {
+    /// - Parameter held: the paths whose volumes another container still has. Docker gives an empty volume the owner of
+    ///   the image's folder whenever it creates a container, which would lock that other program out.
+    mutating func mountVolumes(_ volumes: JSONObject, held: [String]) {
         guard var whole = body.object, var host = whole["HostConfig"]?.object else { return }
         var mounts = host["Mounts"]?.array ?? []
         for target in volumes.keys {
             let index = mounts.firstIndex { Self.target(of: $0) == target }
             var mount = index.flatMap { mounts[$0].object } ?? ["Type": "volume", "Target": JSON(target)]
             mount["Source"] = volumes[target]
+            if held.contains(target) {
+                var options = mount["VolumeOptions"]?.object ?? JSONObject()
+                options["NoCopy"] = true
+                mount["VolumeOptions"] = .object(options)
+            }
             if let index { mounts[index] = .object(mount) } else { mounts.append(.object(mount)) }
         }
         host["Mounts"] = .array(mounts)

@@ -8,6 +8,8 @@ import Wire
 package struct AttachedVolumes {
     /// The engine's names, by the paths in the container. The engine makes a volume for each other path.
     package var names: [String: String] = [:]
+    /// The paths whose volumes another container still has.
+    package var heldTargets: [String] = []
     /// What the user should know about them, a sentence each.
     package var notices: [String] = []
     package var hasKeptVolume = false
@@ -108,8 +110,10 @@ extension VolumeKeeper {
         row.until = .zero
         row.isPassedOver = false
         row.addMounts(of: fresh)
+        let holders = predecessors(of: work.user).filter { $0.volumes.contains(row.name) }
+        if !holders.isEmpty { work.result.heldTargets.append(row.target) }
         if row.kind == .kept {
-            let holders = predecessors(of: work.user).filter { $0.volumes.contains(row.name) }
+            work.result.notices += Self.changeNotices(of: volume, as: fresh)
             work.result.hasKeptVolume = true
             work.result.sharesKeptVolume = work.result.sharesKeptVolume || !holders.isEmpty
             if holders.contains(where: { engine.programRuns($0.launch.task) }) {
@@ -150,8 +154,7 @@ extension VolumeKeeper {
         changeLedger { ledger in
             noteLatestContainer(beside: user, in: &ledger)
             let left = ledger.present.filter { $0.isPassedOver && before[$0.name]?.isPassedOver == false }
-            let named = namedVolumes() ?? []
-            let lost = left.filter { $0.isKept && $0.isWritten && !named.contains($0.name) }
+            let lost = left.filter { $0.isKept && $0.isWritten }
             // A notice is cut if it is too long, and these matter most.
             let elsewhere = [user.keeping?.rules?.notice ?? ""].filter { !$0.isEmpty }
             result.notices.insert(contentsOf: lost.map(\.leftNotice.printable) + elsewhere, at: 0)
@@ -190,16 +193,35 @@ extension VolumeKeeper {
     private static func notice(of row: KeptVolume, _ keeping: VolumeKeeping) -> String? {
         let target = row.target.printable
         guard !DisposablePaths.include(row.target, marks: keeping.rules?.disposable ?? []) else { return nil }
+        let advice = "mount a named volume there before it has data that you need"
         guard row.parent.isEmpty else {
+            // An image's own files there, such as `node_modules`, need no copy.
+            guard row.imageFiles?.hasFiles != true else { return nil }
             return
                 "\(target) is an unnamed volume, so its data is not in \(PlaceName(row.parent.printable)), and a copy "
-                + "of that lacks it; mount that at \(target) itself"
+                + "of that lacks it; \(advice)"
         }
         guard !keeping.hasPeers else { return nil }
         let change = keeping.handsOnAll ? "a new image or " : "a new task or "
         return
             "\(target) is an unnamed volume, and its data will not survive \(row.kind == .kept ? "" : change)a move to "
-            + "another node; to keep it, mount a named volume there"
+            + "another node; \(advice)"
+    }
+
+    /// What is different for a task that gets a written volume.
+    private static func changeNotices(of volume: KeptVolume, as fresh: KeptVolume) -> [String] {
+        guard volume.isWritten else { return [] }
+        let target = volume.target.printable
+        var notices: [String] = []
+        if volume.isPassedOver {
+            notices.append("its new task gets the earlier data at \(target) back, in volume \(volume.name)")
+        }
+        if volume.child.isEmpty, !fresh.child.isEmpty {
+            notices.append(
+                "the new mount of \(PlaceName(fresh.child.printable)) hides whatever the unnamed volume at \(target) has "
+                    + "under that mount's path; those files stay in volume \(volume.name)")
+        }
+        return notices
     }
 
     private static func orderNotice(of row: KeptVolume) -> String {

@@ -123,7 +123,10 @@ package final class VolumeKeeper: UnnamedVolumeKeeper {
     func noteLatestContainer(beside user: VolumeUser, in ledger: inout VolumeLedger) {
         let slot = users.filter { $0.launch.service == user.launch.service && $0.launch.name == user.launch.name }
         let latest = slot.filter { $0.attached != nil }.reversed().max { $0.attached ?? .zero < $1.attached ?? .zero }
-        if let latest { ledger.noteLatest(latest.volumes, of: user.launch.service, task: user.launch.name) }
+        guard let latest else { return }
+        // A volume that it mounts by name is not passed over.
+        let volumes = latest.volumes + latest.mounts.map(\.source)
+        ledger.noteLatest(volumes, of: user.launch.service, task: user.launch.name)
     }
 
     // MARK: - The volumes that a container has

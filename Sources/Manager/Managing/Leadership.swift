@@ -107,7 +107,10 @@ package final class Leadership {
                 nodes.append(node)
                 stepRenewals(.changed)
                 concernsPlanner = true
-            case .cluster: keysAlarm.awaitEndOfTurn()
+            case .cluster:
+                keysAlarm.awaitEndOfTurn()
+                // Tasks may wait for the absent nodes that it lists.
+                concernsPlanner = true
             default: concernsPlanner = true
             }
         }

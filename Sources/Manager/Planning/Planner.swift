@@ -146,11 +146,12 @@ extension Planner {
                     rollout.state == .completed && !rollout.steps.contains { store.hasFixedVersions($0.source) }
                 due.formUnion(
                     store.followingServices(of: rollout).filter { !isInPlace || store.service($0)?.kind == .grant })
+            case .cluster: isGlobalDue = true
             default: break
             }
         }
         guard isGlobalDue else { return }
-        // An update may have waited for a sound node.
+        // An update may have waited for a sound node, or for one that is now declared lost.
         due.formUnion(watched)
         due.formUnion(store.globalServiceIDs)
     }

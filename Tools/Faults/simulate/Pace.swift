@@ -14,6 +14,7 @@ struct Pace {
 
     mutating func failed(_ error: some Error) {
         print(error)
+        fflush(nil)
         failures += 1
     }
 

@@ -54,7 +54,8 @@ extension ProblemFinder {
         let drop =
             isAtHand
             ? "docker volume rm \(name.shellWord) on its node" : "conclave volume move --empty \(name.shellWord)"
-        return "to use it again: \(first)\(mount)\(inFile(mountLines)); if the path holds nothing to keep: \(mark)"
+        return
+            "to use it instead of what the task has now: \(first)\(mount)\(inFile(mountLines)); if the path holds nothing to keep: \(mark)"
             + "\(inFile("x-conclave-disposable: [\(target)]")); to give up only this volume: \(drop)"
     }
 }

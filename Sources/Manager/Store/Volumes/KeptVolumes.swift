@@ -83,8 +83,11 @@ package struct KeptVolumes {
     /// The volume that a slot's running task has, and that its successor is expected to get.
     package func handedOn(at slot: UInt64) -> KeptVolume? {
         guard store.level >= FeatureLevel.keptData else { return nil }
-        return volumes(at: slot).last {
-            $0.isInUse && $0.isHandedOn && store.isAtHand($0) && node(of: $0)?.reportsKeptData == true
+        let covered = (service.spec?.task?.program?.mounts ?? []).filter { !$0.source.isEmpty }
+            .map { PlaceName.normalised(path: $0.target) }
+        return volumes(at: slot).last { volume in
+            volume.isInUse && volume.isHandedOn && !covered.contains(volume.target) && store.isAtHand(volume)
+                && node(of: volume)?.reportsKeptData == true
         }
     }
 

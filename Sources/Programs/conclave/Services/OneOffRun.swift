@@ -14,7 +14,7 @@ struct OneOffRun {
     static let command: Verb = Verb(
         "run", "Run a command once, with the image, networks and secrets of a service",
         discussion: """
-            Run a command once, with the image, networks, secrets and volumes of a service.
+            Run a command once, with the image, networks, secrets and mounts of a service. Its unnamed volumes are new.
 
             The command replaces the service's command; the image's entry point still applies. The task publishes no \
             ports, is not reachable under the service's DNS names, has no health check, and is never restarted. It \
@@ -46,6 +46,7 @@ struct OneOffRun {
         var generator = SystemRandomNumberGenerator()
         var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session.parsed)
         try refuseSecondWriter(beside: service, as: spec, session)
+        warnOfUnnamedVolumes(of: service, session)
         try chooseStreams(of: &spec, session)
         try pinVersions(in: &spec, session)
         for number in [SIGINT, SIGTERM, SIGHUP, SIGPIPE] { signal(number) { unsafe OneOffRun.interruption = $0 } }
@@ -135,6 +136,16 @@ struct OneOffRun {
             .conflict, "this would start the program of service \(service.name) a second time",
             why: "task \(task.name) writes to \(PlaceName(place.printable)), and two writers can destroy the data",
             try: "give another command, or scale the service to 0 first")
+    }
+
+    /// A backup that is made this way would be empty.
+    private static func warnOfUnnamedVolumes(of service: Service, _ session: Session) {
+        let targets = Set(service.keptVolumes.filter { $0.isInUse && $0.isHandedOn }.map(\.target.printable))
+        for target in targets.sorted() {
+            session.printWarning(
+                "the command gets a new unnamed volume at \(target), without the service's data; conclave exec reaches that"
+            )
+        }
     }
 
     private static func chooseStreams(of job: inout ServiceSpec, _ session: Session) throws(Failure) {

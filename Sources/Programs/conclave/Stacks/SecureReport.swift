@@ -98,7 +98,8 @@ struct SecureReport {
         let unused = Dictionary(grouping: variables.filter { !$0.isUsed }, by: \.file).sorted { $0.key < $1.key }.map {
             "\($0.value.map(\.name).joined(separator: ", ").printable) from \(files.shortName($0.key))"
         }
-        session.print("After the deploy, remove \((unused + replaced.map(files.shortName)).joined(separator: "; ")).")
+        session.print(
+            "After the deploy, remove \((unused + replaced.map(files.shortName)).joined(separator: ", and remove ")).")
         for kept in variables where kept.isUsed {
             session.print("Keep \(kept.name.printable) in \(files.shortName(kept.file)): the new file still uses it.")
         }

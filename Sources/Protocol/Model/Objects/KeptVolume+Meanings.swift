@@ -85,7 +85,7 @@ extension KeptVolume {
     package var leftNotice: String {
         let node = holder.map { " on node \($0.nodeName)" } ?? ""
         return
-            "the data at \(target) stays behind in volume \(name)\(node); conclave problem ls says how to get it back"
+            "the data at \(target) stays behind in volume \(name)\(node); unless a rollback brings it back, see conclave problem ls"
     }
 
     /// Whether an engine or a node may have given this name to an unnamed volume.

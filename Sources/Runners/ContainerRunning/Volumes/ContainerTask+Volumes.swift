@@ -34,7 +34,7 @@ extension AttachedVolumes {
         for (target, name) in names.sorted(by: <) { volumes[target] = JSON(name) }
         return [
             "Volumes": .object(volumes), "Notice": JSON(notices.joined(separator: "; ")), "Kept": JSON(hasKeptVolume),
-            "Shared": JSON(sharesKeptVolume),
+            "Shared": JSON(sharesKeptVolume), "Held": .array(heldTargets.map { JSON($0) }),
         ]
     }
 }
