@@ -177,8 +177,10 @@ struct ImageVolumesTests {
         try site.rig.must(1, "\(advice.output) -q")
         #expect(try site.run("echo $BUILD $(cat /html/*)") == "3 2 added")
         #expect(try site.problems() == "")
+        try site.run("head -c 102400 /dev/zero >/html/large")
         // The stack file does not have that mount.
         #expect(try site.deploy("3").contains("the data at /html stays behind"))
+        try site.rig.waitFor(1, "conclave problem ls --format json | grep 'has left 100KiB'")
     }
 
     @Test func `node_modules below a bind mount is always handed on, and a marked path is not`() throws {

@@ -81,6 +81,18 @@ struct UnknownDataTests {
         }
     }
 
+    @Test(arguments: [true, false])
+    func `a task on a folder that a disk hides is replaced once a person confirms the disk's`(isReported: Bool) {
+        var world = onSecond
+        let old = world.running.filter { $0.serviceName == "web" }.map(\.id)
+        if isReported { world.report(2, volumes: [], places: [Self.folder(9)]) }
+        world.moveVolume(Self.path, to: 2)
+        world.report(2, volumes: [], places: [Self.folder(9)])
+        world.settle()
+        #expect(world.nodeNumbers == [2])
+        #expect(!world.running.contains { old.contains($0.id) })
+    }
+
     // MARK: - After a restore
 
     /// The cluster is restored on a new manager. Its first manager n1 is removed, and nodes 2 and 3 have reported.
@@ -187,6 +199,9 @@ struct UnknownDataTests {
         world.settle(300)
         #expect(world.running("migrate").isEmpty)
         #expect(world.waitingReason.hasSuffix("conclave node lost n\(node)"))
+        let held = world.holdReason("app")
+        #expect(held?.hasFailed == false)
+        #expect(held?.fault?.text.hasSuffix("conclave node lost n\(node)") == true)
         world.declareLost("n\(node)")
         world.settle()
         #expect(world.running("migrate").count == 1)

@@ -87,12 +87,15 @@ extension AgentDriver {
         return missing.map { "the engine lacks volume \($0.name), which has the data at \($0.target)" }
     }
 
-    /// Describes the node with the volumes that were made for a prepared task, before the task can write to them.
+    /// Checks a prepared task's places again, since a pull may have taken minutes. Then describes the node with the
+    /// volumes that were made for the task, before it can write to them.
     func reportData(of task: StoredTask, _ prepared: PreparedTask, done: @escaping (PreparedTask) -> Void) {
-        guard prepared.keepsData || !task.places.isEmpty else { return done(prepared) }
+        guard prepared.keepsData || !task.places.isEmpty, let assigned = agent.task(task.id)?.task else {
+            return done(prepared)
+        }
         var reported = prepared
         reported.keepsData = true
-        examineForTask(task.places.filter { !$0.exists }.map(\.name)) { [self, reported] _, _ in
+        comparePlaces(of: assigned) { [self, reported] _ in
             awaitingDescription.append { done(reported) }
             describeNode()
         }

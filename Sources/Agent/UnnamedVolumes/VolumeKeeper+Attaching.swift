@@ -152,6 +152,12 @@ extension VolumeKeeper {
         let before = ledger
         user.attached = now
         changeLedger { ledger in
+            // A slot's volume that it mounts by name is its latest again, so it stays when that mount is removed.
+            for var row in user.mounts.compactMap({ ledger[$0.source] })
+            where row.serviceID == user.launch.service && row.task == user.launch.name {
+                row.lastStart = now
+                ledger.noteUse(row)
+            }
             noteLatestContainer(beside: user, in: &ledger)
             let left = ledger.present.filter { $0.isPassedOver && before[$0.name]?.isPassedOver == false }
             let lost = left.filter { $0.isKept && $0.isWritten }

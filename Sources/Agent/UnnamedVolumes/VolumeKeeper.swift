@@ -113,6 +113,10 @@ package final class VolumeKeeper: UnnamedVolumeKeeper {
         guard let user = user(task) else { return }
         users.removeAll { $0 === user }
         for name in user.surplus { engine.removeVolume(name) { _ in } }
+        for name in user.mounts.map(\.source) where ledger[name]?.isInUse == false {
+            changeLedger { $0.change(name) { $0.until = now } }
+            examineVolume(name) {}
+        }
         guard user.keeping != nil else { return }
         changeLedger { noteLatestContainer(beside: user, in: &$0) }
         // A volume counts as being in use until it is known what the task has left in it.

@@ -287,6 +287,8 @@ struct UpdateSupervisor {
         if let waiting = attempts.last, waiting.isAlive, waiting.nodeID == .none {
             // Its predecessor is being stopped for it, and may take its time.
             guard waiting.status?.reason != .awaitsVolume else { return nil }
+            // Only the node's return, or a person, ends that wait.
+            guard waiting.status?.fault?.reason != .nodeSilent else { return nil }
             let created = waiting.meta?.created ?? view.time
             let begin = view.isAhead(created) ? view.begun : max(waiting.startAfter, created, view.begun)
             let end = begin.adding(milliseconds: PlanLimits.pendingMilliseconds)

@@ -24,7 +24,7 @@ extension ProblemFinder {
             else { continue }
             let known = [own, home.leftBehind?.nodeName ?? ""] + home.refusedCopies
             let other = store.nodes(holding: volume).first { node in
-                guard let facts = node.facts(of: volume), !facts.isFile else { return false }
+                guard !node.isLost, let facts = node.facts(of: volume), !facts.isFile else { return false }
                 return (1..<recreated.rawValue).contains(facts.identity) && !known.contains(node.name)
                     && finder.suits(node)
             }

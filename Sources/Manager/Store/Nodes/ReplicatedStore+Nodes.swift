@@ -163,7 +163,7 @@ extension ReplicatedStore {
             if node.accepted == nil { node.accepted = observation.accepted }
             if at.level >= FeatureLevel.volumes { noticeVolumes(of: &node, after: before) }
             if at.level >= FeatureLevel.keptData { Self.noticeAnswer(of: &node, after: before) }
-            if at.level >= FeatureLevel.places { noticePlaces(of: node, after: before) }
+            if at.level >= FeatureLevel.places { noticePlaces(of: node, after: before, at) }
             if node != before { put(node, at) }
             if at.level >= FeatureLevel.keptData { noticeKeptData(of: node, after: before, at) }
             if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }

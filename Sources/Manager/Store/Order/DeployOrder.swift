@@ -66,6 +66,7 @@ package struct DeployOrder {
         guard other.hold == nil else {
             return reason(toHold: other, &walk).flatMap { $0.hasFailed ? $0 : nil } ?? waiting
         }
+        if let silence = silentRun(of: other) { return silence }
         let positions = currentPositions(of: other)
         if let failure = failedUpdate(of: other) ?? failure(of: other, positions, mustEnd: dependency.awaitsCompletion)
         {
@@ -89,6 +90,15 @@ package struct DeployOrder {
         return HoldReason(
             "an earlier run of \(step.name) has not ended yet; to stop it: conclave service update --force \(step.name)",
             step.name)
+    }
+
+    /// A migration that waits for a silent node has not failed.
+    @inline(never)
+    private func silentRun(of step: Service) -> HoldReason? {
+        let waiting = store.tasks(of: step.id).filter { $0.isActive && $0.nodeID == .none }
+        return waiting.compactMap(\.status?.fault).first { $0.reason == .nodeSilent }.map {
+            HoldReason($0.prefixed("\(step.name) waits: "), step.name)
+        }
     }
 
     @inline(never)

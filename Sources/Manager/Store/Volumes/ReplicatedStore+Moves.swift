@@ -63,6 +63,9 @@ extension ReplicatedStore {
                 $0.constraints = (owners.first { $0.name == old.service }?.spec?.task).constraintsHash
             }
             if keepsData { recordChoice(command, in: &home, after: old) }
+            if keepsData, old.place?.nodeID == command.nodeID, let facts = node?.facts(of: volume) {
+                stopTasks(of: old, unlessOn: facts, at)
+            }
             putSilently(home)
         }
         if keepsData { _ = forgetShare(volume, at) }
@@ -91,6 +94,21 @@ extension ReplicatedStore {
         guard !isOwned else { return false }
         if command.acceptsEmpty, try giveUpKeptVolume(command.volume, at) { return true }
         return forgetShare(command.volume, at)
+    }
+
+    /// A task keeps the folder that it started with, even one that a disk now hides. So it is replaced when a person
+    /// confirms another.
+    mutating func stopTasks(of home: VolumeHome, unlessOn confirmed: PlaceFacts, _ at: ApplyContext) {
+        guard home.identity != 0, confirmed.identity != 0, confirmed.identity != home.identity,
+            let owner = service(named: home.service)
+        else { return }
+        for var task in tasks(of: owner.id)
+        where task.isPlaced && task.nodeID == home.place?.nodeID
+            && data(of: task, owner).ownPlaces.contains(home.volume)
+        {
+            task.desired = .shutdown
+            put(task, at)
+        }
     }
 
     /// Records the data that a person has confirmed, and the copies that the person has passed over.

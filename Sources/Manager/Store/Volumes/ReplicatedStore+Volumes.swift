@@ -133,7 +133,7 @@ extension ReplicatedStore {
     }
 
     /// Notes the identity of the data that tasks have begun to use on a node, or that a person has confirmed there.
-    mutating func noticePlaces(of node: Node, after before: Node) {
+    mutating func noticePlaces(of node: Node, after before: Node, _ at: ApplyContext) {
         let rows = node.description?.places?.rows ?? []
         if level >= FeatureLevel.keptData, rows.isEmpty { keepClaimedIdentities(on: before) }
         let isAnswer = before.askedAt != node.askedAt
@@ -146,7 +146,10 @@ extension ReplicatedStore {
                 let isConfirmed = isAnswer && home.awaitsIdentity
                 guard isFirst || isConfirmed else { continue }
                 // An empty folder is not the data that the person has confirmed, but a disk that is not mounted.
-                if isFirst || node.hasData(in: facts.name) { home.identity = facts.identity }
+                if isFirst || node.hasData(in: facts.name) {
+                    stopTasks(of: home, unlessOn: facts, at)
+                    home.identity = facts.identity
+                }
                 home.awaitsIdentity = false
                 putSilently(home)
             }

@@ -130,7 +130,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// - Remedy: [Choose a policy](../Users/Services/Volumes.md).
     case volumePolicyUnset = "volume-policy-unset"
     /// A task did not get data that an earlier task wrote: it has moved to another node, or has got a new unnamed
-    /// volume.
+    /// volume. For the unnamed volumes that a release before 0.11.0 has left, it is only a warning.
     /// - Remedy: [Choose the data to use](../Users/Services/Volumes.md), as the problem's advice shows.
     case volumeLeftBehind = "volume-left-behind"
     /// After a restore, a node has turned up with another copy of a volume or folder, which may be the newer one.

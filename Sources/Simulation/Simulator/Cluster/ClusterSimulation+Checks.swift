@@ -208,7 +208,10 @@ extension ClusterSimulation {
 
     /// Whether another task of a program's slot runs on a node that held its lease all the time.
     private func isKept(_ other: SimulatedProgram, on node: SimulatedNode, beside program: SimulatedProgram) -> Bool {
-        other.launch.task != program.launch.task && other.launch.name == program.launch.name && other.isAlive
+        // A new start-first service does not wait for the tasks of a removed one with its name.
+        let startsFirst = program.launch.name.hasPrefix(SimulatedUser.startFirst)
+        guard !startsFirst || other.launch.service == program.launch.service else { return false }
+        return other.launch.task != program.launch.task && other.launch.name == program.launch.name && other.isAlive
             && !node.isHostile && other.isStarted && node.leaseEnd > world.now && node.unleasedAt <= other.startedAt
     }
 

@@ -1,5 +1,6 @@
 import Model
 import Node
+import Platform
 import Store
 import Wire
 
@@ -215,6 +216,11 @@ extension DataStory {
 
     /// A program that runs keeps the folder that was deleted.
     private func remakeFolders(on host: SimulatedHost) {
+        // Nothing can guard the moment between a node's last look at a folder and the engine's mount of it.
+        for program in host.programs.values where !program.isStarted && program.mounts != nil {
+            let service = StoryStack.services.first { $0.name == program.launch.serviceName }
+            if let service, service.mount?.type == .bind { judge.excuse(service.name) }
+        }
         for path in host.files.places.keys.sorted() where shares[path] == nil {
             host.files.places[path] = SimulatedFolder(on: host)
         }

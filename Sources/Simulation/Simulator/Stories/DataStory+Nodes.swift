@@ -58,7 +58,7 @@ extension DataStory {
     /// Makes a host join, unless the cluster knows it as it is.
     private func joinAgain(_ node: SimulatedNode) throws(Failure) {
         let id = node.daemon?.inspectedNode ?? .none
-        guard desk.daemon?.store?.node(id) == nil else { return }
+        if desk.daemon?.store?.node(id) != nil, try !staysDown(node) { return }
         if id != .none {
             world.cuts = []
             node.loseDisk()
@@ -67,9 +67,23 @@ extension DataStory {
         try removeRows(of: node)
         let isManager = cluster.managers.contains { $0 === node }
         try require(try cluster.joinRequest(as: isManager ? .manager : .worker), at: node)
+        guard isManager else { return }
         try cluster.advance(
-            for: 60, until: { desk.daemon?.store?.nodes(named: node.host.name).first?.memberState != .learner },
+            for: 60,
+            until: {
+                guard let store = desk.daemon?.store, let row = store.nodes(named: node.host.name).first else {
+                    return false
+                }
+                return store.configuration.voters.contains(row.member)
+            },
             else: { "\(node.host.name) gets no vote" })
+    }
+
+    /// A worker with newer keys than a backup's can't connect, and must leave and join again, as the manual says.
+    private func staysDown(_ node: SimulatedNode) throws(Failure) -> Bool {
+        guard cluster.isRestored, world.cuts.isEmpty else { return false }
+        for _ in 0..<40 where node.leaseEnd <= world.now { try cluster.advanceSeconds(1) }
+        return node.leaseEnd <= world.now
     }
 
     // MARK: - Backups
@@ -95,7 +109,8 @@ extension DataStory {
             cluster.boot(manager)
         }
         cluster.forgetHistory()
-        // No person restores a backup before the leases of the lost managers have ended.
+        // No person restores a backup before the leases of the lost managers have ended. Meanwhile all may be idle.
+        world.plan(after: 20_000_000) {}
         try cluster.advanceSeconds(20)
         let disks = hosts.map { HostDisks(of: $0.host) } + lateDisks.values
         judge.forgetRows(notAmong: disks.reduce(into: Set(shares.values.flatMap(\.rows))) { $0.formUnion($1.rows) })
