@@ -63,7 +63,8 @@ struct DataSafetyTests {
             let slowly = "{ sleep 3; cat; }"
             let line =
                 "conclave service run -i \(service) sh -c 'cat; echo late >&2; exit 3' <in 2>said | \(slowly) >out"
-            #expect(try rig.must(1, "\(line); echo ${PIPESTATUS[0]} $(cat said); cmp in out") == "3 late\n")
+            let said = "$(grep -v '^warning: the command gets a new unnamed volume' said)"
+            #expect(try rig.must(1, "\(line); echo ${PIPESTATUS[0]} \(said); cmp in out") == "3 late\n")
         }
         #expect(try rig.must(1, "conclave service run plain cat <in").contains("does not get it without -i"))
         #expect(try rig.must(1, "conclave exec db.1 cat <in").contains("does not get it without -i"))

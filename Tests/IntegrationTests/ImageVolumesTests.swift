@@ -196,8 +196,9 @@ struct ImageVolumesTests {
         #expect(try site.run("echo $BUILD $(cat /app/node_modules/left-pad) $(ls /cache)") == "2 1")
         #expect(try site.problems() == "")
         try site.rig.must(1, "conclave service scale site_app=0")
-        let volume = "$(docker volume ls -q --filter label=conclave.volume.target=/app/node_modules)"
-        try site.rig.waitFor(1, "docker volume rm \(volume)")
+        let docker = "docker -H unix://\(site.rig.engineSocket("m1"))"
+        let volume = "$(\(docker) volume ls -q --filter label=conclave.volume.target=/app/node_modules)"
+        try site.rig.waitFor(1, "\(docker) volume rm \(volume)")
         try site.rig.must(1, "conclave service scale site_app=1")
         #expect(try site.run("cat /app/node_modules/left-pad") == "2")
     }

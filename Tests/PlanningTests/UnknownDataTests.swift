@@ -86,7 +86,9 @@ struct UnknownDataTests {
         var world = onSecond
         let old = world.running.filter { $0.serviceName == "web" }.map(\.id)
         if isReported { world.report(2, volumes: [], places: [Self.folder(9)]) }
-        world.moveVolume(Self.path, to: 2)
+        var move = MoveVolume { $0.volume = Self.path }
+        move.nodeID = World.node(2)
+        world.run(.moveVolume(move))
         world.report(2, volumes: [], places: [Self.folder(9)])
         world.settle()
         #expect(world.nodeNumbers == [2])

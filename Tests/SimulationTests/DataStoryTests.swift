@@ -9,6 +9,11 @@ struct DataStoryTests {
         ("rotation,rotation,rotation,rotation,week", 2), ("new-image,rollback", 2), ("reinstall", 2), ("lost-state", 2),
         ("late-disk", 2), ("restore", 2), ("remade-folder,crash", 2), ("new-variable,partition", 2),
         ("drain,restore", 331),
+        ("new-files,partition", 89), ("scaling,restore", 187), ("redeploy,same-deploy,scaling,remade-folder", 134),
+        ("lost-state,restore,new-leader,restore,new-leader,crash,new-variable", 24),
+        ("rotation,removal,rebuilt-tag,rollback,scaling,drain,scaling,restore", 59),
+        ("new-files,backup,new-image,redeploy,drain", 112), ("new-leader,removal,restore,redeploy,late-disk,move", 248),
+        ("new-leader,new-variable,rollback,new-image,removal,missing-share,partition,drain", 103),
     ]
 
     @Test(arguments: onceFailed)
