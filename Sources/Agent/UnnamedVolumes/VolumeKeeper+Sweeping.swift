@@ -66,8 +66,12 @@ extension VolumeKeeper {
     /// A daemon may have died between a container's removal and the note of it.
     private func isDue(_ row: KeptVolume) -> Bool {
         guard let next = sweep.nextExamination[row.name] else { return true }
-        guard row.isInUse else { return false }
-        return !isHeld(row.name) || row.isKept && next <= environment.time.now
+        if row.isInUse, !isHeld(row.name) { return true }
+        return row.isKept && mayGrow(row) && next <= environment.time.now
+    }
+
+    private func mayGrow(_ row: KeptVolume) -> Bool {
+        row.isInUse || users.contains { $0.mounts.contains { $0.source == row.name } }
     }
 
     /// Enters the volumes whose labels say that they are kept, and forgets those that somebody has deleted.
@@ -172,7 +176,7 @@ extension VolumeKeeper {
                 ledger.change(row.name) { known in
                     let isUnused = !wasHeld && !isHeld(row.name) && known.lastStart == row.lastStart
                     if isUnused, known.isInUse { known.until = now }
-                    known.takeContent(content)
+                    known.takeContent(content, mayGrow: mayGrow(known))
                 }
             }
             done()
@@ -193,12 +197,12 @@ extension VolumeKeeper {
 
 extension KeptVolume {
     /// - Parameter content: `nil`: it could not be read, and so counts as written.
-    fileprivate mutating func takeContent(_ content: VolumeContent?) {
+    fileprivate mutating func takeContent(_ content: VolumeContent?, mayGrow: Bool) {
         guard let content else { return isWritten = true }
         // An engine fills an empty volume with the image's files again, so it has nothing to lose.
         isWritten = content.files.hasFiles && content.files != imageFiles
         // Each change of a node's report enters the managers' log, so a volume that grows is reported in steps.
-        let isClose = isInUse && content.bytes / 5 * 4 <= bytes && bytes / 5 * 4 <= content.bytes
+        let isClose = mayGrow && content.bytes / 5 * 4 <= bytes && bytes / 5 * 4 <= content.bytes
         if !isClose { bytes = content.bytes }
     }
 }

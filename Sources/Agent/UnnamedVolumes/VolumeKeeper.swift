@@ -113,8 +113,8 @@ package final class VolumeKeeper: UnnamedVolumeKeeper {
         guard let user = user(task) else { return }
         users.removeAll { $0 === user }
         for name in user.surplus { engine.removeVolume(name) { _ in } }
-        for name in user.mounts.map(\.source) where ledger[name]?.isInUse == false {
-            changeLedger { $0.change(name) { $0.until = now } }
+        for name in user.mounts.map(\.source) where ledger[name] != nil {
+            if ledger[name]?.isInUse == false { changeLedger { $0.change(name) { $0.until = now } } }
             examineVolume(name) {}
         }
         guard user.keeping != nil else { return }

@@ -41,6 +41,7 @@ struct Convergence {
 
     /// What the new tasks' nodes say about their images and unnamed volumes.
     private var notices: Set<String> = []
+    private var noticedRevision: Revision?
 
     private init(_ reference: String, isRollback: Bool, isForced: Bool, ignoresHold: Bool) {
         self.ignoresHold = ignoresHold
@@ -125,10 +126,15 @@ struct Convergence {
             ($0.task?.status?.imageWarning ?? "", $0.nodeName)
         }
         imageWarnings = Dictionary(warnings.filter { !$0.0.isEmpty }) { first, _ in first }
+        if !progress.rollback.isEmpty { reason = progress.rollback }
+        // What a failed attempt left behind is no longer so once the rollback's task has got it back.
+        let revision = shown.service?.meta?.specRevision
+        if revision != noticedRevision { notices = [] }
+        noticedRevision = revision
         for shownTask in tasks where current.contains(shownTask.task?.id ?? .none) {
+            guard reason.isEmpty || shownTask.task?.serviceRevision == revision else { continue }
             notices.formUnion(shownTask.notices(of: shown.service ?? Service(), since: session.now))
         }
-        if !progress.rollback.isEmpty { reason = progress.rollback }
         note = ""
         switch shown.service?.hold == nil ? progress.outcome : .underWay {
         case .underWay:
