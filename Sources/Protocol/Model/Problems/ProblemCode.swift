@@ -106,6 +106,20 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// ends after as long without a failure, or when the service is changed.
     /// - Remedy: Raise the memory limit, or read the tasks' logs and correct the service.
     case tasksKeepFailing = "tasks-keep-failing"
+    /// A service's tasks have exited with 0 five times in a row, each within ten minutes, and the service has no restart
+    /// policy of its own. It may be a job that is repeated for ever.
+    /// - Remedy: Give it a [restart policy](../Users/Services/Jobs.md): `"no"` runs it once.
+    case serviceKeepsEnding = "service-keeps-ending"
+    /// For two minutes, a running task's replacement would have had to wait or would have failed. The next crash, reboot
+    /// or rotation would leave the service down.
+    /// - Remedy: Follow the advice that comes with the problem.
+    case serviceCannotRestart = "service-cannot-restart"
+    /// An update, rollout, migration, move or removal has made no progress for 15 minutes.
+    /// - Remedy: Follow the advice that comes with the problem.
+    case changeStalled = "change-stalled"
+    /// `conclave import swarm` has begun to move a stack, and has not finished. The stack may run nowhere.
+    /// - Remedy: Continue the move or go back, with the commands that the problem shows.
+    case moveInterrupted = "move-interrupted"
     /// A daily check has found that the registry refuses a service's login or no longer has its image, and a node that
     /// could get the task lacks that image.
     /// - Remedy: [Store a new login, or push the image again](../Users/Services/Images.md).
@@ -269,7 +283,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .daemonDown, .nodeRemoved, .managerLocked, .noLeader, .safeMode, .managerUnreachable, .managerDiskFull,
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
             .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused,
-            .engineRulesLost, .networkPathBroken, .volumeSecondCopy, .volumeSecondWriter:
+            .engineRulesLost, .networkPathBroken, .volumeSecondCopy, .volumeSecondWriter, .moveInterrupted:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,
@@ -281,7 +295,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
             .credentialRevived, .notificationFailed, .accessRemains, .driverHeld, .nameClaimed, .linkKept,
-            .proxyBlind, .unclassified:
+            .proxyBlind, .serviceKeepsEnding, .serviceCannotRestart, .changeStalled, .unclassified:
             .warning
         }
     }
