@@ -66,7 +66,7 @@ import Wire
             + "| task user task_id actor caller tool",
         "GetLastOutput": "| task task_id actor",
         "LogsStart": "follow tail since | reference is_of_stack known task_id actor",
-        "GetUsage": "asks_tag | task task_id actor tag image_digest",
+        "GetUsage": "asks_tag asks_mounts | task task_id actor tag image_digest",
         "LogsPosition": "next time | task_id", "Actor": "| kind uid gid host name user_id key_id",
     ]
 

@@ -47,9 +47,10 @@ import Wire
     }
 
     @Test(arguments: [false, true])
-    func `a task runs until its node has the next image, or the time is up`(isFetched: Bool) throws {
+    func `a task runs until its node has the next image, or an earlier release's time is up`(isFetched: Bool) throws {
         var world = world()
-        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
+        let level = isFetched ? FeatureLevel.own : FeatureLevel.successors - 1
+        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], level: level, fetchesAhead: true) }
         let old = world.running.sorted { $0.slot < $1.slot }
         var next = spec(replicas: 2)
         next.task?.container?.image = "app:2"
@@ -69,7 +70,7 @@ import Wire
     }
 
     @Test(arguments: [FailureAction.pause, .rollback, .continue])
-    func `a failed pull stops no task, unless the update ignores failures`(action: FailureAction) throws {
+    func `a failed pull stops no task, whatever the failure action`(action: FailureAction) throws {
         var world = world()
         for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
         let old = Set(world.running.map(\.id))
@@ -84,9 +85,8 @@ import Wire
             world.changedTasks.insert(id)
         }
         world.pass(milliseconds: 30_000)
-        #expect((Set(world.running.map(\.id)) == old) == (action != .continue))
-        #expect(
-            world.status?.state == (action == .pause ? .paused : action == .rollback ? .rollbackCompleted : .completed))
+        #expect(Set(world.running.map(\.id)) == old)
+        #expect(world.status?.state == (action == .rollback ? .rollbackCompleted : .paused))
         if action == .pause {
             #expect(world.status?.message.hasSuffix("was left running: manifest unknown") == true)
             // The same spec again waits for a new pull.

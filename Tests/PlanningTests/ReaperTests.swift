@@ -34,7 +34,7 @@ import Wire
         #expect(surplus(occupied, keeping: 2) == [0])
         #expect(surplus(occupied, keeping: 0) == [0, 1, 2])
         #expect(
-            TaskReaper.tasksToRemove(occupied, keeping: 0, and: occupied.tasks[0].id) { _ in true }.map(\.id.low) == [
+            TaskReaper.tasksToRemove(occupied, keeping: 0, and: [occupied.tasks[0].id]) { _ in true }.map(\.id.low) == [
                 1, 2,
             ])
     }

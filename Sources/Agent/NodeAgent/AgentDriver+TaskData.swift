@@ -38,23 +38,30 @@ extension AgentDriver {
     }
 
     private func comparePlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
-        let rules = task.volumeRules ?? VolumeRules()
-        let others = rules.shares + rules.needed.map(\.name)
-        guard !task.places.isEmpty || !others.isEmpty else { return done(task) }
-        examineForTask(task.places.map(\.name) + others) { [self] found, engine in
-            let fault =
-                zip(task.places, found).lazy.compactMap { Self.doubt(about: $1, expecting: $0.identity) }.first
-                ?? missingShare(among: rules.shares) ?? Self.missingVolume(among: rules.needed, engine)
+        examineData(of: task) { [self] found, fault in
             if let fault {
                 return stepAgent(.runner(task.id, .program(.failed(reason: Fault(.volumeAway, text: fault)))))
             }
             var checked = task
-            checked.places = Array(found.prefix(task.places.count))
+            checked.places = found
             done(checked)
         }
     }
 
-    private func examineForTask(_ names: [String], done: @escaping ([PlaceFacts], EnginePlaces?) -> Void) {
+    /// - Parameter done: gets the facts of the task's own places, and why the task must not start, if it must not.
+    func examineData(of task: StoredTask, done: @escaping ([PlaceFacts], String?) -> Void) {
+        let rules = task.volumeRules ?? VolumeRules()
+        let others = rules.shares + rules.needed.map(\.name)
+        guard !task.places.isEmpty || !others.isEmpty else { return done([], nil) }
+        examineForTask(task.places.map(\.name) + others) { [self] found, engine in
+            let fault =
+                zip(task.places, found).lazy.compactMap { Self.doubt(about: $1, expecting: $0.identity) }.first
+                ?? missingShare(among: rules.shares) ?? Self.missingVolume(among: rules.needed, engine)
+            done(Array(found.prefix(task.places.count)), fault)
+        }
+    }
+
+    func examineForTask(_ names: [String], done: @escaping ([PlaceFacts], EnginePlaces?) -> Void) {
         examinePlaces(names) { [weak self] found, engine in
             guard let self, !isShut else { return }
             for facts in found { survey.found[facts.name] = facts }

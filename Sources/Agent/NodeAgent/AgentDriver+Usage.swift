@@ -29,6 +29,11 @@ extension AgentDriver {
             return concludeUsage(
                 stream, task, Failure(.notFound, "the task is not running on node \(nodeName)"))
         }
+        guard !start.asksMounts else {
+            return findStaleMounts(of: task) { [weak self] targets in
+                self?.concludeUsage(stream, task, TaskUsage { $0.staleMounts = targets })
+            }
+        }
         runner(of: task).usage(task) { [weak self] result in
             guard let self else { return }
             switch result {

@@ -4,9 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <linux/openat2.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 static int is_shared_file_system(const char *path) {
     enum { GFS2 = 0x01161970, LUSTRE = 0x0BD00BD0 };
@@ -46,4 +49,19 @@ int cl_examine_place(const char *path, cl_place *place) {
     int has_birth = (status.stx_mask & STATX_BTIME) != 0 && status.stx_btime.tv_sec != 0;
     place->birth = has_birth ? (uint64_t)status.stx_btime.tv_sec * 1000000000 + status.stx_btime.tv_nsec : status.stx_ino;
     return 0;
+}
+
+int cl_is_other_file(const char *source, const char *root, const char *target) {
+    struct stat wanted, seen;
+    if (stat(source, &wanted) != 0) return -errno;
+    if (!S_ISDIR(wanted.st_mode) && !S_ISREG(wanted.st_mode)) return 0;
+    int folder = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) return -errno;
+    // The process's own links must not lead out of its root.
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
+    int file = (int)syscall(SYS_openat2, folder, target, &how, sizeof how);
+    int error = file < 0 || fstat(file, &seen) != 0 ? errno : 0;
+    if (file >= 0) close(file);
+    close(folder);
+    return error != 0 ? -error : seen.st_dev != wanted.st_dev || seen.st_ino != wanted.st_ino;
 }

@@ -57,7 +57,9 @@ extension Cause {
 
     private static func isUnproven(_ task: StoredTask, of service: Service) -> Bool {
         guard task.isActive, let status = task.status, !status.nextError.isEmpty else { return false }
-        return status.nextRevision == service.meta?.specRevision
+        // After another node's failure, the task's own node is asked.
+        let isFinal = [.none, task.nodeID].contains(task.successorNode) || service.updateStatus?.isPaused == true
+        return isFinal && status.nextRevision >= max(service.meta?.specRevision ?? .zero, task.successorAsked)
     }
 
     /// The task for which the update is paused, or went back by itself.

@@ -81,18 +81,19 @@ extension ClusterClient {
     /// The current resource usage of each of `tasks`, in order, or the reason why it is unknown.
     ///
     /// - Throws: `Failure` from the connection.
-    package func usage(of tasks: [TaskID], asksTag: Bool = false) throws(Failure) -> [TaskUsage] {
+    package func usage(of tasks: [TaskID], asking question: GetUsage = GetUsage()) throws(Failure) -> [TaskUsage] {
         var usages: [TaskUsage] = []
         while usages.count < tasks.count {
-            let streams = tasks[usages.count...].prefix(Self.maxUsages).map { requestUsage(of: $0, asksTag: asksTag) }
+            let streams = tasks[usages.count...].prefix(Self.maxUsages).map { requestUsage(of: $0, question) }
             let deadline = loop.now + timeout
             for stream in streams { usages.append(try awaitUsage(stream, until: deadline)) }
         }
         return usages
     }
 
-    private func requestUsage(of task: TaskID, asksTag: Bool) -> UInt32 {
-        let start = GetUsage { ($0.task, $0.asksTag) = (task.description, asksTag) }
+    private func requestUsage(of task: TaskID, _ question: GetUsage) -> UInt32 {
+        var start = question
+        start.task = task.description
         let stream = openStream()
         connection.sendFrame(.getUsage, stream: stream, start.encoded())
         return stream

@@ -124,6 +124,10 @@ package final class LinuxFiles: Files {
         return facts
     }
 
+    package func isOtherFile(_ source: String, than target: String, of pid: UInt32) -> Bool {
+        unsafe cl_is_other_file(source, "/proc/\(pid)/root", target) == 1
+    }
+
     @discardableResult
     package func remove(_ path: String) throws(SystemError) -> Bool {
         guard let found = try status(path) else { return false }

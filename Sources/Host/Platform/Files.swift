@@ -37,6 +37,9 @@ package protocol Files: AnyObject, Sendable {
     func status(_ path: String) throws(SystemError) -> FileStatus?
     /// What a bind mount of `path` would show. May block for long on a network file system.
     func examinePlace(_ path: String) -> PlaceFacts
+    /// Whether `source` now leads to another folder or file than a process has mounted at `target`. `false` also if that
+    /// can't be told. May block for long on a network file system.
+    func isOtherFile(_ source: String, than target: String, of pid: UInt32) -> Bool
     /// The bytes that `path` occupies on its disk, without holes, and the bytes that are free there for any user.
     /// `nil`: the path does not exist, or the file system does not report them.
     func space(of path: String) -> (taken: UInt64, free: UInt64)?

@@ -209,9 +209,14 @@ extension RequestPlanner {
         {
         case .confirmed: shown.confirmed += 1
         case .failed: shown.failed += 1
-        case .behind(let lag): noteWait(Fault(text: lag.text))
+        case .behind(let lag): noteWait(restartObstacle(to: task) ?? Fault(text: lag.text))
         case .obstructed(let fault): noteWait(fault)
         }
+    }
+
+    private func restartObstacle(to task: StoredTask) -> Fault? {
+        guard store.isOutdated(task), !task.isStep, let service = store.service(task.serviceID) else { return nil }
+        return RestartCheck(of: service, in: store).obstacle(to: task)?.fault.prefixed("it could not be restarted: ")
     }
 
     private static func whyUnplaced(_ task: StoredTask) -> String {
@@ -240,6 +245,7 @@ extension RequestPlanner {
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             shown.addProgress(ofJob: service, in: store, zones: zones)
+            if !list.references.isEmpty { shown.restartProblem = RestartCheck(of: service, in: store).problem() }
             if service.hold != nil {
                 let order = DeployOrder(
                     store, observed, at: observed.time)

@@ -33,6 +33,10 @@ extension Dispatcher {
         for case .service(let id) in objects { services.insert(id) }
         for case .task(let id) in objects {
             if let node = successors.update(id, store) { markDirty(node) }
+            // The same node may be asked again, for another change.
+            if let task = store.sharedTask(id), task.value.successorAsked != .zero {
+                noticeSuccessor(of: task.value, store)
+            }
             // The replica that stays may be the only one now.
             guard let task = store.sharedTask(id), task.value.desired == .remove, task.value.isAlive else { continue }
             if store.service(task.value.serviceID)?.hasOneReplica == true { services.insert(task.value.serviceID) }

@@ -33,7 +33,8 @@ package struct SuspectServices: Sendable {
         }
         let observed = Observations(tasks: observed)
         services = services.filter { id in
-            store.service(id).map { $0.mayHaveOtherProblem || !store.hasAllReplicas($0, observed, at: time) } ?? false
+            store.service(id).map { $0.mayHaveOtherProblem || !store.hasAllReplicas($0, observed, at: time) } == true
+                || store.sharedTasks(of: id).contains { $0.value.isAlive && !$0.value.isActive }
         }
         updated = store.index
         return services.sorted()
@@ -45,6 +46,7 @@ extension Service {
     /// volumes also depend on the nodes.
     fileprivate var mayHaveOtherProblem: Bool {
         kind != .service || spec?.global != nil || hold != nil || hasMounts || !keptVolumes.isEmpty
-            || updateStatus?.isPaused == true
+            || updateStatus?.isPaused == true || [.updating, .rollbackStarted].contains(updateStatus?.state)
+            || spec?.runsOnce == true
     }
 }

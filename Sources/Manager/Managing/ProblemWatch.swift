@@ -15,6 +15,7 @@ final class ProblemWatch {
     private var heartbeats: DeliveryPacer
     private var failures = FailureHistory()
     let images: ImageWatch
+    private var restarts = RestartWatch()
     /// When the problems were last listed, and as of which entry.
     private var scanned: (at: Moment, index: Index)
     private var nextTick = Moment.zero
@@ -37,6 +38,9 @@ final class ProblemWatch {
         heartbeats = DeliveryPacer(pause: .seconds(300), receiver: store.heartbeatReceiver)
         images = ImageWatch(manager, inherited: services(with: .imageUnavailable))
         scanned = (manager.now, .zero)
+        for id in services(with: .serviceCannotRestart) {
+            restarts.inherit(id, at: manager.now, time: manager.wallClock)
+        }
         for id in services(with: .tasksKeepFailing) {
             failures.inherit(id, store, at: manager.now, time: manager.wallClock)
         }
@@ -46,7 +50,8 @@ final class ProblemWatch {
     var problems: [Problem] {
         let store = manager.store
         let deliveries = [messenger.pacer.problem(of: "messages", store), heartbeats.problem(of: "heartbeats", store)]
-        return failures.problems(in: store, at: manager.now) + images.problems + deliveries.compactMap(\.self)
+        return failures.problems(in: store, at: manager.now) + restarts.problems(in: store, at: manager.now)
+            + images.problems + deliveries.compactMap(\.self)
     }
 
     func taskChanged(_ id: TaskID) {
@@ -72,6 +77,7 @@ final class ProblemWatch {
     private func scanProblems() {
         scanned = (manager.now, manager.store.index)
         failures.forgetOld(at: manager.now)
+        restarts.observe(manager.store, at: manager.now, time: manager.wallClock)
         let (began, ended) = messenger.notifier.observe(manager.leadersProblems, at: manager.now)
         let lines =
             began.map { line(.warning, "a problem began", $0) } + ended.map { line(.info, "a problem ended", $0) }

@@ -15,6 +15,11 @@ struct DataAffinity {
     /// Prefers the node that has proved that it can start the task, after those with the task's data.
     mutating func addProof(by node: NodeID) { preferred.append(node) }
 
+    /// The same path may have other files on another node, so only the spread of its replicas moves such a task.
+    mutating func addMountedFolders(on node: NodeID) {
+        if familiar.isEmpty || familiar.contains(node) { familiar = [node] }
+    }
+
     /// Prefers the node on which a single replica last had an unnamed volume, since even a disposable one is handed on.
     mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
         guard service.kind == .service, service.hasOneReplica, service.firstLevel >= FeatureLevel.places else { return }

@@ -39,6 +39,14 @@ struct NodeLoads: Sendable {
             }
         }
 
+        mutating func removeTask(_ task: StoredTask) {
+            countPorts(task.hostPorts, -1)
+            tasks -= 1
+            files -= task.spec?.fileCount ?? 0
+            cpuNano -= min(cpuNano, task.spec?.reservations?.cpuNano ?? 0)
+            memoryBytes -= min(memoryBytes, task.spec?.reservations?.memoryBytes ?? 0)
+        }
+
         mutating func addTask(_ task: StoredTask) {
             countPorts(task.hostPorts, 1)
             tasks += 1

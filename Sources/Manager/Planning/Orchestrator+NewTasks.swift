@@ -23,26 +23,6 @@ extension Orchestrator {
         task.earlierImage = latestImage(among: earlier, of: service) ?? traits.image
     }
 
-    /// An update that has paused before its first task has shown that its spec can't start. A task that is lost meanwhile
-    /// must not take the service down with it.
-    func specToKeep(of service: Service, _ supervisor: UpdateSupervisor, _ positions: some Sequence<Occupied>)
-        -> TaskSpec?
-    {
-        guard view.store.level >= FeatureLevel.successors, supervisor.isPaused, service.canRollBack,
-            let earlier = service.previousSpec?.task, earlier.placement == supervisor.spec.placement,
-            !positions.contains(where: { $0.tasks.contains { $0.spec == service.spec?.task } })
-        else { return nil }
-        return earlier
-    }
-
-    func keepEarlierSpec(in task: inout StoredTask, of service: Service, after last: StoredTask?) {
-        guard let earlierSpec, let last, last.spec == earlierSpec else { return }
-        var earlier = service
-        (earlier.spec, earlier.imageDigest) = (service.previousSpec, service.previousImageDigest)
-        (task.spec, task.serviceRevision, task.imageDigest) = (earlierSpec, last.serviceRevision, earlier.imageDigest)
-        task.earlierImage = earlier.lacksDigest ? earlier.earlierImage(after: last, view.status(last)) : nil
-    }
-
     private func findTraits(of service: Service) -> NewTaskTraits {
         let mayBeStep = service.spec?.runsOnce == true && service.spec?.job?.isOneOff != true
         let tasks = service.lacksDigest ? view.store.tasks(of: service.id).byAge : []

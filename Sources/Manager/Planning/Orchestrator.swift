@@ -36,8 +36,10 @@ struct Orchestrator {
     var hasProxy: Bool?
     /// What the new tasks of the service in hand have in common; `nil`: it has got none yet.
     var newTask: NewTaskTraits?
-    /// The spec from which the service in hand replaces the tasks that ran it; `nil`: all new tasks get the present one.
-    var earlierSpec: TaskSpec?
+    /// Whether the service that was planned last also depends on the room that other services' tasks leave.
+    var awaitsRoom = false
+    /// Whether the update of the service in hand has paused before any program of its spec has begun.
+    var isPausedUntried = false
     /// The tasks that must leave their node but serve on for now.
     private(set) var displaced: [TaskID: Displacement] = [:]
 
@@ -51,7 +53,10 @@ struct Orchestrator {
 
     /// Plans one service; false: the batch is full, and the service must be planned again.
     mutating func planService(_ id: ServiceID) -> Bool {
-        (awaitsTasks, awaitedTask, newTask, earlierSpec) = (false, nil, nil, nil)
+        awaitsTasks = false
+        awaitsRoom = false
+        awaitedTask = nil
+        newTask = nil
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         if service.hold != nil { return planHeldService(service) }
         if service.isWithdrawn { return planWithoutNewTasks(service) }
@@ -71,15 +76,16 @@ struct Orchestrator {
         defer { drainStoppedTasks(of: service, from: firstChange) }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
         for occupied in positions.values.filter(\.hasPast).sorted(by: { $0.position < $1.position }) {
+            let needed = [supervisor.firstAttempt(occupied)].compactMap(\.self) + tasksForReturn(occupied, supervisor)
             for task in TaskReaper.tasksToRemove(
-                occupied, keeping: history, and: supervisor.firstAttempt(occupied), isCurrent: supervisor.isCurrent)
+                occupied, keeping: history, and: needed, isCurrent: supervisor.isCurrent)
             where !isSilentStep(task) {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }
         }
         guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
-        earlierSpec = specToKeep(of: service, supervisor, positions.values)
+        isPausedUntried = hasPausedUntried(supervisor, positions.values)
         for position in wanted {
             guard !plan.isFull else { return false }
             if !displaced.isEmpty { replaceDisplacedTasks(&positions[position, default: Occupied(position)], service) }
@@ -288,12 +294,7 @@ extension Orchestrator {
     /// Creates the next task of a vacant position, if the restart policy allows it.
     private mutating func fillPosition(_ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard occupied.isVacant else { return }
-        if let earlierSpec, let last = occupied.tasks.last, last.spec == earlierSpec,
-            case .create(let start, let failures) = RestartSupervisor.successor(
-                after: last, earlierSpec.restart ?? RestartPolicy(), at: view.time)
-        {
-            return createTask(service, &occupied, failures, after: start)
-        }
+        guard !returnToEarlierSpec(&occupied, supervisor) else { return }
         guard let last = occupied.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
             let leftRoom = occupied.tasks.last.map { $0.nodeID != .none } ?? false
             createTask(service, &occupied)
@@ -333,6 +334,7 @@ extension Orchestrator {
         }
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
+        awaitsRoom = decision.awaitsRoom
         for (task, node) in decision.successorNodes where !plan.isFull {
             plan.editChange(task) { $0.successorNode = node }
         }
@@ -381,8 +383,10 @@ extension Orchestrator {
 // MARK: - Changes of tasks
 
 extension Orchestrator {
+    /// - Parameter model: a task of an earlier spec, which the new one gets instead of the service's.
     mutating func createTask(
-        _ service: Service, _ occupied: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
+        _ service: Service, _ occupied: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero,
+        like model: StoredTask? = nil
     ) {
         precondition(
             occupied.isVacant || occupied.hasRoomBeside, "P1: \(service.name) gets a third task at one position")
@@ -397,7 +401,7 @@ extension Orchestrator {
         task.failures = failures
         task.startAfter = start
         addTraits(to: &task, of: service, after: occupied.tasks)
-        keepEarlierSpec(in: &task, of: service, after: occupied.tasks.last)
+        if let model { copySpec(of: model, to: &task, service) }
         plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
         task.spec = task.spec ?? service.spec?.task

@@ -11,6 +11,8 @@ struct PlanView {
     let begun: Timestamp
     /// How far each task has come with its versions.
     var ledger: [TaskID: [HeldVersion]] = [:]
+    /// What the assigned tasks take of each node.
+    var loads = NodeLoads()
     /// The time zones of schedules; `nil`: only UTC.
     var zones: (any ZoneDatabase)?
     /// The folders that nodes with a session ask for.

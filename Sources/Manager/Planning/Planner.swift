@@ -22,6 +22,8 @@ package struct Planner: Sendable {
     private var wakes: [ServiceID: Timestamp] = [:]
     /// Services that depend on their tasks' progress, apart from time limits.
     private var watched: Set<ServiceID> = []
+    /// Services whose successors' nodes depend on the room that other services' tasks take or leave.
+    private var awaitingRoom: Set<ServiceID> = []
     /// Services that wait for the status of a single task.
     private var awaitedTasks: [ServiceID: TaskID] = [:]
     /// The nodes' demands at the last plan.
@@ -69,8 +71,8 @@ package struct Planner: Sendable {
         let begun = self.begun ?? time
         self.begun = begun
         let view = PlanView(
-            store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones, demands: demands,
-            isSilent: isSilent)
+            store: store, observed: observed, time: time, begun: begun, ledger: ledger, loads: loads, zones: zones,
+            demands: demands, isSilent: isSilent)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
         planDueServices(&orchestrator)
         generator = orchestrator.generator
@@ -105,6 +107,7 @@ package struct Planner: Sendable {
         let isWhole = quarantine.performUnlessOmitted(workItem) { orchestrator.planService(service) } ?? true
         wakes[service] = orchestrator.plan.wakeAt
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
+        if orchestrator.awaitsRoom { awaitingRoom.insert(service) } else { awaitingRoom.remove(service) }
         awaitedTasks[service] = orchestrator.awaitedTask
         orchestrator.plan.wakeAt = others
         if !isWhole { orchestrator.plan.isPartial = true }
@@ -124,6 +127,7 @@ extension Planner {
         guard let seen, level == store.level, let changes = store.changes(after: seen) else { return noticeAll(store) }
         rolloutWaits.dropConcerned(by: changes)
         var isGlobalDue = false
+        if changes.contains(where: { $0.object.kind == .task }) { due.formUnion(awaitingRoom) }
         for change in changes {
             switch change.object {
             case .task(let id):
@@ -174,6 +178,7 @@ extension Planner {
         wakes = [:]
         rolloutWaits = [:]
         (watched, awaitedTasks) = ([], [:])
+        awaitingRoom = []
         due = Set(store.allServices.map(\.id))
         var busyNodes: Set<NodeID> = []
         for (id, task) in store.tasks {

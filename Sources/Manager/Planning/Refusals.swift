@@ -25,6 +25,9 @@ struct Refusals: Error {
         return faults.isEmpty && obstacles.isEmpty && !counts.isEmpty && counts.keys.allSatisfy(ofRoom.contains)
     }
 
+    /// Whether a node would suit the task but for a fault of its own.
+    var hasFaultyNode: Bool { !faults.isEmpty }
+
     private var sortedFaults: [(key: FaultReason, value: Int)] { faults.sorted { $0.key.rawValue < $1.key.rawValue } }
 
     var fault: Fault {

@@ -42,27 +42,13 @@ struct Scheduler {
         guard task.startAfter <= view.time || view.isAhead(task.meta?.created ?? .zero) else {
             return plan.wake(at: task.startAfter)
         }
-        let service =
-            view.store.level >= FeatureLevel.volumes && task.slot > 0 ? view.store.service(task.serviceID) : nil
-        var affinity = DataAffinity()
+        let service = owner(of: task)
         if task.isStep, let fault = silentRun(before: task) {
             return explainPending(Obstacle(fault: fault), task, &plan)
         }
-        if let service, task.spec?.program?.mounts.isEmpty == false || service.mayHaveKeptVolumes {
-            affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
-        }
-        if task.spec?.program?.mounts.isEmpty == false, let owner = view.store.service(task.serviceID) {
-            affinity.addCreatableSources(of: owner, in: view.store)
-        }
+        var affinity = findAffinity(of: task, service)
         if case .unknown(let fault) = affinity.demand { return awaitReports(fault, task, &plan) }
-        if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
-        if service != nil, let last = slots(of: task).lastPlaced[task.slot]?.value {
-            if last.successorNode != .none {
-                affinity.addProof(by: last.successorNode)
-            } else if last.status?.nextRevision ?? .zero >= task.serviceRevision {
-                affinity.addProof(by: last.nodeID)
-            }
-        }
+        if service != nil, let node = provenNode(for: task) { affinity.addProof(by: node) }
         var choice: Result<Int, Obstacle>?
         if let service, service.kind == .service, service.spec?.startsFirst == false {
             choice = followEarlierPrograms(task, service, affinity.demand, &plan)
@@ -70,16 +56,57 @@ struct Scheduler {
         switch choice ?? chooseNode(for: task, affinity) {
         case .success(let node):
             checkPlacement(of: task, on: node)
-            taken[node].addTask(task)
-            placed[task.serviceID, default: [:]][nodes[node].id, default: 0] += 1
-            let id = nodes[node].id
-            if task.slot > 0 { slots[task.serviceID]?.countPlacement(on: id) }
-            groups[SchedulingGroup.Key(task)]?.countPlacement(on: node)
+            countTask(task, on: node, 1, for: task)
             for volume in affinity.ownPlaces { claimed[volume] = nodes[node] }
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
         case .failure(let obstacle):
             explainPending(obstacle, task, &plan)
         }
+    }
+
+    /// The service of a replica. A task of an earlier spec looks for its data under that spec's constraints.
+    private func owner(of task: StoredTask) -> Service? {
+        guard view.store.level >= FeatureLevel.volumes, task.slot > 0 else { return nil }
+        var service = view.store.service(task.serviceID)
+        if service?.hold == nil, let spec = task.spec, spec.placement != service?.spec?.task?.placement {
+            service?.spec?.task = spec
+        }
+        return service
+    }
+
+    private mutating func findAffinity(of task: StoredTask, _ service: Service?) -> DataAffinity {
+        var affinity = DataAffinity()
+        if let service, task.spec?.program?.mounts.isEmpty == false || service.mayHaveKeptVolumes {
+            affinity = DataAffinity(task, service, slots(of: task), claimed: claimed, in: view.store)
+        }
+        if task.spec?.program?.mounts.isEmpty == false, let owner = view.store.service(task.serviceID) {
+            affinity.addCreatableSources(of: owner, in: view.store)
+        }
+        if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
+        return affinity
+    }
+
+    /// The node that has shown that it can start the task: by a proof, or by running the same spec until it was replaced.
+    private mutating func provenNode(for task: StoredTask) -> NodeID? {
+        guard let last = slots(of: task).lastPlaced[task.slot]?.value else { return nil }
+        let isOfOtherSpec = last.serviceRevision != task.serviceRevision
+        if last.successorNode != .none {
+            return isOfOtherSpec || !last.frozen.isEmpty ? last.successorNode : last.nodeID
+        }
+        let wasRestarted =
+            view.store.level >= FeatureLevel.provenNodes && last.state == .shutdown && !last.frozen.isEmpty
+        return last.status?.nextRevision ?? .zero >= task.serviceRevision || wasRestarted ? last.nodeID : nil
+    }
+
+    /// Counts a task that comes to a node, or with a `change` of -1 one that leaves it.
+    ///
+    /// - Parameter next: a task of the spec that is being placed.
+    private mutating func countTask(_ task: StoredTask, on node: Int, _ change: Int, for next: StoredTask) {
+        let id = nodes[node].id
+        if change > 0 { taken[node].addTask(task) } else { taken[node].removeTask(task) }
+        placed[task.serviceID, default: [:]][id, default: 0] += change
+        if task.slot > 0 { slots[task.serviceID]?.countTask(on: id, change) }
+        groups[SchedulingGroup.Key(next)]?.countTask(on: node, change)
     }
 
     /// Why a task gets no node now.
@@ -166,6 +193,12 @@ struct Scheduler {
             if volume.isHandedOn || !volume.isInUse { return .failure(Obstacle(reason: .awaitsVolume)) }
         case .none, .unknown: break
         }
+        return chooseFreely(for: task, affinity).mapError { Obstacle(fault: $0.fault) }
+    }
+
+    private mutating func chooseFreely(for task: StoredTask, _ affinity: DataAffinity, favourite: Int? = nil)
+        -> Result<Int, Refusals>
+    {
         for node in affinity.preferred where !faulty(for: task).contains(node) {
             if case .success(let index) = tryNode(node, for: task) { return .success(index) }
         }
@@ -174,7 +207,7 @@ struct Scheduler {
         var group = groups.removeValue(forKey: key) ?? makeGroup(for: task, candidateRange(of: task.boundNode))
         defer { groups[key] = group }
         let familiar = Set(affinity.familiar.compactMap { nodeIndexes[$0] })
-        return group.chooseNode(task, nodes, taken, familiar: familiar).mapError { Obstacle(fault: $0.fault) }
+        return group.chooseNode(task, nodes, taken, familiar: familiar, favourite: favourite)
     }
 
     /// Whether a node refuses a start-first task for want of room, while the task that it replaces is still there.
@@ -265,5 +298,36 @@ struct Scheduler {
             $0.fault = fault
         }
         plan.editChange(task.id) { $0.status = status }
+    }
+}
+
+// MARK: - Successors that do not exist yet
+
+extension Scheduler {
+    /// The node that `successor` would get if `old` were gone. Later choices count it as being there.
+    ///
+    /// - Parameter preferred: tried in order, after the nodes with the task's data.
+    mutating func reserveNode(for successor: StoredTask, after old: StoredTask, preferring preferred: [NodeID])
+        -> Result<Node, Refusals>
+    {
+        guard let own = nodeIndexes[old.nodeID] else { return .failure(Refusals()) }
+        _ = slots(of: old)
+        countTask(old, on: own, -1, for: successor)
+        var affinity = findAffinity(of: successor, owner(of: successor))
+        for node in preferred { affinity.addProof(by: node) }
+        if successor.spec?.plainPaths.isEmpty == false { affinity.addMountedFolders(on: old.nodeID) }
+        let bound = successor.boundNode == .none ? affinity.demand.node?.id : successor.boundNode
+        let choice = bound.map { tryNode($0, for: successor) } ?? chooseFreely(for: successor, affinity, favourite: own)
+        switch choice {
+        case .success(let node): countTask(successor, on: node, 1, for: successor)
+        case .failure: countTask(old, on: own, 1, for: successor)
+        }
+        return choice.map { nodes[$0] }
+    }
+
+    /// Counts the successor of a task that is stopping, which gets its node only when that task has ended.
+    mutating func expectSuccessor(of old: StoredTask) {
+        _ = slots(of: old)
+        slots[old.serviceID]?.countTask(on: old.successorNode == .none ? old.nodeID : old.successorNode, 1)
     }
 }

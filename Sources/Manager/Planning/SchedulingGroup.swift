@@ -103,9 +103,11 @@ struct SchedulingGroup {
 
     /// The index of the lowest-ranking node that has room for the task.
     ///
-    /// - Parameter familiar: the indices of nodes that have some of the task's data.
+    /// - Parameters:
+    ///   - familiar: the indices of nodes that have some of the task's data.
+    ///   - favourite: the index of the node that wins a tie.
     mutating func chooseNode(
-        _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load], familiar: Set<Int> = []
+        _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load], familiar: Set<Int> = [], favourite: Int? = nil
     ) -> Result<Int, Refusals> {
         if let exhausted { return .failure(exhausted) }
         let maxReplicas = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
@@ -130,7 +132,12 @@ struct SchedulingGroup {
                 refused.countRefusal(.hostPort)
                 continue
             }
-            if best.map({ isBefore(candidate, candidates[$0], taken, familiar) }) ?? true { best = index }
+            let isBest = best.map { best in
+                candidate.node == favourite
+                    ? !isBefore(candidates[best], candidate, taken, familiar)
+                    : isBefore(candidate, candidates[best], taken, familiar)
+            }
+            if isBest ?? true { best = index }
         }
         if let best { return .success(candidates[best].node) }
         exhausted = refused
@@ -149,10 +156,12 @@ struct SchedulingGroup {
         return taken[left.node].tasks < taken[right.node].tasks
     }
 
-    mutating func countPlacement(on node: Int) {
+    /// - Parameter change: 1 for a task that comes, -1 for one that leaves.
+    mutating func countTask(on node: Int, _ change: Int) {
+        if change < 0 { exhausted = nil }
         guard let choice = candidates.firstIndex(where: { $0.node == node }) else { return }
-        candidates[choice].ofService += 1
-        candidates[choice].staying += 1
-        for branch in candidates[choice].branches { branchCounts[branch] += 1 }
+        candidates[choice].ofService += change
+        candidates[choice].staying += change
+        for branch in candidates[choice].branches { branchCounts[branch] += change }
     }
 }

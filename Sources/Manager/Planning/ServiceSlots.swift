@@ -23,11 +23,16 @@ struct ServiceSlots {
         }
         for row in store.sharedTasks(of: service) {
             if row.value.isActive, !renewed.contains(row.value.slot) { keep(row, in: &newest) }
-            if row.value.nodeID != .none, row.value.state != .rejected { keep(row, in: &lastPlaced) }
+            if row.value.nodeID != .none, row.value.state != .rejected, !row.value.neverBegan {
+                keep(row, in: &lastPlaced)
+            }
             if row.value.state == .orphaned { orphans[row.value.slot, default: []].append(row) }
         }
         for row in newest.values where row.value.nodeID != .none { staying[row.value.nodeID, default: 0] += 1 }
     }
 
-    mutating func countPlacement(on node: NodeID) { staying[node, default: 0] += 1 }
+    mutating func countTask(on node: NodeID, _ change: Int) {
+        let count = (staying[node] ?? 0) + change
+        staying[node] = count > 0 ? count : nil
+    }
 }

@@ -4,9 +4,9 @@ import Model
 enum TaskReaper {
     /// The ended tasks of a position that are to be removed.
     ///
-    /// - Parameter first: the task from which a running update measures its progress; kept while the update needs it.
+    /// - Parameter needed: the tasks that an update still needs, to measure its progress or to return to their spec.
     static func tasksToRemove(
-        _ occupied: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
+        _ occupied: Occupied, keeping history: Int, and needed: [TaskID] = [], isCurrent: (StoredTask) -> Bool
     ) -> [StoredTask] {
         var past = occupied.tasks.filter { !$0.isAlive }
         let excess = max(0, past.count - history)
@@ -17,7 +17,7 @@ enum TaskReaper {
             past.append(past.remove(at: index))
         }
         return past.enumerated().filter { offset, task in
-            offset < excess && task.id != first || task.desired == .remove
+            offset < excess && !needed.contains(task.id) || task.desired == .remove
         }.map(\.element)
     }
 }

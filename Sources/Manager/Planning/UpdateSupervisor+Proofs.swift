@@ -1,45 +1,77 @@
 import Model
 import Store
+import Wire
 
 // MARK: - Proving a successor before its predecessor stops
+//
+// A running task is stopped only for a successor that has a node, and whose node has shown that it can start it (P4).
+// Neither time nor the failure action changes that.
 
 extension UpdateSupervisor {
-    /// Whether a position's task serves on, since no node has proved its successor yet.
-    func awaitsProof(_ occupied: Occupied, _ decision: inout Decision) -> Bool {
-        occupied.active.contains { view.mayServe($0) && awaitsProof(beside: $0, &decision) }
+    /// How far the proof of a position's successor has come.
+    enum ProofState {
+        case passed
+        case waiting
+        /// The old task runs on.
+        case failed(Fault)
     }
 
-    private func awaitsProof(beside task: StoredTask, _ decision: inout Decision) -> Bool {
+    /// - Parameter isDue: whether it is the position's turn. Only then does its successor get a node.
+    func proofState(of occupied: Occupied, among positions: [Occupied], isDue: Bool, _ decision: inout Decision)
+        -> ProofState
+    {
+        guard let task = occupied.active.first(where: view.mayServe) else { return .passed }
+        guard !suitsNoNode(task) else { return .failed(Self.leftRunning(task, for: "constraints that no node meets")) }
         let status = view.status(task)
-        // The update learns of such a failure in its next step, and a rollout at once.
-        let heedsFailure = config.failureAction != .continue || isOfSpec(task)
-        guard let proof = view.store.successorProof(for: task, status) else { return heedsFailure && suitsNoNode(task) }
-        guard status.nextRevision < proof.question.revision else { return heedsFailure && !status.nextError.isEmpty }
-        if proof.needsAssignment, task.successorNode != proof.node.id {
+        guard choosesNode(for: task) else { return answer(beside: task, status, isDue: isDue, &decision) }
+        let hasNode = view.store.hasSuccessorNode(task, of: service)
+        guard isDue || hasNode else { return .waiting }
+        if spec.reservations != nil || spec.ports.contains(where: \.isHostMode) { decision.awaitsRoom = true }
+        switch chooseNode(after: task, status, among: positions, &decision) {
+        case .failure(let refusals): return awaitNode(beside: task, refusals, positions, &decision)
+        case .success(let node):
+            // A restart stays on its node, which needs no record.
+            let staysPut = task.successorNode == .none && node == task.nodeID && isOfSpec(task)
+            guard staysPut || hasNode && task.successorNode == node else {
+                decision.successorNodes.append((task.id, node))
+                return .waiting
+            }
+            return answer(beside: task, status, isDue: staysPut, &decision)
+        }
+    }
+
+    /// - Parameter isDue: whether the node may still have to be entitled to the question.
+    private func answer(beside task: StoredTask, _ status: TaskStatus, isDue: Bool, _ decision: inout Decision)
+        -> ProofState
+    {
+        guard let proof = view.store.successorProof(for: task, status) else { return .passed }
+        guard status.nextRevision < proof.question.revision else {
+            return status.nextError.isEmpty ? .passed : .failed(failure(of: proof, beside: task, status))
+        }
+        if isDue, proof.needsAssignment, task.successorNode != proof.node.id {
             decision.successorNodes.append((task.id, proof.node.id))
         }
-        let changed = view.store.successorChanged(of: task)
-        let begin = view.isAhead(changed) ? view.begun : max(changed, view.begun)
-        return decision.batches.isBefore(begin.adding(milliseconds: PlanLimits.preparingMilliseconds))
+        guard !proof.node.provesSuccessors else { return .waiting }
+        // A node of an earlier release may never answer.
+        let end = changeTime(of: task).adding(milliseconds: PlanLimits.preparingMilliseconds)
+        return decision.batches.isBefore(end) ? .waiting : .passed
     }
 
-    /// Why a task's successor can't start. Stopping the task would gain nothing.
+    private func changeTime(of task: StoredTask) -> Timestamp {
+        let changed = view.store.successorChanged(of: task)
+        return view.isAhead(changed) ? view.begun : max(changed, view.begun)
+    }
+
     @inline(never)
-    func failedProof(beside task: StoredTask) -> Fault? {
-        guard !isOfSpec(task), view.mayServe(task) else { return nil }
-        let status = view.status(task)
-        guard !suitsNoNode(task) else {
-            return Fault(text: "constraints that no node meets, so task \(task.name) was left running")
-        }
-        guard !status.nextError.isEmpty, let proof = view.store.successorProof(for: task, status),
-            status.nextRevision >= proof.question.revision
-        else { return nil }
-        let (name, isOwn) = (view.store.shownName(proof.node), proof.node.id == task.nodeID)
+    private func failure(of proof: SuccessorProof, beside task: StoredTask, _ status: TaskStatus) -> Fault {
         let what = status.nextIsNoPull ? "a failed check" : "a failed pull"
-        return Fault(
-            text:
-                "\(what) on node \(name), \(isOwn ? "where" : "so") task \(task.name) was left running: \(status.nextError)"
-        )
+        let link = proof.node.id == task.nodeID ? "where" : "so"
+        let node = view.store.shownName(proof.node)
+        return Fault(text: "\(what) on node \(node), \(link) task \(task.name) was left running: \(status.nextError)")
+    }
+
+    private static func leftRunning(_ task: StoredTask, for reason: String) -> Fault {
+        Fault(text: "\(reason), so task \(task.name) was left running")
     }
 
     /// Whether the new constraints exclude every node, including those that are away.
@@ -47,7 +79,66 @@ extension UpdateSupervisor {
         guard !startsFirst, task.slot > 0, task.spec?.placement?.constraints != spec.placement?.constraints,
             view.store.sharedNode(task.nodeID)?.value.provesSuccessors == true
         else { return false }
-        let constraints = spec.constraints
-        return !view.store.nodes.contains { _, node in constraints.allSatisfy { $0.matches(node) } }
+        return !view.store.nodes.contains { _, node in spec.allows(node) }
+    }
+
+    // MARK: - The successor's node
+
+    private func choosesNode(for task: StoredTask) -> Bool {
+        view.store.level >= FeatureLevel.provenNodes && !task.isStep
+            && view.store.sharedNode(task.nodeID)?.value.provesSuccessors == true
+            && view.store.stopsBeforeSuccessor(task, of: service)
+    }
+
+    /// The node that the scheduler would choose if the task were gone, so that an update spreads the replicas again. If
+    /// that node fails the proof, the task's own node comes next.
+    private func chooseNode(
+        after task: StoredTask, _ status: TaskStatus, among positions: [Occupied], _ decision: inout Decision
+    ) -> Result<NodeID, Refusals> {
+        var preferred = isOfSpec(task) ? [task.nodeID] : []
+        if view.store.hasSuccessorNode(task, of: service) {
+            let hasFailed = status.nextRevision >= task.successorAsked && !status.nextError.isEmpty
+            preferred = hasFailed ? [task.nodeID, task.successorNode] : [task.successorNode, task.nodeID]
+        } else if view.store.nodes.contains(where: { $1.takesTasks && !$1.provesSuccessors }) {
+            // A node of an earlier release would get the successor without a proof.
+            preferred = [task.nodeID]
+        }
+        var scheduler = decision.scheduler.take() ?? makeScheduler(positions)
+        defer { decision.scheduler = scheduler }
+        return scheduler.reserveNode(for: successor(of: task), after: task, preferring: preferred).map(\.id)
+    }
+
+    private func makeScheduler(_ positions: [Occupied]) -> Scheduler {
+        var scheduler = Scheduler(view, view.loads)
+        for occupied in positions where occupied.active.isEmpty && occupied.position.slot > 0 {
+            if let old = occupied.stopping.last { scheduler.expectSuccessor(of: old) }
+        }
+        return scheduler
+    }
+
+    private func successor(of task: StoredTask) -> StoredTask {
+        var successor = StoredTask()
+        successor.serviceID = service.id
+        successor.serviceName = service.name
+        successor.serviceRevision = revision
+        successor.slot = task.slot
+        successor.boundNode = task.boundNode
+        successor.spec = spec
+        return successor
+    }
+
+    /// Other tasks may be about to make room, so a successor without a node fails only after a while.
+    private func awaitNode(
+        beside task: StoredTask, _ refusals: Refusals, _ positions: [Occupied], _ decision: inout Decision
+    ) -> ProofState {
+        decision.awaitsRoom = true
+        // A fault of a node says nothing about the spec, and is a problem of its own.
+        guard !refusals.hasFaultyNode else { return .waiting }
+        let next = successor(of: task)
+        let mayFit = view.store.nodes.contains { _, node in NodeLoads.Load().leavesRoom(for: next, on: node) }
+        let changes = positions.compactMap(\.tasks.last?.meta?.updated).filter { !view.isAhead($0) }
+        let end = changes.reduce(changeTime(of: task), max).adding(milliseconds: PlanLimits.pendingMilliseconds)
+        if mayFit, decision.batches.isBefore(end) { return .waiting }
+        return .failed(Self.leftRunning(task, for: refusals.explanation))
     }
 }

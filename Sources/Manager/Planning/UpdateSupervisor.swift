@@ -25,6 +25,10 @@ struct UpdateSupervisor {
         var awaitsTasks = false
         /// Whether the spec's first task has only just started, so that no running task may give way yet.
         var isOnTrial = false
+        /// Whether other services' tasks can change the decision too.
+        var awaitsRoom = false
+        /// Has the nodes that were chosen for successors so far.
+        var scheduler: Scheduler?
     }
 
     /// A position is under way while its old task stops or its new one starts, and settles when that runs or ends.
@@ -94,9 +98,16 @@ struct UpdateSupervisor {
 
     /// The tasks of a position that were made from this spec since its versions last changed, oldest first.
     func attempts(_ occupied: Occupied) -> [StoredTask] {
-        occupied.tasks[(occupied.tasks.lastIndex(where: view.store.isOutdated).map { $0 + 1 } ?? 0)...].filter {
-            $0.serviceRevision == revision && !hasAnotherImage($0)
-        }
+        // The earlier spec that has come back may be outdated, and another version would not make this spec start.
+        let hasReturned = occupied.active.contains { !isOfSpec($0) } && failedStart(at: occupied) != nil
+        let first = hasReturned ? 0 : occupied.tasks.lastIndex(where: view.store.isOutdated).map { $0 + 1 } ?? 0
+        return occupied.tasks[first...].filter { $0.serviceRevision == revision && !hasAnotherImage($0) }
+    }
+
+    /// A task of this spec that could not start, for a reason other than its node.
+    func failedStart(at occupied: Occupied) -> StoredTask? {
+        guard view.store.level >= FeatureLevel.provenNodes else { return nil }
+        return occupied.tasks.first { $0.serviceRevision == revision && $0.neverBegan && $0.status?.nodeFault == nil }
     }
 
     /// The task that shows since when the running update has replaced a position.
@@ -120,29 +131,68 @@ struct UpdateSupervisor {
         let stages = positions.map { stage($0, &decision) }
         let dirty = positions.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty || decision.isOnTrial
-        if isRunning, let verdict = failureProgress(positions, stages, decision.batches) {
-            decision.progress = verdict
-            return decision
-        }
-        guard !dirty.isEmpty else {
-            if isRunning, decision.batches.isMonitored(stages) {
-                decision.progress = progress(
-                    isRollback ? .rollbackCompleted : .completed, isRollback ? "rollback completed" : "update completed"
-                )
-                decision.progress?.isProven = service.isUnproven && hasConverged(positions, &decision.batches)
-            }
-            return decision
-        }
         // Replacing tasks only for their image or their secrets is not an update: there is no spec to roll back to.
-        if state == .unspecified, dirty.contains(where: { !positions[$0].active.allSatisfy(isOfSpec) }) {
+        if state == .unspecified, positions.contains(where: { !$0.active.allSatisfy(isOfSpec) }) {
             decision.progress = progress(.updating, "update in progress")
         }
-        let room = decision.batches.countRoom(stages)
+        let refused = dirty.isEmpty ? [] : replaceDueTasks(at: dirty, of: positions, stages, &decision)
+        guard isRunning else {
+            // The next step counts the failures, before any other task is stopped.
+            if decision.progress != nil, !refused.isEmpty { decision.replace = [] }
+            return decision
+        }
+        if let verdict = failureProgress(positions, stages, refused.map(\.fault), decision.batches) {
+            decision.progress = verdict
+        } else if dirty.count == refused.count, decision.progress == nil, decision.batches.isMonitored(stages) {
+            decision.progress = lastProgress(positions, refused, &decision.batches)
+        }
+        if decision.progress?.status?.isPaused == true || decision.progress?.rollback == true {
+            decision.replace = []
+            decision.successorNodes = []
+        }
+        return decision
+    }
+
+    /// A position that keeps its earlier spec, and why.
+    private typealias Leftover = (task: StoredTask, fault: Fault)
+
+    /// The end of an update that has tried every position. A tolerated failure leaves a task of the earlier spec, and
+    /// such an update has not completed.
+    private func lastProgress(_ positions: [Occupied], _ refused: [Leftover], _ batches: inout Batches)
+        -> UpdateProgress
+    {
+        let left = refused + positions.compactMap(leftover)
+        guard let first = left.first?.fault else {
+            var last = progress(
+                isRollback ? .rollbackCompleted : .completed, isRollback ? "rollback completed" : "update completed")
+            last.isProven = service.isUnproven && hasConverged(positions, &batches)
+            return last
+        }
+        let names = left.prefix(5).map(\.task.name) + (left.count > 5 ? ["\(left.count - 5) more"] : [])
+        let text =
+            "\(isRollback ? "rollback" : "update") paused, since it could not replace \(Names.list(names)): \(first)"
+        return progress(isRollback ? .rollbackPaused : .paused, text, first)
+    }
+
+    /// The task of the earlier spec at a position where no program of this spec has begun.
+    private func leftover(at occupied: Occupied) -> Leftover? {
+        guard let old = occupied.active.first(where: { !isOfSpec($0) }), let fault = failureReason(occupied),
+            attempts(occupied).allSatisfy({ $0.isActive ? !view.runs($0) : $0.nodeID == .none || $0.neverBegan })
+        else { return nil }
+        return (old, fault)
+    }
+
+    /// Chooses the positions whose tasks are replaced now.
+    ///
+    /// - Returns: the tasks of an earlier spec that run on, since their successors can't start.
+    private func replaceDueTasks(
+        at dirty: [Int], of positions: [Occupied], _ stages: [Stage], _ decision: inout Decision
+    ) -> [Leftover] {
+        var room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !positions[$0].active.contains(where: view.mayServe) }
-        let rest =
-            decision.isOnTrial && config.effectiveParallelism != 0
-            ? [] : dirty.filter { positions[$0].active.contains(where: view.mayServe) }
+        let serving = dirty.filter { positions[$0].active.contains(where: view.mayServe) }
+        let rest = decision.isOnTrial && config.effectiveParallelism != 0 ? [] : serving
         lazy var hasSoundNode = findSoundNode()
         let unheld = rest.filter { index in
             // A task gives way only if its successor could reach the same data.
@@ -158,10 +208,29 @@ struct UpdateSupervisor {
             guard positions[index].active.contains(where: { view.isOnSickNode($0, for: spec) }) else { return true }
             return positions[index].position.slot > 0 && hasSoundNode
         }
-        guard decision.progress?.status?.isPaused != true else { return decision }
-        let due = (first + unheld).filter { !awaitsVerification(positions[$0]) }.prefix(room)
-        decision.replace = due.filter { !awaitsProof(positions[$0], &decision) }.map { positions[$0].position }
-        return decision
+        guard decision.progress?.status?.isPaused != true else { return [] }
+        let open = Set((first + unheld).filter { !awaitsVerification(positions[$0]) })
+        var refused: [Leftover] = []
+        for index in first + serving {
+            let isDue = room > 0 && open.contains(index)
+            let occupied = positions[index]
+            guard isDue || mayHaveFailedProof(occupied) else { continue }
+            switch proofState(of: occupied, among: positions, isDue: isDue, &decision) {
+            case .failed(let fault):
+                // A rollout learns of its failed proofs by itself.
+                if let old = occupied.active.first(where: { !isOfSpec($0) }) { refused.append((old, fault)) }
+            case .passed where isDue:
+                decision.replace.append(occupied.position)
+                room -= 1
+            case .waiting where isDue: room -= 1
+            case .passed, .waiting: break
+            }
+        }
+        return refused
+    }
+
+    private func mayHaveFailedProof(_ occupied: Occupied) -> Bool {
+        occupied.active.contains { view.observed[$0.id]?.nextError.isEmpty == false }
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
@@ -314,8 +383,10 @@ struct UpdateSupervisor {
 
     /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio,
     /// or if the files that were deployed with it were rolled back.
-    private func failureProgress(_ positions: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
-        var failures = positions.compactMap(failureReason)
+    private func failureProgress(_ positions: [Occupied], _ stages: [Stage], _ refusals: [Fault], _ batches: Batches)
+        -> UpdateProgress?
+    {
+        var failures = positions.compactMap(failureReason) + refusals
         if !batches.isTooMany(failures: failures.count, stages) { failures = [] }
         let reversed =
             config.failureAction == .continue ? nil : view.store.rolloutRules.reversedRollout(deployedWith: service)
@@ -343,7 +414,6 @@ struct UpdateSupervisor {
             fault.subject = task.id.description
             return fault
         }
-        if let fault = occupied.active.lazy.compactMap(failedProof).first { return fault }
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 

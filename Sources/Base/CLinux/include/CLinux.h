@@ -133,6 +133,9 @@ typedef struct {
     uint64_t birth;
 } cl_place;
 int cl_examine_place(const char *path, cl_place *place);
+// Whether `source` is a folder or regular file, and another one than the process with the root `root` has at `target`.
+// Returns 1 if so, 0 if not, or a negative errno.
+int cl_is_other_file(const char *source, const char *root, const char *target);
 
 // Makes a fanotify group that only reports, and never holds a process up.
 int cl_opens_create(void);

@@ -49,11 +49,11 @@ extension ProblemFinder {
 
     // MARK: Rollouts
 
-    private func object(of rollout: Rollout) -> ProblemObject {
+    func object(of rollout: Rollout) -> ProblemObject {
         rollout.steps.first.flatMap { store.versioned($0.source) }.map { ProblemObject($0) } ?? .cluster
     }
 
-    private func command(for rollout: Rollout) -> String {
+    func command(for rollout: Rollout) -> String {
         "conclave \(rollout.steps.first?.source.kind ?? "secret") rollout"
     }
 

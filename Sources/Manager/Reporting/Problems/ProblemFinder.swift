@@ -31,7 +31,12 @@ package struct ProblemFinder {
             rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, backupProblems,
             revivedCredentials, clusterProblems,
         ]
-        return Array(parts.joined())
+        var found = Array(parts.joined())
+        // A service that is down, or whose update is paused, has a problem that gives the same reason.
+        let named = Set(
+            found.filter { [.serviceBelowReplicas, .updatePaused].contains($0.knownCode) }.map(\.object?.id))
+        found.removeAll { $0.knownCode == .serviceCannotRestart && named.contains($0.object?.id) }
+        return found + stalledChanges(beside: found)
     }
 
     /// A manager that can't be reached has been away since its node went down.

@@ -81,15 +81,15 @@ package struct PositionHistory {
         }
     }
 
-    private var lastServed: Int? {
-        tasks.lastIndex { task in
-            guard !task.isActive, task.nodeID != .none else { return false }
-            guard task.hasEnded, let status = task.status, status.state != .orphaned else { return true }
-            // A task that was replaced on request has served, however briefly.
-            return status.state == .shutdown && status.error.isEmpty && task.failures == 0
-                || status.started != .zero
-                    && status.started.adding(milliseconds: Self.steadyMilliseconds) <= status.since
-        }
+    private var lastServed: Int? { tasks.lastIndex(where: Self.hasServed) }
+
+    /// Whether a task that has left, or is leaving, had been serving.
+    package static func hasServed(_ task: StoredTask) -> Bool {
+        guard !task.isActive, task.nodeID != .none else { return false }
+        guard task.hasEnded, let status = task.status, status.state != .orphaned else { return true }
+        // A task that was replaced on request has served, however briefly.
+        return status.state == .shutdown && status.error.isEmpty && task.failures == 0
+            || status.started != .zero && status.started.adding(milliseconds: steadyMilliseconds) <= status.since
     }
 
     /// A program that is not restarted after success, such as a migration, has done its work.

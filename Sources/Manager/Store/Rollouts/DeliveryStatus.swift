@@ -60,7 +60,9 @@ extension ReplicatedStore {
                 if isStuck { failure = "it can't be restarted while the update of its service is paused" }
                 deliveryStatus = .behind(
                     task.isStep ? "it is a migration, and keeps its files until it ends" : "it has to be restarted")
-                if !task.isStep, status.nextRevision >= due.attempt, !status.nextError.isEmpty {
+                if !task.isStep, status.nextRevision >= due.attempt, !status.nextError.isEmpty,
+                    isFinalProof(status, beside: task)
+                {
                     failure = Fault(
                         text: "it was left running, since its successor could not start: \(status.nextError)")
                 }

@@ -15,7 +15,7 @@ extension ReplicatedStore {
             }
             if task.desired < change.desired { task.desired = change.desired }
             if task.kind == .grant { task.renewed = max(task.renewed, change.renewed) }
-            if change.successorNode != .none { assignSuccessor(of: &task, to: change.successorNode) }
+            if change.successorNode != .none { assignSuccessor(of: &task, to: change.successorNode, at) }
             if let status = change.status { applyTaskStatus(status, &task, at) }
             if task.nodeID != before.nodeID { task.createdSources = createdSources(of: task) }
             if task.nodeID != before.nodeID || change.recordsHomes && task.isPlaced {

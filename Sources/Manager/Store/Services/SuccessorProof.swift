@@ -23,18 +23,21 @@ extension ReplicatedStore {
         guard own.provesSuccessors else { return earlierProof(for: task, service, on: own) }
         guard let spec = service.spec?.task, service.updateStatus?.isPaused != true,
             isOutdated(task) || service.hold == nil && !isOfSpec(task, status, service, on: own),
-            service.stopsFirst || KeptVolumes(of: service, in: self).handedOn(at: task.slot) != nil,
+            stopsBeforeSuccessor(task, of: service),
             let node = successorNode(of: task, service), node.provesSuccessors
         else { return nil }
-        var question = NextImage { ($0.taskID, $0.revision) = (task.id, successorRevision(of: task, service)) }
-        let successor = outline(ofSuccessor: task, status, service, on: node)
+        var question = NextImage()
+        question.taskID = task.id
+        question.revision = max(successorRevision(of: task, service), task.successorAsked)
+        var successor = outline(ofSuccessor: task, status, service, on: node)
+        addData(to: &successor, of: service, on: node)
         let isSameImage =
             task.spec?.isOfSameImage(as: spec) == true
             && (!service.imageDigest.isEmpty || successor.earlierImage != nil)
         let needsImage = spec.container != nil && (node.id != own.id || !isSameImage)
-        guard needsImage || successor.spec?.program?.mounts.isEmpty == false || !successor.networks.isEmpty else {
-            return nil
-        }
+        let hasData = !successor.places.isEmpty || successor.volumeRules != nil
+        guard needsImage || hasData || successor.spec?.program?.mounts.isEmpty == false || !successor.networks.isEmpty
+        else { return nil }
         (question.image, question.lookup) = (service.image ?? "", spec.container?.lookup ?? 0)
         question.successor = successor
         let login = spec.container?.registry
@@ -46,6 +49,42 @@ extension ReplicatedStore {
         let hasOtherLogin = login != nil && login?.secretID != task.spec?.container?.registry?.secretID
         guard node.id == own.id && !hasOtherLogin || level >= FeatureLevel.successors else { return nil }
         return SuccessorProof(node: node, question: question, needsAssignment: node.id != own.id || hasOtherLogin)
+    }
+
+    /// Whether the task has to end before its successor can run.
+    package func stopsBeforeSuccessor(_ task: StoredTask, of service: Service) -> Bool {
+        service.stopsFirst || KeptVolumes(of: service, in: self).handedOn(at: task.slot) != nil
+    }
+
+    /// Whether `task.successorNode` was chosen for the present change, and not for an earlier one.
+    package func hasSuccessorNode(_ task: StoredTask, of service: Service) -> Bool {
+        level >= FeatureLevel.provenNodes && task.successorNode != .none
+            && task.meta?.revision ?? .zero > successorRevision(of: task, service)
+    }
+
+    /// Whether the answer in a task's status is the last word: after another node's failure, its own node is asked.
+    func isFinalProof(_ status: TaskStatus, beside task: StoredTask) -> Bool {
+        guard status.nextRevision >= task.successorAsked else { return false }
+        guard ![.none, task.nodeID].contains(task.successorNode), let service = services[task.serviceID],
+            hasSuccessorNode(task, of: service), let own = nodes[task.nodeID], let spec = service.spec?.task
+        else { return true }
+        let finder = VolumeFinder(self, for: service)
+        return finder.demand(at: task.slot, for: spec).node != nil || !Self.takes(own, spec, finder)
+    }
+
+    /// Adds what the node must find there before the successor could start (M1).
+    private func addData(to successor: inout StoredTask, of service: Service, on node: Node) {
+        guard level >= FeatureLevel.provenNodes, node.reportsKeptData, service.hasMounts else { return }
+        var whole = successor
+        whole.spec = service.spec?.task
+        whole.desired = .running
+        successor.places = expectedPlaces(of: whole).filter {
+            $0.identity != 0 && service.volumePolicy(for: $0.name) == .wait
+                && VolumeFinder(self, for: service).demand(of: [$0.name]).node?.id == node.id
+                && volumeHomes[CompositeKey($0.name, service.name)].flatMap(self.node(at:))?.id == node.id
+        }
+        let rules = volumeRules(of: whole, VolumeTraits())
+        if rules?.shares.isEmpty == false || rules?.needed.isEmpty == false { successor.volumeRules = rules }
     }
 
     /// Whether an update that goes on has yet to replace the task.
@@ -88,14 +127,18 @@ extension ReplicatedStore {
         return rollouts.reduce(services[task.serviceID]?.meta?.updated ?? .zero, max)
     }
 
-    /// The node with the task's data; else its own node, if that can take the successor; else another one.
+    private static func takes(_ node: Node, _ spec: TaskSpec, _ finder: VolumeFinder) -> Bool {
+        node.takesTasks && node.hasRunner(for: spec) && finder.suits(node)
+            && finder.requiredShares(of: spec).allSatisfy(node.hasShare)
+    }
+
+    /// The node that the planner has chosen. Until it has: the node with the task's data; else its own node, if that can
+    /// take the successor; else another one.
     private func successorNode(of task: StoredTask, _ service: Service) -> Node? {
         guard let spec = service.spec?.task else { return nil }
         let finder = VolumeFinder(self, for: service)
-        let shares = finder.requiredShares(of: spec)
-        func takes(_ node: Node) -> Bool {
-            node.takesTasks && node.hasRunner(for: spec) && finder.suits(node) && shares.allSatisfy(node.hasShare)
-        }
+        func takes(_ node: Node) -> Bool { Self.takes(node, spec, finder) }
+        if hasSuccessorNode(task, of: service), let chosen = nodes[task.successorNode], takes(chosen) { return chosen }
         switch finder.demand(at: task.slot, for: spec) {
         case .node(let home, _), .keptVolume(_, let home): return takes(home) ? home : nil
         case .blocked, .unknown: return nil
@@ -109,8 +152,11 @@ extension ReplicatedStore {
     }
 
     /// Entitles a node to the login with which it proves a task's successor.
-    mutating func assignSuccessor(of task: inout StoredTask, to node: NodeID) {
+    mutating func assignSuccessor(of task: inout StoredTask, to node: NodeID, _ at: ApplyContext) {
         guard level >= FeatureLevel.successors, task.isPlaced, nodes[node] != nil else { return }
+        // A task's own node is asked from the start, and its answer holds unless another node's has replaced it.
+        let wasAsked = node == task.nodeID && task.successorNode == .none
+        if level >= FeatureLevel.provenNodes, !wasAsked { task.successorAsked = at.index }
         task.successorNode = node
         var entitled = StoredTask { ($0.nodeID, $0.desired, $0.status) = (node, task.desired, task.status) }
         entitled.spec = TaskSpec { $0.container = services[task.serviceID]?.spec?.task?.container }

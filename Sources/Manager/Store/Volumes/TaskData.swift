@@ -55,6 +55,11 @@ extension TaskSpec {
     package var plainPlaces: [String] {
         (program?.mounts ?? []).filter { !Placeholders.isTemplate($0.source) }.compactMap(\.place)
     }
+
+    /// The hosts' paths that all its tasks mount, writable or not.
+    package var plainPaths: [String] {
+        (program?.mounts ?? []).filter { !Placeholders.isTemplate($0.source) }.compactMap(\.lastingPath)
+    }
 }
 
 extension Service {
@@ -78,9 +83,10 @@ extension ReplicatedStore {
         TaskData(service.spec?.task, slot: slot, of: service, level: level)
     }
 
-    /// The places on which the nodes report only if there is room, to show shares and other writers.
+    /// The places on which the nodes report only if there is room, to show shares, other writers and missing sources.
     package func sharedWatchedPlaces(of service: Service) -> [String] {
-        level >= FeatureLevel.keptData && service.kind != .grant ? service.spec?.task?.plainPlaces ?? [] : []
+        guard level >= FeatureLevel.keptData, service.kind != .grant, let spec = service.spec?.task else { return [] }
+        return spec.plainPlaces + spec.plainPaths
     }
 
     /// The places and other paths on which the nodes report for a service's sake.

@@ -76,7 +76,7 @@ struct ImageResolution {
         let timeout = client.timeout
         if mode == nil { client.timeout = Self.glanceTime }
         defer { client.timeout = timeout }
-        let answers = try client.usage(of: tasks.map(\.id), asksTag: true)
+        let answers = try client.usage(of: tasks.map(\.id), asking: GetUsage { $0.asksTag = true })
         rebuilt = Set(zip(tasks, answers).filter { $1.tagHasMoved }.map(\.0.serviceID))
     }
 

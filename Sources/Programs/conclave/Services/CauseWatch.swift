@@ -16,6 +16,7 @@ final class CauseWatch {
     private var status: ClusterStatus?
     private var nextLook = ContinuousClock.now
     private let begun = ContinuousClock.now
+    private var toldRestartProblems: Set<String> = []
 
     init(_ session: Session) { self.session = session }
 
@@ -54,6 +55,14 @@ final class CauseWatch {
         }.joined()
     }
 
+    /// Why the service could not restart, the first time that a command learns it; otherwise empty.
+    func news(ofRestart shown: ShownService) -> String {
+        guard let problem = shown.restartProblem, toldRestartProblems.insert(problem.sentence).inserted else {
+            return ""
+        }
+        return "cause: \(problem.sentence.printable)\n  try: \(problem.advice.printable)\n"
+    }
+
     /// The failure of a wait without `--timeout`, once the registry has lacked the service's image for long.
     func missingImage(of service: Service) -> Failure? {
         guard !session.parsed.isGiven("timeout"),
@@ -79,7 +88,9 @@ final class CauseWatch {
 
     /// All present causes of a service, for `service ps`.
     func text(of shown: ShownService) throws(Failure) -> String {
-        guard let reason = shown.holdReason, let fault = reason.fault else { return try ownText(of: shown) }
+        guard let reason = shown.holdReason, let fault = reason.fault else {
+            return try ownText(of: shown) + news(ofRestart: shown)
+        }
         let held = "cause: the deploy of \(shown.service?.name ?? "") waits, since \(fault.text)".printable + "\n"
         let awaited = try? ownText(of: ServiceCommands.findShownService(reason.service, session))
         return try held + ownText(of: shown) + (awaited ?? "")

@@ -116,6 +116,7 @@ struct Convergence {
         }
         name = shown.service?.spec?.name ?? reference
         let tasks = try session.causes.tasks(of: shown)
+        let warning = session.causes.news(ofRestart: shown)
         let progress =
             shown.service?.spec?.job == nil
             ? ServiceProgress(shown, tasks, wasAsked: isRollback, now: Session.wallClock)
@@ -156,8 +157,9 @@ struct Convergence {
         }
         if verdict == nil, let failure = shown.service.flatMap(session.causes.missingImage) { recordFailure(failure) }
         if let limit { failOnTimeout(limit) }
+        news = warning
         if case .converged? = verdict { return }
-        news = session.causes.news(of: shown, tasks, isLast: verdict != nil)
+        news += session.causes.news(of: shown, tasks, isLast: verdict != nil)
     }
 
     private mutating func awaitedRun(of job: Service?) -> UInt64? {

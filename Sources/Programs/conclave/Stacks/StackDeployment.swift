@@ -227,8 +227,13 @@ struct StackDeployment {
                 try upload.stagePiece(.config(put))
             }
         }
-        let services = try withImages()
+        var services = try withImages()
         changes = try StackChanges(deploying: services, of: definition, over: before)
+        let remade = try RemadeFolders(among: before.services, session)
+        let held = before.servicesByName
+        for index in services.indices {
+            if let service = held[services[index].name] { remade.renewTasks(of: service, in: &services[index]) }
+        }
         for service in services {
             let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in

@@ -512,6 +512,8 @@ public struct ShownService: Message {
     public var holdReason: HoldReason?
     /// The asker may see only a part of the spec, and must not send that back. Level 11.
     public var isCut = false
+    /// Why a running task could not be replaced now. Only in a list of services that were asked for by name or ID.
+    @Boxed public var restartProblem: Problem?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -528,6 +530,7 @@ public struct ShownService: Message {
         try coder.uint64(7, "nodes", &nodes)
         try coder.message(8, "hold_reason", &holdReason)
         try coder.bool(9, "is_cut", &isCut)
+        try coder.message(10, "restart_problem", &_restartProblem)
         try coder.unknown(&unknown)
     }
 }

@@ -72,4 +72,6 @@ package enum FeatureLevel {
     package static let processors: UInt32 = 12
     /// The cluster remembers kept volumes and shares, and waits for the nodes that have not reported their data.
     package static let keptData: UInt32 = 13
+    /// The scheduler chooses a successor's node before the old task stops, and a deploy can replace unchanged tasks.
+    package static let provenNodes: UInt32 = 13
 }

@@ -30,7 +30,12 @@ extension Mount {
     /// The place in which the mount keeps a task's data; `nil`: it keeps none on the node's disk.
     package var place: String? {
         if storage == .localVolume { return source }
-        guard !readOnly, let path = hostPath, path != "/", path != "/etc" else { return nil }
+        return readOnly ? nil : lastingPath
+    }
+
+    /// The path of the host that the mount shows, unless that belongs to the host itself.
+    package var lastingPath: String? {
+        guard let path = hostPath, path != "/", path != "/etc" else { return nil }
         return Self.hostFolders.contains(where: (path + "/").hasPrefix) ? nil : path
     }
 }

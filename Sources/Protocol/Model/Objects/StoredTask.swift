@@ -142,6 +142,8 @@ public struct StoredTask: Message {
     public var mayPassOn = false
     /// Only in an assignment. Level 13.
     @Boxed public var volumeRules: VolumeRules?
+    /// The entry that put the question about the successor to another node. Earlier answers don't count. Level 13.
+    public var successorAsked = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -185,6 +187,7 @@ public struct StoredTask: Message {
         try coder.message(34, "bind_guard", &_bindGuard)
         try coder.bool(35, "may_pass_on", &mayPassOn)
         try coder.message(36, "volume_rules", &_volumeRules)
+        try coder.uint64(37, "successor_asked", &successorAsked)
         try coder.unknown(&unknown)
     }
 }

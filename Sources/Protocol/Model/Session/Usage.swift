@@ -13,6 +13,8 @@ public struct GetUsage: Message {
     /// For that question the leader fills in the image's name, and the task's `TaskStatus.imageDigest`.
     public var tag = ""
     public var imageDigest = ""
+    /// Asks only for `TaskUsage.staleMounts`. A node before 0.11.0 ignores this.
+    public var asksMounts = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -25,6 +27,7 @@ public struct GetUsage: Message {
         try coder.bool(4, "asks_tag", &asksTag)
         try coder.string(5, "tag", &tag)
         try coder.string(6, "image_digest", &imageDigest)
+        try coder.bool(7, "asks_mounts", &asksMounts)
         try coder.unknown(&unknown)
     }
 }
@@ -47,6 +50,8 @@ public struct TaskUsage: Message {
     @Boxed public var failure: Failure?
     /// On the task's node, its image's tag now names another image.
     public var tagHasMoved = false
+    /// The targets of the mounts whose paths on the host now lead to another folder or file than the task sees.
+    public var staleMounts: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -59,6 +64,7 @@ public struct TaskUsage: Message {
         try coder.uint64(4, "processes", &processes)
         try coder.message(5, "failure", &_failure)
         try coder.bool(6, "tag_has_moved", &tagHasMoved)
+        try coder.strings(7, "stale_mounts", &staleMounts)
         try coder.unknown(&unknown)
     }
 }

@@ -16,13 +16,13 @@ extension DataStory {
         for service in stopped {
             let own = open.filter { $0.object?.name == service.name }
             let commands = own.flatMap { Self.commands(in: $0.words) }
-            if try !runFirst(of: commands, for: service), own.contains(where: { $0.knownCode == .deployHeld }) {
-                deploysAgain = true
-            }
+            let needsDeploy = hasDeployedBadly && !own.isEmpty || own.contains { $0.knownCode == .deployHeld }
+            if try !runFirst(of: commands, for: service), needsDeploy { deploysAgain = true }
         }
         guard deploysAgain else { return }
         cluster.noteInStory("the operator deploys again")
         release.variable += 1
+        release.flaw = nil
         try deployStacks()
     }
 

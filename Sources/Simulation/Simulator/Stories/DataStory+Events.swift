@@ -51,6 +51,11 @@ extension DataStory {
         case .scaling: try scaleDown { () throws(Failure) in try cluster.advanceSeconds(world.pick([0, 3, 70])) }
         case .crash:
             for service in StoryStack.services { judge.programs(of: service.name).first?.program.exit(1, 1000) }
+        case .missingImage: try deployBadly(.missing)
+        case .wrongProcessor: try deployBadly(.processor)
+        case .takenPort: try deployBadly(.port)
+        case .failingMount: try deployBadly(.mount)
+        case .slowPull: try deployBadly(.slow)
         case .newLeader: try changeLeader()
         case .redeploy: try redeploy()
         case .week: try passWeek()
@@ -83,8 +88,20 @@ extension DataStory {
     // MARK: - Commands
 
     private func deployChange(_ change: (inout StoryRelease) -> Void) throws(Failure) {
+        release.flaw = nil
         change(&release)
         try deployStacks()
+    }
+
+    /// Each stack has every failure action with and without a ratio that tolerates the failure.
+    private func deployBadly(_ flaw: ImageFlaw) throws(Failure) {
+        hasDeployedBadly = true
+        let pace = 1 + Int(world.below(6))
+        try deployChange { release in
+            release.image += 1
+            release.flaw = flaw
+            release.pace = pace
+        }
     }
 
     /// It is refused while an earlier rollout goes on.
@@ -101,6 +118,8 @@ extension DataStory {
     }
 
     private func scaleDown(while work: () throws(Failure) -> Void) throws(Failure) {
+        // A service that has no task starts with its present spec, whatever that is.
+        if hasDeployedBadly { mayLackGoodSpec = true }
         try scaleServices(to: 0)
         try work()
         try scaleServices(to: 1)
@@ -127,6 +146,8 @@ extension DataStory {
             try ask(.deleteService(DeleteObject { $0.reference = name }))
         }
         try cluster.advanceSeconds(world.pick([0, 3]))
+        release.flaw = nil
+        isNewlyCreated = true
         try deployStacks()
     }
 

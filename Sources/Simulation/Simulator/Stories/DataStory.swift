@@ -15,7 +15,7 @@ package final class DataStory {
 
     package let cluster: ClusterSimulation
     let judge: DataJudge
-    private let events: [StoryEvent]
+    let events: [StoryEvent]
     var release = StoryRelease()
     var backup: StoryBackup?
     /// Ends the trouble that the latest event has begun.
@@ -26,6 +26,11 @@ package final class DataStory {
     private(set) var shares: [String: SimulatedFolder] = [:]
     /// The disks that are not mounted yet, by host.
     var lateDisks: [String: HostDisks] = [:]
+    var hasDeployedBadly = false
+    /// Whether a service may have no task that ran before a bad deploy, so that only a good deploy brings it up.
+    var mayLackGoodSpec = false
+    /// Whether the latest event has created the services anew.
+    var isNewlyCreated = false
 
     var world: SimulatedWorld { cluster.world }
     var desk: SimulatedNode { cluster.managers[0] }
@@ -46,7 +51,10 @@ package final class DataStory {
             let endEarlier = endTrouble.take()
             isTroubled = endEarlier != nil
             if !event.isOrdinary || isTroubled { judge.excuseUnstarted() }
+            let mayBeStarting = exchange(&isNewlyCreated, with: false) || !stoppedServices.isEmpty
+            let wasGood = !hasDeployedBadly
             try perform(event)
+            if mayBeStarting, wasGood, hasDeployedBadly { mayLackGoodSpec = true }
             // Without a pause, the next event comes before the reports on this one.
             try cluster.advanceSeconds(world.pick([0, 2, 12, 30]))
             try endEarlier?()
@@ -55,6 +63,8 @@ package final class DataStory {
             if world.pick([false, true]), hosts.contains(where: takesTasks) { try bringServicesUp() }
             try endLast()
         }
+        try bringServicesUp()
+        try checkChangesEnd()
         try bringServicesUp()
         try checkLosses()
     }
@@ -126,14 +136,26 @@ package final class DataStory {
     private func bringServicesUp() throws(Failure) {
         for _ in 0..<6 {
             guard try !awaitServices(seconds: 40) else { return }
+            if events.contains(.slowPull), try awaitPulls() { return }
             let stopped = stoppedServices
-            if events.allSatisfy(\.isOrdinary), let service = stopped.first {
-                throw cluster.failure("M9: \(service.name) needs a person: \(try problems(of: service).map(\.words))")
+            if events.allSatisfy(\.isOrdinary), !mayLackGoodSpec, let service = stopped.first {
+                throw cluster.failure("M9: \(service.name) needs a person: \(try state(of: service))")
             }
             try followAdvice(for: stopped)
         }
         guard let service = stoppedServices.first else { return }
-        throw cluster.failure("M9: no advice brings \(service.name) up: \(try problems(of: service).map(\.words))")
+        throw cluster.failure("M9: no advice brings \(service.name) up: \(try state(of: service))")
+    }
+
+    /// A service's problems and tasks, for the report of a failure.
+    private func state(of service: StoryService) throws(Failure) -> String {
+        let store = cluster.leaderDaemon?.store
+        let tasks = store?.service(named: service.name).flatMap { store?.tasks(of: $0.id) } ?? []
+        let lines = tasks.sorted { $0.meta?.specRevision ?? .zero < $1.meta?.specRevision ?? .zero }.map { task in
+            let end = task.status?.exitCode.map { " with \($0)" } ?? ""
+            return "\(task.image ?? "") \(task.state)\(end)\(task.status?.started == .zero ? "" : " after a run")"
+        }
+        return "\(try problems(of: service).map(\.words)); its tasks: \(lines)"
     }
 
     /// No task starts without data that was written, unless a person chose that or a problem says so (M1, M7).

@@ -20,6 +20,13 @@ package enum StoryEvent: String, CaseIterable, Sendable {
     case week
     case backup
 
+    // Deploys whose tasks can't start, or only late. The next deploy that changes something corrects them.
+    case missingImage = "missing-image"
+    case wrongProcessor = "wrong-processor"
+    case takenPort = "taken-port"
+    case failingMount = "failing-mount"
+    case slowPull = "slow-pull"
+
     // Each of these lasts until the next event is over.
     case drain
     case lateDisk = "late-disk"
@@ -41,7 +48,7 @@ package enum StoryEvent: String, CaseIterable, Sendable {
     var isOrdinary: Bool {
         switch self {
         case .sameDeploy, .newVariable, .newImage, .newFiles, .rebuiltTag, .rollback, .rotation, .scaling, .crash,
-            .newLeader, .redeploy, .week, .backup:
+            .newLeader, .redeploy, .week, .backup, .missingImage, .wrongProcessor, .takenPort, .failingMount, .slowPull:
             true
         case .drain, .lateDisk, .missingShare, .partition, .removal, .restore, .reboot, .remadeFolder, .reinstall,
             .lostState, .move:

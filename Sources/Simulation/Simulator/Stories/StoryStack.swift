@@ -62,6 +62,9 @@ struct StoryRelease {
     var files: UInt64 = 1
     var lookup: UInt64 = 0
     var replicas: UInt64 = 1
+    var flaw: ImageFlaw?
+    /// Chooses each service's failure action and ratio.
+    var pace = 0
 
     /// The volumes of an image that `StoryStack` has named.
     static func volumes(ofImage image: String) -> [String: [String: UInt64]] {
@@ -108,7 +111,14 @@ struct StoryStack {
         if service.kind == .share { spec.task?.onPartition = .stop }
         spec.replicated?.replicas = release.replicas
         spec.update?.order = startsFirst ? .startFirst : .stopFirst
+        if let flaw = release.flaw { spec.task?.container?.image += "-\(flaw)" }
+        let pace = release.pace + (MountKind.allCases.firstIndex(of: service.kind) ?? 0)
+        if release.pace > 0 {
+            spec.update?.failureAction = [.pause, .rollback, .continue][pace % 3]
+            spec.update?.maxFailureRatio = [0, 1][pace % 2]
+        }
         spec.rollback = spec.update
+        if spec.update?.failureAction == .rollback { spec.rollback?.failureAction = .pause }
         guard hasMigration else { return spec }
         var dependency = Dependency()
         dependency.service = migration

@@ -94,6 +94,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
 
     package func space(of path: String) -> (taken: UInt64, free: UInt64)? { nil }
     package func diskUsage(at path: String) -> DiskUsage? { nil }
+    package func isOtherFile(_ source: String, than target: String, of pid: UInt32) -> Bool { false }
 
     package func examinePlace(_ path: String) -> PlaceFacts {
         let root = SimulatedEngineDisk.root

@@ -32,6 +32,8 @@ package final class SimulatedHost {
     package var failuresInThousand: UInt64 = 0
     /// Whether the container engine does not answer. Its containers run on.
     var isEngineDead = false
+    /// When each slow pull ends, in world time, by the image's tag.
+    var pullEnds: [String: UInt64] = [:]
     /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
     /// The listeners, by port or path.

@@ -43,6 +43,8 @@ package final class SimulatedRunner: Runner {
     private let process: SimulatedProcess
     /// The builds of the prepared tasks.
     private var images: [TaskID: String] = [:]
+    /// A cleanup ends a pull that is still going on.
+    private var preparing: Set<TaskID> = []
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
     private var changed: () -> Void = {}
@@ -104,7 +106,9 @@ package final class SimulatedRunner: Runner {
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         keeper?.admitTask(launch)
-        world.plan(after: 100 + world.below(1000), in: process) { [self] in
+        preparing.insert(launch.task)
+        world.plan(after: 100 + world.below(1000) + pullTime(of: launch), in: process) { [self] in
+            guard preparing.remove(launch.task) != nil || flaw(of: launch) != .slow else { return }
             guard !needsDeadEngine else {
                 return done(
                     .failure(SystemError("prepare", launch.name, reason: .engineFailed, detail: Self.deadEngine.text)))
@@ -140,7 +144,23 @@ package final class SimulatedRunner: Runner {
     package func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
-        world.plan(after: 100 + world.below(1000), in: process) { [self] in done(fetchImage(of: launch, credentials)) }
+        world.plan(after: 100 + world.below(1000) + pullTime(of: launch), in: process) { [self] in
+            guard flaw(of: launch) != .port || world.below(2) == 0 else {
+                return done(.failure(SystemError("open", "a port", detail: "another program holds it")))
+            }
+            done(fetchImage(of: launch, credentials))
+        }
+    }
+
+    private func flaw(of launch: TaskLaunch) -> ImageFlaw? { launch.spec.container.flatMap { ImageFlaw(of: $0.image) } }
+
+    /// In microseconds. A host shares the layers of all images that have the same tag.
+    private func pullTime(of launch: TaskLaunch) -> UInt64 {
+        guard flaw(of: launch) == .slow else { return 0 }
+        let tag = ImageName(launch.spec.container?.image ?? "").tag ?? ""
+        let end = host.pullEnds[tag] ?? world.now + ImageFlaw.slowPullSeconds * 1_000_000
+        host.pullEnds[tag] = end
+        return end - min(end, world.now)
     }
 
     /// An image whose tag is `typo` does not exist. The others have no digest, as if they were built on the nodes.
@@ -150,14 +170,23 @@ package final class SimulatedRunner: Runner {
         guard container.registry == nil || credentials == world.login else {
             return .failure(SystemError("pull", container.image, detail: "the login is refused"))
         }
-        guard ImageName(container.image).tag != "typo" else {
+        guard ImageName(container.image).tag != "typo", flaw(of: launch) != .missing else {
             return .failure(SystemError("pull", container.image, detail: "there is no such tag"))
+        }
+        guard flaw(of: launch) != .processor else {
+            return .failure(SystemError("run", container.image, detail: "it is for another processor"))
         }
         prepared.imageDigest = launch.earlierImage?.image ?? "build-\(world.build)"
         return .success(prepared)
     }
 
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        guard ![.port, .mount].contains(flaw(of: launch)) else {
+            keeper?.noteContainer(of: launch.task)
+            return world.plan(after: 1000 + world.below(4000), in: process) {
+                events(.failed(reason: "the engine could not start the container"))
+            }
+        }
         let program = SimulatedProgram(launch)
         program.image = images.removeValue(forKey: launch.task) ?? ""
         program.mounts = host.files.engineDisk.containers[launch.task]
@@ -241,6 +270,7 @@ package final class SimulatedRunner: Runner {
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         killTask(task)
+        preparing.remove(task)
         world.plan(after: 1000 + world.below(2000), in: process) { [self] in
             host.programs[task] = nil
             guard let keeper else { return done(.success(())) }

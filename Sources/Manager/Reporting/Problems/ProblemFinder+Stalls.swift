@@ -1,0 +1,188 @@
+import Model
+import Store
+import Wire
+
+// MARK: - Changes that stand still
+//
+// This catches what no rule has foreseen, so it judges a change only by the time of its last progress.
+
+extension ProblemFinder {
+    private static let stallMilliseconds: UInt64 = 15 * 60_000
+
+    /// The problems that say why a service's tasks are not replaced.
+    private static let explainingCodes: [ProblemCode?] = [
+        .serviceBelowReplicas, .serviceCannotRestart, .updatePaused, .deployHeld, .changeStalled, .safeMode,
+    ]
+
+    /// - Parameter known: all other problems. One cause should give one problem.
+    func stalledChanges(beside known: [Problem]) -> [Problem] {
+        var explained = Set(known.filter { Self.explainingCodes.contains($0.knownCode) }.compactMap(\.object?.id))
+        let held = store.heldServices.compactMap(store.service).filter { explained.contains($0.id.description) }
+        let awaited = Set(held.compactMap { DeployOrder(store, observed, at: time).reason(toHold: $0)?.service })
+        let suspects = observed.suspects ?? Set(store.allServiceIDs + store.allTasks.map(\.serviceID)).sorted()
+        let ofServices = suspects.compactMap { id -> Problem? in
+            guard !explained.contains(id.description) else { return nil }
+            let live = store.sharedTasks(of: id).filter { $0.value.isAlive }
+            let service = store.service(id)
+            if let problem = live.lazy.compactMap({ stalledStop(of: $0.value, service) }).first { return problem }
+            guard let service, !awaited.contains(service.name) else { return nil }
+            return live.lazy.compactMap { stalledMigration($0.value, of: service) }.first ?? stalledUpdate(of: service)
+        }
+        explained.formUnion(ofServices.compactMap(\.object?.id))
+        explained.formUnion(awaited.compactMap { store.service(named: $0)?.id.description })
+        let failing = known.filter { [.rotationFailed, .rotationOverdue, .driverHeld].contains($0.knownCode) }
+        explained.formUnion(failing.compactMap(\.object?.id))
+        let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }
+        return ofServices + rollouts.compactMap { stalledRollout($0, explained: explained) }
+    }
+
+    /// - Parameter allowed: the delays that somebody has asked for.
+    private func hasStalled(since progress: Timestamp, allowing allowed: UInt64...) -> Bool {
+        allowed.reduce(progress) { $0.adding(milliseconds: $1) }.adding(milliseconds: Self.stallMilliseconds) <= time
+    }
+
+    private func nodeName(of task: StoredTask) -> String { store.node(task.nodeID).map(store.shownName) ?? "" }
+
+    // MARK: Tasks
+
+    /// Every removal and every move waits for a task to stop. The task of a node that is down is given up by itself.
+    private func stalledStop(of task: StoredTask, _ service: Service?) -> Problem? {
+        guard !task.isActive, task.kind != .grant, let asked = task.meta?.updated,
+            hasStalled(since: asked, allowing: task.graceMilliseconds, task.drainMilliseconds),
+            store.fault(of: task.nodeID, hindering: task.spec) == nil
+        else { return nil }
+        let node = nodeName(of: task)
+        return Problem(
+            .changeStalled,
+            service.map { ProblemObject($0) }
+                ?? ProblemObject("service", task.serviceName, id: task.serviceID.description),
+            since: asked, "task \(task.name) was asked to stop, and still has not ended on node \(node)",
+            try: "find what holds its process there, such as a hung mount, or restart that host; "
+                + "to give the node up: conclave node rm --force \(node)")
+    }
+
+    private func stalledMigration(_ task: StoredTask, of service: Service) -> Problem? {
+        guard task.isBegunStep, task.isActive, case let since = observed.status(of: task).since,
+            hasStalled(since: since)
+        else { return nil }
+        return Problem(
+            .changeStalled, ProblemObject(service), since: since,
+            "migration \(task.name) has been running on node \(nodeName(of: task)) for more than 15 minutes",
+            try: "conclave logs \(service.name); to stop it: conclave service update --force \(service.name)")
+    }
+
+    // MARK: Updates
+
+    /// When a task of the service last came, went or took a step. Retries after a failure are no progress.
+    private func lastProgress(of id: ServiceID) -> Timestamp {
+        store.tasks(of: id).filter { $0.failures == 0 }.reduce(.zero) { latest, task in
+            let status = observed.status(of: task)
+            let health = status.state == .starting ? status.health ?? task.spec?.program?.health : nil
+            let stopping = task.isAlive && !task.isActive ? task.graceMilliseconds : 0
+            return max(
+                latest, status.since.adding(milliseconds: health?.startPeriodMilliseconds ?? 0),
+                (task.meta?.updated ?? .zero).adding(milliseconds: stopping))
+        }
+    }
+
+    private func pace(of service: Service) -> UpdateConfig {
+        (service.updateStatus?.state == .rollbackStarted ? service.spec?.rollback : service.spec?.update)
+            ?? UpdateConfig()
+    }
+
+    private func stalledUpdate(of service: Service) -> Problem? {
+        guard let status = service.updateStatus, [.updating, .rollbackStarted].contains(status.state),
+            service.hold == nil,
+            hasStalled(since: status.started)
+        else { return nil }
+        let progress = max(status.started, lastProgress(of: service.id))
+        let pace = pace(of: service)
+        guard hasStalled(since: progress, allowing: max(pace.delayMilliseconds, pace.effectiveMonitorMilliseconds))
+        else {
+            return nil
+        }
+        let isUpdate = status.state == .updating
+        let cure =
+            isUpdate && service.canRollBack
+            ? "to go back: conclave service rollback" : "or change it: conclave service update"
+        return Problem(
+            .changeStalled, ProblemObject(service), since: progress,
+            (reasonToWait(of: service) ?? Fault()).prefixed(
+                "the \(isUpdate ? "update" : "rollback") of \(service.name) stands still: "),
+            try: "\(Service.causeCommand(service.name)); \(cure) \(service.name)")
+    }
+
+    /// The first thing that a replacement of the service's tasks is known to wait for.
+    private func reasonToWait(of service: Service) -> Fault? {
+        let active = store.tasks(of: service.id).filter(\.isActive).sorted { $0.slot < $1.slot }
+        if let task = active.first(where: { observed.status(of: $0).state != .running }) {
+            let status = observed.status(of: task)
+            return (status.fault ?? Fault(text: status.message)).prefixed("task \(task.name) does not run yet: ")
+        }
+        return active.lazy.compactMap { reasonToKeep($0, of: service) }.first
+    }
+
+    private func reasonToKeep(_ task: StoredTask, of service: Service) -> Fault? {
+        let status = observed.status(of: task)
+        guard !service.isRun(by: task, status) || store.isOutdated(task) else { return nil }
+        if let obstacle = RestartCheck(of: service, in: store).obstacle(to: task) { return obstacle.fault }
+        let proof = store.successorProof(for: task, status)
+        let node = proof?.node.id ?? task.nodeID
+        if let fault = store.fault(of: node, hindering: service.spec?.task) {
+            return fault.prefixed("task \(task.name) runs on, since node \(store.node(node)?.name ?? "") has a fault: ")
+        }
+        guard let proof, status.nextRevision < proof.question.revision else { return nil }
+        let work = proof.question.image.isEmpty ? "checking its mounts" : "pulling \(proof.question.image)"
+        return "task \(task.name) runs on, since node \(store.shownName(proof.node)) is still \(work)"
+    }
+
+    // MARK: Rollouts
+
+    private func stalledRollout(_ rollout: Rollout, explained: Set<String>) -> Problem? {
+        guard ![.paused, .staged].contains(rollout.state), let updated = rollout.meta?.updated,
+            hasStalled(since: updated)
+        else { return nil }
+        let services = store.followingServices(of: rollout)
+        let restarting = rollout.steps.flatMap { store.restartingServices(for: $0.source) }.compactMap(store.service)
+        let progress = restarting.map { lastProgress(of: $0.id) }.reduce(updated, max)
+        let delay = restarting.map { pace(of: $0).delayMilliseconds }.max() ?? 0
+        let own = max(rollout.pace.delayMilliseconds, rollout.pace.effectiveMonitorMilliseconds)
+        guard hasStalled(since: progress, allowing: max(own, delay)),
+            !rollout.steps.contains(where: { explained.contains($0.source.idText) })
+        else { return nil }
+        let lagging = laggingTasks(of: rollout, among: services)
+        let concerned = lagging.isEmpty ? services : lagging.map(\.task.serviceID)
+        let unexplained = lagging.first { !explained.contains($0.task.serviceID.description) }
+        guard unexplained != nil || !concerned.contains(where: { explained.contains($0.description) }) else {
+            return nil
+        }
+        let why = unexplained.map { task, fault in
+            store.service(task.serviceID).flatMap { reasonToKeep(task, of: $0) }
+                ?? fault.prefixed("task \(task.name): ")
+        }
+        let command = command(for: rollout)
+        let cure =
+            rollout.state.isForward
+            ? "to go back: \(command) abort \(rollout.id.short)"
+            : "to replace its tasks: conclave service update --force \(unexplained?.task.serviceName ?? "SERVICE")"
+        return Problem(
+            .changeStalled, object(of: rollout), since: progress,
+            (why ?? Fault(text: "it is \(rollout.state.word)")).prefixed(
+                "the rollout of \(rollout.name) stands still: "),
+            try: "\(command) inspect --pretty \(rollout.id.short); \(cure)")
+    }
+
+    private func laggingTasks(of rollout: Rollout, among services: [ServiceID]) -> [(task: StoredTask, fault: Fault)] {
+        let sources = Set(rollout.steps.map(\.source))
+        return services.flatMap { store.tasks(of: $0) }.filter { $0.isActive && $0.spec.follows(sources) }.compactMap {
+            task in
+            switch store.deliveryStatus(
+                of: sources, by: task, observed.status(of: task), ledger: observed.ledger[task.id] ?? [])
+            {
+            case .behind(let lag): (task, Fault(text: lag.text))
+            case .obstructed(let fault): (task, fault)
+            case .confirmed, .failed: nil
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+import Model
+import Store
+import Text
+import Wire
+
+/// Finds the reason why a running task's replacement would have to wait or would fail, as far as that is known now.
+package struct RestartCheck {
+    /// What stands in the way, and what to do about it.
+    package struct Obstacle {
+        package var fault: Fault
+        package var advice: String
+    }
+
+    private let store: ReplicatedStore
+    private let service: Service
+
+    package init(of service: Service, in store: ReplicatedStore) {
+        self.store = store
+        self.service = service.whileHeld ?? service
+    }
+
+    /// `nil`: each task that has a node could be replaced.
+    package func problem(since: Timestamp = .zero) -> Problem? {
+        guard service.kind == .service, !service.isWithdrawn else { return nil }
+        var seen: Set<NodeID> = []
+        let isAlike = !store.data(at: 1, of: service).hasSlotVolumes && service.keptVolumes.isEmpty
+        for row in store.sharedTasks(of: service.id) where row.value.isPlaced && !row.value.isStep {
+            guard seen.insert(row.value.nodeID).inserted || !isAlike, let found = obstacle(to: row.value) else {
+                continue
+            }
+            return Problem(
+                .serviceCannotRestart, ProblemObject(service), since: since,
+                found.fault.prefixed("service \(service.name) could not restart: "), try: found.advice)
+        }
+        return nil
+    }
+
+    package func obstacle(to task: StoredTask) -> Obstacle? {
+        // The tasks of a node that is down or drained are being replaced already.
+        guard let spec = service.spec?.task, let own = store.node(task.nodeID), own.status?.state == .ready,
+            !own.isDrained, !own.isShuttingDown
+        else { return nil }
+        var home = task.slot == 0 ? own : nil
+        if service.hasMounts || !service.keptVolumes.isEmpty {
+            switch VolumeFinder(store, for: service).demand(at: task.slot, for: spec) {
+            case .blocked(let fault): return Obstacle(fault: fault, advice: Self.dataAdvice)
+            // A report is on its way for a second after each change of the mounts.
+            case .unknown(let fault):
+                return store.awaitedNodes.isEmpty ? nil : Obstacle(fault: fault, advice: Self.dataAdvice)
+            case .node(let node, _), .keptVolume(_, let node): home = node
+            case .none: break
+            }
+        }
+        let paths = spec.plainPaths
+        func lack(of node: Node) -> String? { paths.first { node.facts(of: $0)?.exists == false } }
+        func suits(_ node: Node) -> Bool { node.takesTasks && spec.allows(node) && lack(of: node) == nil }
+        guard !suits(home ?? own), home != nil || !store.nodes.contains(where: { suits($1) }) else { return nil }
+        let name = (home ?? own).name
+        if let path = lack(of: home ?? own) {
+            return Obstacle(
+                fault: Fault(text: "it mounts \(path.printable), which no longer exists on node \(name)"),
+                advice: "create it again, or take the mount away with conclave service update --mount-rm")
+        }
+        // A global service leaves a paused node alone, and an update says by itself that no node suits its constraints.
+        guard task.slot > 0, own.spec?.availability == .pause else { return nil }
+        return Obstacle(
+            fault: Fault(text: "node \(name) is paused, and no other node could take task \(task.name)"),
+            advice: "conclave node update --availability active \(name)")
+    }
+
+    private static let dataAdvice = "do that while the task still runs; conclave volume ls shows where its data is"
+}

@@ -1,0 +1,77 @@
+import Client
+import Model
+import Text
+import Wire
+
+/// The mounted folders and files that were made anew while their tasks ran, as a fresh checkout does.
+///
+/// Such a task keeps seeing the deleted folder, so a deploy replaces it. But `./postgres` in a fresh checkout looks just
+/// like `./site`, and so a folder that may hold data is left to a person.
+struct RemadeFolders {
+    private struct StaleMount {
+        var mount: Mount
+        var node: String
+    }
+
+    /// A node that hangs must not hold up the deploy.
+    private static let patience = Duration.seconds(3)
+
+    private let session: Session
+    private var stale: [ServiceID: [StaleMount]] = [:]
+
+    /// Asks the nodes, since a folder may be only a moment old.
+    init(among held: [Service], _ session: Session) throws(Failure) {
+        self.session = session
+        let mounting = held.filter { service in
+            service.kind == .service && service.spec?.task?.program?.mounts.contains { $0.hostPath != nil } == true
+        }
+        guard !mounting.isEmpty, try session.hasLevel(FeatureLevel.provenNodes) else { return }
+        let request = ListTasks { $0.services = mounting.map(\.id.description) }
+        let running = try TaskCommands.listTasks(request, session).filter { shown in
+            shown.task.map { $0.isActive && $0.state == .running && !$0.isStep } == true
+        }
+        let client = try session.client()
+        let timeout = exchange(&client.timeout, with: Self.patience)
+        defer { client.timeout = timeout }
+        let answers = try client.usage(of: running.compactMap(\.task?.id), asking: GetUsage { $0.asksMounts = true })
+        for (shown, answer) in zip(running, answers) {
+            guard let task = shown.task else { continue }
+            let mounts = (task.spec?.program?.mounts ?? []).filter { answer.staleMounts.contains($0.target) }
+            stale[task.serviceID, default: []] += mounts.map { StaleMount(mount: $0, node: shown.nodeName) }
+        }
+    }
+
+    /// Has `spec` replace the tasks of `service` if they see a deleted folder, or says why it does not.
+    func renewTasks(of service: Service, in spec: inout ServiceSpec) {
+        let paths = (spec.task?.program?.mounts ?? []).compactMap(\.hostPath)
+        let found = (stale[service.id] ?? []).filter { $0.mount.hostPath.map(paths.contains) == true }
+        guard let first = found.first else { return }
+        var deployed = service
+        deployed.spec = spec
+        if let data = found.first(where: { $0.mount.place.map { deployed.volumePolicy(for: $0) != .move } == true }) {
+            return session.printWarning(warning(about: data, of: deployed))
+        }
+        session.printNote(
+            "\(source(of: first.mount)) was made anew, so the tasks of service \(spec.name) get replaced to see it")
+        spec.task?.forceUpdate = (service.spec?.task?.forceUpdate ?? 0) &+ 1
+    }
+
+    private func warning(about stale: StaleMount, of service: Service) -> String {
+        let place = stale.mount.place ?? ""
+        let isConfirmed = service.hasOneReplica && service.volumePolicy(for: place) == .wait
+        let command =
+            isConfirmed
+            ? "conclave volume move \(isDryRun ? "PATH" : place.printable.shellWord) \(stale.node.printable)"
+            : "conclave service update --force \(service.name)"
+        return "\(source(of: stale.mount)) on node \(stale.node.printable) was made anew, and service \(service.name) "
+            + "still has the old folder, which may hold its data; if the new one is complete: \(command). "
+            + "A deploy switches by itself to a folder that is mounted read-only"
+    }
+
+    /// A dry run shows no variable's value.
+    private var isDryRun: Bool { session.parsed.has("dry-run") }
+
+    private func source(of mount: Mount) -> String {
+        isDryRun ? "The source of \(mount.target.printable)" : (mount.hostPath ?? "").printable
+    }
+}
