@@ -70,6 +70,10 @@ package enum FeatureLevel {
     package static let besideSwarm: UInt32 = 12
     /// A node passes a task on if its image is for another processor.
     package static let processors: UInt32 = 12
+    /// A deploy repeats a migration whose secrets or configs have changed since its last run.
+    package static let outdatedSteps: UInt32 = 13
+    /// A task records the names that are pinned in its `/etc/hosts`, and is replaced when one gets another address.
+    package static let pinnedNames: UInt32 = 13
     /// The cluster remembers kept volumes and shares, and waits for the nodes that have not reported their data.
     package static let keptData: UInt32 = 13
     /// The scheduler chooses a successor's node before the old task stops, and a deploy can replace unchanged tasks.

@@ -128,6 +128,9 @@ public struct StoredTask: Message {
     public var hasPeers = false
     /// Only in an assignment: its own places, each with the identity that it must have.
     public var places: [PlaceFacts] = []
+    /// The lines that Conclave adds to its `/etc/hosts`, as `address name`; kept only for a task that is meant to run on.
+    /// Level 13.
+    public var pinnedNames: [String] = []
     /// The sources of its bind mounts that its node creates. Level 12.
     public var createdSources: [String] = []
     /// Only in an assignment: those of its `ServiceSpec`.
@@ -188,6 +191,7 @@ public struct StoredTask: Message {
         try coder.bool(35, "may_pass_on", &mayPassOn)
         try coder.message(36, "volume_rules", &_volumeRules)
         try coder.uint64(37, "successor_asked", &successorAsked)
+        try coder.strings(39, "pinned_names", &pinnedNames)
         try coder.unknown(&unknown)
     }
 }
