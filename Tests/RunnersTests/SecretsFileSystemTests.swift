@@ -149,13 +149,37 @@ struct SecretsFileSystemTests {
         let first = try make()
         try first.replace([file("a", "1")], in: .secrets, now: start)
         try first.replace([file("a", "2")], in: .secrets, now: start)
-        let second = try #require(
-            SecretsFileSystem.adopt(at: first.folder, capacity: first.capacity, now: start))
+        var mounts = MemoryMountTable()
+        let adopted = SecretsFileSystem.adopt(at: first.folder, capacity: first.capacity, now: start, in: &mounts)
+        let second = try #require(adopted)
         #expect(second.generation(of: .secrets) == 2 && second.usedBytes == first.usedBytes)
         try second.replace([file("a", "3")], in: .secrets, now: start)
         #expect(text("\(second.path(of: .secrets))/a") == "3")
         second.wipe()
-        #expect(SecretsFileSystem.adopt(at: first.folder, capacity: first.capacity, now: start) == nil)
+        let gone = SecretsFileSystem.adopt(at: first.folder, capacity: first.capacity, now: start, in: &mounts)
+        #expect(gone == nil)
+    }
+
+    @Test func `a restarted daemon reads the mount table once for all its tasks, and again for a later mount`() throws {
+        let folder = "\(scratch.path)/tasks"
+        let host = TestHost(cgroups: NoCgroups())
+        let tasks = (1...20).map { TaskID(high: 1, low: $0) }
+        let earlier = try MemoryTaskFiles(time: host.time, folder: folder)
+        defer {
+            tasks.forEach(earlier.wipeFiles)
+            TasksFolder.close(folder)
+        }
+        for task in tasks.dropLast() { _ = try earlier.prepareFiles(task, [file("a", "1")], required: true) }
+        var reads = 0
+        let mounts = MemoryMountTable {
+            reads += 1
+            return MountTable.current()
+        }
+        let restarted = try MemoryTaskFiles(time: host.time, folder: folder, mounts: mounts)
+        #expect(tasks.compactMap(restarted.adoptFiles).count == 19 && reads == 1)
+        _ = try earlier.prepareFiles(tasks[19], [file("a", "1")], required: true)
+        #expect(tasks.compactMap(restarted.adoptFiles).count == 20 && reads == 2)
+        #expect(tasks.allSatisfy { restarted.protection(of: $0) == .secure })
     }
 
     @Test func `a sweep wipes only the file systems that belong to no task`() throws {

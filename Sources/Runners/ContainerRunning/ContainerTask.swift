@@ -141,7 +141,7 @@ package final class ContainerTask: KeptTask {
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
             forbidSwap()
-            if launch.bindGuard != nil { HeldSource.protect("\(launch.task)-", in: launch.bindsDirectory) }
+            runner.binds.protectSources(of: launch, isAdopted: isAdopted)
             runner.binds.noteRunning(launch, isAdopted: isAdopted)
             program?.onExit { [weak self] _ in
                 self?.hasEndedWithEngine = self?.runner.fault != nil

@@ -80,6 +80,15 @@ final class GuardedBinds {
         return paths
     }
 
+    /// Protects the held sources of a container that runs.
+    func protectSources(of launch: TaskLaunch, isAdopted: Bool) {
+        guard let rules = launch.bindGuard else { return }
+        // Protecting reads the mount table, which grows with every task. A restarted daemon must not do that for each.
+        let points = rules.sources.indices.map { "\(launch.bindsDirectory)/\(launch.task)-\($0)" }
+        if isAdopted, points.allSatisfy(HeldSource.isProtected) { return }
+        HeldSource.protect("\(launch.task)-", in: launch.bindsDirectory)
+    }
+
     /// Whether a mount keeps its recorded target. Only root may lead it elsewhere, and only if the link was root's.
     private static func isBinding(_ link: KeptLink, _ rules: BindGuard) -> Bool {
         guard let path = try? follow(link.source, writable: rules.writable) else { return true }

@@ -62,6 +62,14 @@ final class HeldSource: Sendable {
         }
     }
 
+    /// Whether `protect` has nothing left to do at `point`. It makes a source read-only last, when the mounts below it
+    /// are gone.
+    static func isProtected(at point: String) -> Bool {
+        var facts = statvfs()
+        guard unsafe statvfs(point, &facts) == 0 else { return errno == ENOENT }
+        return facts.f_flag & 7 == 7  // ST_RDONLY, ST_NOSUID, ST_NODEV
+    }
+
     /// Unmounts the sources whose names begin with `prefix`. Only empty mount points are removed, never data.
     static func release(_ prefix: String, in folder: String) {
         guard let names = (try? Folder(folder))?.entries().map(\.name) else { return }

@@ -39,16 +39,6 @@ package enum MemoryMount {
         return unsafe lstat(folder, &own) == 0 && lstat("\(folder)/..", &above) == 0 && own.st_dev != above.st_dev
     }
 
-    /// The kind of file system mounted exactly at `folder`; `nil`: no mount, or not an in-memory one.
-    package static func kind(at folder: String) -> Kind? {
-        guard let mounts = MountTable.current(), let mount = mounts.last(at: folder) else { return nil }
-        return switch mount.type {
-        case "tmpfs": mount.superOptions.contains("noswap") ? .locked : .plain
-        case "ramfs": .ram
-        default: nil
-        }
-    }
-
     /// Whether the host has swap space now. Unknown counts as yes.
     static var hasSwap: Bool {
         guard let text = SmallFile.text("/proc/swaps") else { return true }

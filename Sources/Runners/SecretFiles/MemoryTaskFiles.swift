@@ -11,6 +11,7 @@ package final class MemoryTaskFiles: TaskFiles {
     private let time: any Time
     private let folder: String
     private var systems: [TaskID: SecretsFileSystem] = [:]
+    private var mounts: MemoryMountTable
     /// Each task's current configs, so that unchanged configs are not rewritten with each new secret.
     private var configs: [TaskID: [Config]] = [:]
     /// The generations that tasks are verifying.
@@ -29,8 +30,11 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     /// - Parameter folder: `<run>/tasks`, whose parent exists; created and marked unbindable if necessary.
-    package init(time: any Time, folder: String, opens: (any OpenWatch)? = nil) throws(RunnerError) {
+    package init(
+        time: any Time, folder: String, opens: (any OpenWatch)? = nil, mounts: MemoryMountTable = MemoryMountTable()
+    ) throws(RunnerError) {
         self.opens = opens
+        self.mounts = mounts
         try TasksFolder.open(folder)
         self.time = time
         self.folder = folder
@@ -61,7 +65,7 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     package func adoptFiles(_ task: TaskID) -> TaskFolders? {
-        guard let system = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) else { return nil }
+        guard let system = adoptSystem(of: task) else { return nil }
         // The original capacity is not recorded; new files must fit beside the current ones even if they are smaller.
         try? system.grow(to: 2 * system.usedBytes)
         systems[task] = system
@@ -143,9 +147,10 @@ package final class MemoryTaskFiles: TaskFiles {
         staged[task] = nil
         if let system = systems.removeValue(forKey: task) {
             system.wipe()
-        } else if let left = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) {
+        } else if let left = adoptSystem(of: task) {
             left.wipe()
         }
+        mounts.forgetMount(at: path(task))
     }
 
     package func wipeOrphanedFiles(keeping tasks: [TaskID]) {
@@ -175,6 +180,10 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     // MARK: - Helpers
+
+    private func adoptSystem(of task: TaskID) -> SecretsFileSystem? {
+        SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now, in: &mounts)
+    }
 
     private func mountedSystem(of task: TaskID) throws(SystemError) -> SecretsFileSystem {
         guard let system = systems[task] else {

@@ -86,8 +86,10 @@ package final class SecretsFileSystem {
     /// Takes over the file system that an earlier process of this daemon mounted at `folder`; `nil`: there is none.
     ///
     /// The generations that are not current count as replaced at `now`.
-    package static func adopt(at folder: String, capacity: Int, now: Moment) -> SecretsFileSystem? {
-        guard let kind = MemoryMount.kind(at: folder), let root = try? Folder(folder) else { return nil }
+    package static func adopt(
+        at folder: String, capacity: Int, now: Moment, in mounts: inout MemoryMountTable
+    ) -> SecretsFileSystem? {
+        guard let kind = mounts.kind(at: folder), let root = try? Folder(folder) else { return nil }
         var trees: [Generations] = []
         for tree in FileTree.allCases {
             guard let generations = try? Generations(adopting: tree, in: root, now: now) else { return nil }
@@ -179,10 +181,11 @@ package final class SecretsFileSystem {
     package static func sweep(_ folder: String, keeping: Set<String>) -> [String] {
         guard let all = try? Folder(folder) else { return [] }
         var wiped: [String] = []
+        var mounts = MemoryMountTable()
         for (name, kind) in all.entries() where kind == .folder && !keeping.contains(name) {
             let found = "\(folder)/\(name)"
             // Overwriting is effective only in memory, and only there do all files belong to this daemon.
-            wipe(found, isOurs: MemoryMount.kind(at: found) != nil)
+            wipe(found, isOurs: mounts.kind(at: found) != nil)
             wiped.append(name)
         }
         return wiped

@@ -55,7 +55,8 @@ package final class SelfTestTask {
         var files: MemoryTaskFiles?
         defer { unmount(files, of: task, in: folder) }
         _ = try mount(&files, of: task, in: folder, required: true, host)
-        return MemoryMount.kind(at: "\(folder)/\(task)") == .ram ? "ramfs" : "tmpfs"
+        var mounts = MemoryMountTable()
+        return mounts.kind(at: "\(folder)/\(task)") == .ram ? "ramfs" : "tmpfs"
     }
 
     /// Calls `done` in a later turn with the reason of the failure; `nil`: the task has run.

@@ -71,6 +71,17 @@ struct GuardedBindsTests {
         #expect(try startGuarded(writable: [scratch.path]) == "real")
     }
 
+    @Test func `a restarted daemon protects a held source that the earlier one did not get to`() throws {
+        var launch = launch
+        launch.bindGuard = BindGuard { $0.sources = [source] }
+        let point = try HeldSource("\(scratch.path)/real").mount(as: "\(launch.task)-0", in: launch.bindsDirectory)
+        defer { HeldSource.release("\(launch.task)-", in: launch.bindsDirectory) }
+        #expect(!HeldSource.isProtected(at: point))
+        binds.protectSources(of: launch, isAdopted: true)
+        #expect(HeldSource.isProtected(at: point))
+        #expect(unsafe unlink("\(point)/value") != 0 && text("\(point)/value") == "real")
+    }
+
     @Test func `root may point its own link elsewhere`() throws {
         try runThroughLink(of: 0)
         try #require(unsafe symlink("other", source) == 0)
