@@ -83,6 +83,19 @@ import Text
             ])
     }
 
+    @Test(arguments: ["created", "configured", "initialized"])
+    func `a program that ran before a reboot has ended, though Podman calls its container new`(status: String) {
+        let ran = TestContainer()
+        ran.step(.adopt(record("boot old", "id c1", "program 7 70"), networks: []))
+        let reason: Fault = "the exit status is unknown: the engine has reset the container, as after a reboot"
+        #expect(
+            ran.answer(.done, .state(status)) == [.report(.started(pid: 0)), .report(.ended(code: -1, reason: reason))])
+
+        let prepared = TestContainer()
+        prepared.step(.adopt(record("boot old", "id c1"), networks: []))
+        #expect(prepared.answer(.done, .state(status)) == [.report(.failed(reason: "the container was never started"))])
+    }
+
     @Test func `a task without a record fails after the call that adopts it`() {
         let container = TestContainer()
         #expect(container.step(.adopt(nil, networks: [])).last == .begin(.waitForEndOfTurn))

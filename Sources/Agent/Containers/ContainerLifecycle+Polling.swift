@@ -39,6 +39,10 @@ extension ContainerLifecycle {
             return pollAgain("the container engine reports that it is still running", since: since, at: now)
         case .found(let found) where found.isPassing:
             return pollAgain("the container is being stopped or removed", since: since, at: now)
+        // After a reboot, Podman shows a container that was running as newly created. The record knows better, and the
+        // difference matters: a program that never began has touched no data.
+        case .found(let found) where !found.hasRun && record?.program != nil:
+            return reportEnd(-1, "the exit status is unknown: the engine has reset the container, as after a reboot")
         case .found(let found) where !found.hasRun:
             return reportFailure(found.error.isEmpty ? "the container was never started" : .refusedStart(found.error))
         // Podman 4 never reports an out-of-memory kill, and Docker may report it after the exit.
