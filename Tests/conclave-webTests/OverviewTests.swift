@@ -84,6 +84,19 @@ final class OverviewTests {
         #expect(rows("Errors", service) == ["web.1|failed|w1|exit 3"])
     }
 
+    @Test func `a task that was given up before it had a node is no longer pending`() {
+        let service = ["kind": "service", "name": "web"]
+        task.nodeName = ""
+        task.held = []
+        task.task?.status = TaskStatus { $0.state = .pending }
+        task.task?.status?.error = "no suitable node"
+        #expect(rows("Tasks", service) == ["web.1|pending|no suitable node"])
+        #expect(rows("Errors", service) == ["web.1|pending|no suitable node"])
+        task.task?.desired = .shutdown
+        #expect(rows("Tasks") == [] && rows("Tasks", service) == [])
+        #expect(rows("Errors", service) == ["web.1|never started|no suitable node"])
+    }
+
     @Test func `the expiry of the version in use is a column`() {
         for (time, mark) in [
             (now, ""), (Timestamp(seconds: 80_000), " (soon)"), (Timestamp(seconds: 90_000), " (expired)"),

@@ -88,7 +88,7 @@ extension Overview {
             let task = shown.task ?? StoredTask()
             return ([task.shownError] + shown.held.compactMap(\.fault?.text)).filter { !$0.isEmpty }.map {
                 [
-                    task.nameCell, Cell(task.state.dockerWord.lowercased(), task.hasEnded ? .bad : .warning),
+                    task.nameCell, Cell(task.stateText, task.isAlive ? .warning : .bad),
                     Cell(shown.nodeName), Cell(ago(since(shown))), Cell($0),
                 ]
             }

@@ -115,12 +115,12 @@ extension Overview {
     func taskTable(of tasks: [ShownTask], usages: [TaskID: ServiceDetails.Usage]? = nil) -> PageTable {
         let names = Dictionary(sample.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
         let rows = tasks.compactMap { shown -> [Cell]? in
-            guard let task = shown.task, !task.hasEnded, task.kind != .grant else { return nil }
+            guard let task = shown.task, task.isAlive, task.kind != .grant else { return nil }
             let error = task.shownError
             let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
             return [
                 task.nameCell,
-                Cell(task.state.dockerWord.lowercased(), task.state == .running ? .good : .busy), Cell(shown.nodeName),
+                Cell(task.stateText, task.state == .running ? .good : .busy), Cell(shown.nodeName),
                 Cell(ago(task.status?.since ?? now)),
                 Cell(error.isEmpty ? held.prefix(4).joined(separator: ", ") : error),
             ] + (usages.map { Self.usageCells($0[task.id], of: task) } ?? [])
@@ -158,6 +158,9 @@ extension Overview {
 
 extension StoredTask {
     var nameCell: Cell { Cell(slot > 0 ? name : serviceName, link: Subject(service: serviceName)) }
+
+    /// A task that is given up before it has a node keeps the state `pending`, since no node ever reports its end.
+    var stateText: String { isAlive || hasEnded ? state.dockerWord.lowercased() : "never started" }
 
     var shownError: String {
         guard let status else { return "" }
