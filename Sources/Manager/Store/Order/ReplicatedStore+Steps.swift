@@ -16,8 +16,8 @@ extension ReplicatedStore {
             || isAwaited(service) && !DeployOrder(self, Observations(), at: .zero).hasCompleted(service)
     }
 
-    /// Runs the steps of a deploy again whose last run has failed, or whose files have changed, or that a changed service
-    /// awaits. A step that runs again has changed too, for the steps that it awaits itself.
+    /// Runs the steps of a deploy again whose last run has failed, or whose files have changed, now or since that run, or
+    /// that a changed service awaits. A step that runs again has changed too, for the steps that it awaits itself.
     ///
     /// - Parameter moving: the secrets and configs that the deploy changes.
     mutating func repeatSteps(
@@ -25,8 +25,10 @@ extension ReplicatedStore {
     ) throws(Failure) {
         let deployed = named.compactMap { services[$0] }
         let awaited = Set(deployed.flatMap(\.awaitedSteps))
+        let outdated = outdatedRuns(of: deployed.filter { awaited.contains($0.name) }, at)
         var changed = deployed.filter { service in
             service.replacesTasks(of: before.services[service.id])
+                || outdated[service.id]?.isLatest(of: service) == true
                 || (service.spec?.task).follows(moving)
                 || awaited.contains(service.name) && hasFailedForGood(service, at: at.time)
         }
@@ -39,6 +41,28 @@ extension ReplicatedStore {
             let steps = service.awaitedSteps.flatMap { places[$0] ?? [] }.sorted().map { deployed[$0] }
             changed += steps.filter { seen.insert($0.id).inserted }
         }
+        for step in deployed where seen.contains(step.id) {
+            for rollout in outdated[step.id]?.rolloutsToJoin ?? [] { joinEarlierRollout(rollout, with: step, at) }
+        }
+    }
+
+    /// The deploy's own rollout is left out: a step joins that one when it is no longer held back.
+    private mutating func joinEarlierRollout(_ id: RolloutID, with step: Service, _ at: ApplyContext) {
+        guard let rollout = rollouts[id], rollout.attempt != at.index,
+            (step.spec?.task).follows(Set(rollout.steps.map(\.source)))
+        else { return }
+        rolloutRules.joinRollout(id, late: step.id, at)
+    }
+
+    /// The last runs of those steps whose secrets or configs have changed since.
+    private func outdatedRuns(of steps: [Service], _ at: ApplyContext) -> [ServiceID: StepRun] {
+        guard at.level >= FeatureLevel.outdatedSteps else { return [:] }
+        var runs: [ServiceID: StepRun] = [:]
+        for step in steps {
+            guard let run = StepRun(of: step.id, in: self), !run.changedSources.isEmpty else { continue }
+            runs[step.id] = run
+        }
+        return runs
     }
 
     /// Only a forced update ends a step halfway; the planner lets it finish.
