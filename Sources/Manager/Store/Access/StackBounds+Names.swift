@@ -133,30 +133,6 @@ extension ReplicatedStore {
         }
     }
 
-    /// The lines of `/etc/hosts` that keep a container's own stack first. On a local network the engine answers before we
-    /// do, with any stack's containers.
-    package func pinnedNames(of task: StoredTask) -> [String] {
-        let local = (task.spec?.networkNames ?? []).filter { network(named: $0)?.isLocal != false }
-        guard !local.isEmpty, !task.addresses.isEmpty, case let stack = stack(of: task.serviceID) else { return [] }
-        var taken = Set(
-            local.flatMap { name in services(naming: name, outside: [stack]).flatMap { $0.spec?.names(on: name) ?? [] }
-            })
-        // The task's own choices stay.
-        let program = task.spec?.program ?? ProgramSpec()
-        taken.subtract(
-            (program.hosts.flatMap { $0.split(separator: " ") } + [program.hostname[...]]).map { $0.lowercased() })
-        guard !taken.isEmpty else { return [] }
-        return networks(of: task.spec ?? TaskSpec()).filter { !$0.isLocal }.flatMap { network in
-            services(naming: network.name).filter { $0.stack == stack }.flatMap { service -> [String] in
-                guard let virtual = service.virtualAddresses.first(where: { $0.networkID == network.id }) else {
-                    return []
-                }
-                let names = (service.spec?.names(on: network.name) ?? []).filter { taken.remove($0) != nil }
-                return names.map { "\(IPv4Address(virtual.address)) \($0)" }
-            }
-        }
-    }
-
     fileprivate func hasPrefix(ofOtherThan stack: String, _ name: String) -> Bool {
         name.utf8.indices.contains { end in
             guard name.utf8[end] == UInt8(ascii: "_") else { return false }

@@ -32,6 +32,9 @@ struct NetworkIndexes: Sendable {
     var addresses = OrderedMap<CompositeKey<NetworkID, UInt32>, Present>()
     var addressCounts: [NetworkID: Int] = [:]
     var liveTasks: [NetworkID: Int] = [:]
+    /// The number of live tasks with pinned names in each service, and of their lines that lead to each address.
+    var pinningTasks: [ServiceID: Int] = [:]
+    var pinnedAddresses: [UInt32: Int] = [:]
     /// By `PortConfig.indexKey`.
     var publishers = OrderedMap<CompositeKey<UInt32, ServiceID>, Present>()
 
@@ -72,6 +75,9 @@ struct NetworkIndexes: Sendable {
         if task.holdsAddresses { count(task.addresses, isAdded: isAdded) }
         guard !task.hasEnded else { return }
         for network in task.networks.compactMap(\.network) { liveTasks.addCount(isAdded ? 1 : -1, of: network.id) }
+        guard !task.pinnedNames.isEmpty else { return }
+        pinningTasks.addCount(isAdded ? 1 : -1, of: task.serviceID)
+        for pin in task.pins { pinnedAddresses.addCount(isAdded ? 1 : -1, of: pin.address) }
     }
 
     private mutating func count(_ held: [NetworkAddress], isAdded: Bool) {

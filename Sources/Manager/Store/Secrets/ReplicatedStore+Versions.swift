@@ -78,11 +78,13 @@ extension ReplicatedStore {
         return versions
     }
 
-    /// Whether a task keeps a version that is no longer due at its position, and must be replaced.
+    /// Whether a task must be replaced for what it got at its start: it keeps a version that is no longer due at its
+    /// position, or an address that a name no longer has.
     package func isOutdated(_ task: StoredTask) -> Bool {
-        task.frozen.contains { frozen in
+        let keepsOldVersion = task.frozen.contains { frozen in
             dueVersion(of: frozen.source, for: task).map { $0.version != frozen.version } ?? false
         }
+        return keepsOldVersion || !stalePinnedNames(of: task).isEmpty
     }
 
     /// The version for a task that starts at this task's position now.

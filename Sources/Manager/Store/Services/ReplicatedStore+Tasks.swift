@@ -66,6 +66,7 @@ extension ReplicatedStore {
         task.nodeID = .none
         task.frozen = []
         task.networks = []
+        task.pinnedNames = []
         task.ports = []
         if task.desired == .unspecified { task.desired = .running }
         if task.status == nil {
@@ -83,6 +84,7 @@ extension ReplicatedStore {
         guard task.boundNode == .none || task.boundNode == node, isWithinGrant(task, on: node) else { return }
         guard at.level < FeatureLevel.networks || connectTask(&task, on: node) else { return }
         task.nodeID = node
+        recordPinnedNames(of: &task, at)
         freezeVersions(of: &task)
         if let service = services[task.serviceID].map({ $0.whileHeld ?? $0 }),
             task.spec?.isOfSameImage(as: service.spec?.task) == true
