@@ -128,12 +128,15 @@ extension Planner {
         rolloutWaits.dropConcerned(by: changes)
         var isGlobalDue = false
         if changes.contains(where: { $0.object.kind == .task }) { due.formUnion(awaitingRoom) }
+        var changedStacks: Set<String> = []
         for change in changes {
             switch change.object {
             case .task(let id):
                 due.insert(change.service)
                 noticeTask(id, store.task(id))
-            case .service(let id): due.insert(id)
+            case .service(let id):
+                due.insert(id)
+                changedStacks.insert(change.stack)
             case .node(let id):
                 let (node, tasks) = (store.node(id), store.tasks(on: id))
                 if let node { crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, tasks)) }
@@ -154,6 +157,8 @@ extension Planner {
             default: break
             }
         }
+        // A changed service may have given a pinned name another address.
+        due.formUnion(store.servicesWithPinnedNames(in: changedStacks))
         guard isGlobalDue else { return }
         // An update may have waited for a sound node, or for one that is now declared lost.
         due.formUnion(watched)

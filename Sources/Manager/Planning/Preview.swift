@@ -143,6 +143,11 @@ package struct Preview {
             addTask(task, supervisor.startsFirst ? "replace, start first" : "replace", batch: batch)
         }
         for position in wanted { addStart(of: name, at: position) }
+        guard isReplaced else { return }
+        // A position whose program has ended, as a migration's has, runs the new spec too.
+        let ended = Set(after.tasks(of: id).filter { $0.slot > 0 && $0.desired != .remove }.map { Position($0) })
+            .subtracting(active.map { Position($0) }).subtracting(surplus).subtracting(wanted)
+        for position in ended.sorted() { addStart(of: name, at: position) }
     }
 
     private mutating func addGrant(_ id: ServiceID) {
