@@ -73,6 +73,42 @@ struct StacksTests {
 
     // MARK: - Beyond Docker's stacks
 
+    @Test func `a deploy repeats a migration whose secret was updated, and says so beforehand`() throws {
+        let cluster = try TestCluster("step")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        let stack = Stack(cluster: cluster)
+        try stack.write(
+            "shop.yml",
+            """
+            services:
+              prepare:
+                x-conclave-process: true
+                command: /usr/bin/wc -c /run/secrets/key
+                secrets: [key]
+                deploy: {update_config: {monitor: 100ms}}
+              app:
+                x-conclave-process: true
+                command: /bin/sleep 1000000
+                depends_on: {prepare: {condition: service_completed_successfully}}
+                deploy: {update_config: {monitor: 100ms}}
+            secrets: {key: {external: true}}
+
+            """)
+        try cluster.must("m1", "secret", "create", "key", "-", input: "one")
+        try #require(try stack.deploy("--wait").code == 0)
+        try cluster.must("m1", "secret", "update", "--wait", "key", "-", input: "a longer one")
+
+        let reason = "service shop_prepare runs again: its last run had another version of secret key"
+        let preview = try stack.deploy("--dry-run")
+        #expect(preview.code == 10 && preview.all.contains(reason))
+        #expect(preview.lines.contains { $0.contains("shop_prepare.1") && $0.hasSuffix("start") })
+        let deployed = try stack.deploy("--wait")
+        #expect(deployed.code == 0 && deployed.all.contains(reason))
+        #expect(try cluster.must("m1", "service", "logs", "shop_prepare").contains("12 /run/secrets/key"))
+        #expect(try stack.deploy("--dry-run").code == 0)
+    }
+
     @Test func `one bad service prevents all changes, in a first deployment and in a later one`() throws {
         let stack = try processStack("allornothing")
         let cluster = stack.cluster

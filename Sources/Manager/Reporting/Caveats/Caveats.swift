@@ -27,12 +27,9 @@ package struct Caveats {
             }
         }
         var seenLines: Set<String> = []
-        return
-            (confinementCaveats(of: changes) + nameCaveats(of: changes) + strayCaveats(of: changes) + lines
-            + jobCaveats(of: changes)).filter {
-                seenLines.insert($0).inserted
-            }
-            .prefix(10).joined(separator: "\n")
+        let first = confinementCaveats(of: changes) + nameCaveats(of: changes) + strayCaveats(of: changes)
+        let last = jobCaveats(of: changes) + repeatedStepCaveats(of: changes) + stalePinCaveats(of: changes)
+        return (first + lines + last).filter { seenLines.insert($0).inserted }.prefix(10).joined(separator: "\n")
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {

@@ -1,0 +1,44 @@
+import Model
+import Store
+
+// A command can start tasks whose specs it has not changed. Nothing in its arguments or files explains that, so these
+// warnings do.
+
+extension Caveats {
+    /// A line for each step that runs again, and whose secrets or configs were changed before this command.
+    func repeatedStepCaveats(of changes: [Change]) -> [String] {
+        guard store.level >= FeatureLevel.outdatedSteps else { return [] }
+        return changes.compactMap { change in
+            guard case .service(let id) = change.object, let step = store.services[id],
+                step.meta?.specRevision == change.index, step.spec?.runsOnce == true,
+                let run = StepRun(of: id, in: store), !run.isLatest(of: step)
+            else { return nil }
+            let earlier = run.changedSources.filter { source in
+                (step.spec?.task).follows([source]) && !changes.contains { $0.concerns(source) }
+            }
+            guard !earlier.isEmpty, store.isAwaited(step) else { return nil }
+            let names = earlier.compactMap { source in store.versioned(source).map { "\(source.kind) \($0.name)" } }
+            return "\(step.workload) runs again: its last run had another version of \(Names.list(names))"
+        }
+    }
+
+    /// A line for each service whose tasks are replaced because a name in their `/etc/hosts` has got another address.
+    func stalePinCaveats(of changes: [Change]) -> [String] {
+        let stacks = Set(changes.filter { $0.object.kind == .service }.map(\.stack))
+        return store.servicesWithPinnedNames(in: stacks).compactMap { id in
+            let names = Set(store.tasks(of: id).filter(\.isActive).flatMap(store.stalePinnedNames)).sorted()
+            guard !names.isEmpty, let service = store.services[id] else { return nil }
+            return "the tasks of \(service.workload) are replaced: their /etc/hosts has an earlier address for "
+                + Names.list(names)
+        }
+    }
+}
+
+extension Change {
+    fileprivate func concerns(_ source: Source) -> Bool {
+        switch source {
+        case .secret(let id): object == .secret(id)
+        case .config(let id): object == .config(id)
+        }
+    }
+}
