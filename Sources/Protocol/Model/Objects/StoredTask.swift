@@ -126,6 +126,8 @@ public struct StoredTask: Message {
     public var successorNode = NodeID.none
     /// Only in an assignment: its service has other replicas.
     public var hasPeers = false
+    /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
+    public var mayPassOn = false
     /// Only in an assignment: its own places, each with the identity that it must have.
     public var places: [PlaceFacts] = []
     /// The lines that Conclave adds to its `/etc/hosts`, as `address name`; kept only for a task that is meant to run on.
@@ -141,8 +143,6 @@ public struct StoredTask: Message {
     public var failingSince = Timestamp.zero
     /// Only in an assignment.
     @Boxed public var bindGuard: BindGuard?
-    /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
-    public var mayPassOn = false
     /// Only in an assignment. Level 13.
     @Boxed public var volumeRules: VolumeRules?
     /// The entry that put the question about the successor to another node. Earlier answers don't count. Level 13.
