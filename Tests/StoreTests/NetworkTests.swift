@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import TestSupport
 import Testing
 import Wire
 
@@ -217,7 +218,43 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
         var store = hand.store
         store.nodes[NodeID(high: 9, low: 0)] = Node { $0.id = NodeID(high: 9, low: 0) }
         let lines = Caveats(store).networkCaveats(try #require(store.network(named: "own")), isNew: true)
-        #expect(lines.last?.hasSuffix("remove it there, then run: conclave network move own") == true)
+        #expect(lines.last?.hasSuffix("stop its other containers there, then run: conclave network move own") == true)
+    }
+
+    private func move(_ name: String, leavingEngine: Bool) -> Command {
+        var move = MoveNetwork { $0.name = name }
+        move.leavesEngineNetwork = leavingEngine
+        return .moveNetwork(move)
+    }
+
+    @Test mutating func `tasks can leave an engine's network that they keep from being removed`() throws {
+        var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.level = FeatureLevel.moves - 1
+        hand = Hand(clustered: false)
+        hand.run(.bootstrap(bootstrap))
+        hand.describeNode { $0.engineNetworks = ["own"] }
+        _ = hand.service(hand.container("a", in: ["own"]))
+        let early = hand.run(move("own", leavingEngine: true)).failure
+        #expect(early?.advice.hasPrefix("scale its services to 0, remove network own") == true)
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.moves }))
+        let unasked = hand.run(move("own", leavingEngine: false)).failure
+        #expect(unasked?.advice.hasPrefix("conclave network move --force own") == true)
+        #expect(hand.run(move("own", leavingEngine: true)).failure == nil)
+        // The engine still reports its network, to which a young network would otherwise give way.
+        hand.describeNode { $0.engineNetworks = ["own", "other"] }
+        let network = try #require(hand.store.network(named: "own"))
+        #expect(!network.isLocal && network.engineName != "own")
+    }
+
+    @Test mutating func `a network whose subnet the engine's network has says how to free it`() {
+        hand.describeNode {
+            $0.engineNetworks = ["own"]
+            $0.routes = ["172.28.0.0/24 br-1"]
+        }
+        hand.network("own", subnet: "172.28.0.0/24")
+        let failure = hand.run(move("own", leavingEngine: true)).failure
+        #expect(failure?.message.contains("overlaps") == true)
+        #expect(failure?.advice.hasPrefix("scale its services to 0, remove network own") == true)
     }
 
     @Test mutating func `a network stays local if an engine has it, or if a node can't do more`() {

@@ -119,6 +119,7 @@ extension RequestPlanner {
             var command = MoveNetwork()
             command.id = NetworkID(random: &generator)
             command.name = try store.findNetwork(convert.reference).name
+            command.leavesEngineNetwork = convert.leavesEngineNetwork
             return Planned(command: .moveNetwork(command))
         case .deleteNetwork(let delete):
             let network = try store.findNetwork(delete.reference)

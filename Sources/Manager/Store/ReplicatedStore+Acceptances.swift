@@ -21,6 +21,9 @@ extension ReplicatedStore {
         if given.code == ProblemCode.driverHeld.rawValue, command.accept != nil, at.level >= FeatureLevel.leavers {
             return try acceptDriver(of: object, at)
         }
+        if given.code == ProblemCode.moveInterrupted.rawValue, command.accept != nil, at.level >= FeatureLevel.moves {
+            return try acceptSwarmMove(of: object, at)
+        }
         cluster.acceptances.removeAll { $0.covers(given.code, object) || $0.object.map(wasRemoved) != false }
         if var accepted = command.accept {
             guard cluster.acceptances.count < StoreLimits.acceptances else {

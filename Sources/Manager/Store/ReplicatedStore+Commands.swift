@@ -49,6 +49,8 @@ extension ReplicatedStore {
             return try changeAcceptances(command, at)
         case .changeCluster(let command) where command.testsNotifications && at.level >= FeatureLevel.slowFaults:
             return try askForNotificationTest(at)
+        case .changeCluster(let command) where command.concernsMove && at.level >= FeatureLevel.moves:
+            return try noteSwarmMove(command, at)
         case .noteNotifications(let command): return recordNotifications(command, at)
         case .resetTimes(let command): return rotationRules.resetTimes(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
@@ -146,6 +148,7 @@ extension ReplicatedStore {
                 detail: [problem.object?.text ?? "", problem.note].filter { !$0.isEmpty }.joined(separator: ": "))
         case .changeCluster(let change) where change.testsNotifications && at.level >= FeatureLevel.slowFaults:
             return AuditRecord("notify.test", at)
+        case .changeCluster(let change) where change.concernsMove && at.level >= FeatureLevel.moves: return nil
         case .changeCluster(let change) where change.unlocked != .none:
             return auditRecord("unlock", .node(change.unlocked), at)
         case .changeCluster(let change) where !change.compromised.isEmpty && at.level >= FeatureLevel.sets:

@@ -89,6 +89,7 @@ extension MessageKind {
         .of(AuditRecord.self), .of(AuditHead.self), .of(AuditChunk.self), .of(ReadAudit.self), .of(AuditPage.self),
         .of(NodeCounts.self), .of(RaiseLevel.self), .of(RecordExec.self),
         .of(JobRun.self), .of(CreateNetwork.self), .of(MoveNetwork.self), .of(RemoveNetwork.self), .of(PutNetwork.self),
+        .of(MoveRecord.self),
         .of(ConvertNetwork.self), .of(ShownNetwork.self), .of(NetworkList.self), .of(NetworkSpec.self),
         .of(Network.self), .of(NetworkAddress.self), .of(TaskNetwork.self), .of(NodeNetwork.self), .of(PortConfig.self),
         .of(LogDriver.self), .of(DNSConfig.self), .of(Device.self), .of(JobSpec.self), .of(JobStatus.self),

@@ -22,7 +22,8 @@ extension Caveats {
         let why = store.reasonToStayLocal(spec)
         // On a single host a bridge is sufficient, so no warning is needed.
         guard spec.driver != "bridge", store.nodes.count > 1 else { return lines }
-        let advice = owner == nil ? "" : "; remove it there, then run: conclave network move \(network.name)"
+        let first = store.level >= FeatureLevel.moves ? "stop its other containers" : "remove it"
+        let advice = owner == nil ? "" : "; \(first) there, then run: conclave network move \(network.name)"
         return lines + [
             why.map { "the services of network \(network.name) find each other only on the same node: \($0)\(advice)" }
                 ?? ProblemFinder.localNetwork(network).warning

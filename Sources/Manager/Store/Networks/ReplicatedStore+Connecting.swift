@@ -105,10 +105,11 @@ extension ReplicatedStore {
     }
 
     private func localNetworkFailure(_ name: String) -> Failure {
-        let why = reasonToStayLocal(network(named: name)?.spec ?? NetworkSpec { $0.name = name })
+        let spec = network(named: name)?.spec ?? NetworkSpec { $0.name = name }
+        let why = reasonToStayLocal(spec)
         return Failure(
             .invalid, "a host program can't join network \(name), which is a bridge of the container engine",
-            why: why ?? "", try: why == nil ? "conclave network move \(name)" : "")
+            why: why ?? "", try: why == nil ? "conclave network move \(name)" : adviceToSpan(spec))
     }
 
     /// Apply has no randomness, but a service's ID is random.

@@ -70,13 +70,24 @@ extension ReplicatedStore {
         let (name, held) = (command.name, network(named: command.name))
         guard held != nil || isNamedByServices(name) else { throw Failure(.notFound, "network \(name) not found") }
         guard held?.isLocal != false else { throw Failure(.conflict, "network \(name) spans the nodes already") }
-        if let why = reasonToStayLocal(held?.spec ?? NetworkSpec { $0.name = name }) {
-            throw Failure(.conflict, "network \(name) can't span the nodes", why: why)
+        let spec = held?.spec ?? NetworkSpec { $0.name = name }
+        // Tasks in an engine's network keep it from being removed, so its removal can't be a condition of their move.
+        let leavesEngine = command.leavesEngineNetwork && at.level >= FeatureLevel.moves
+        if let why = reasonToStayLocal(spec, leavingEngine: leavesEngine) {
+            throw Failure(
+                .conflict, "network \(name) can't span the nodes", why: why,
+                try: adviceToSpan(spec, leavingEngine: leavesEngine))
         }
         var network = held ?? Network { $0.id = command.id }
-        if held == nil { network.spec = NetworkSpec { $0.name = name } }
+        if held == nil { network.spec = spec }
         guard network.id != .none, held != nil || networks[network.id] == nil else { throw Self.idTaken(network.id) }
-        try addressRules.allocateSubnet(of: &network, beside: [])
+        do throws(Failure) { try addressRules.allocateSubnet(of: &network, beside: []) } catch {
+            // The engine's network was probably made from the same file, and so has the same subnet.
+            guard !spec.subnet.isEmpty, let owner = nodeWithEngineNetwork(name) else { throw error }
+            var failure = error
+            failure.advice = adviceToRemoveEngineNetwork(name, on: owner)
+            throw failure
+        }
         network.isLocal = false
         // The engines keep the old bridge until its last task has ended.
         network.engineName = "\(name).\(network.id.short)"
@@ -121,6 +132,8 @@ extension ReplicatedStore {
             guard var network = network(named: name), network.isImplicit, !network.isLocal,
                 at.time < (network.meta?.created ?? .zero).adding(milliseconds: 60_000)
             else { continue }
+            // A network that was moved has another name in the engines, and has left this one on purpose.
+            if network.engineName != name, at.level >= FeatureLevel.moves { continue }
             network.isLocal = true
             network.prefix = 0
             put(network, at)
@@ -157,12 +170,30 @@ extension ReplicatedStore {
     }
 
     /// Why a local network can't come to span the nodes; `nil`: it can.
-    package func reasonToStayLocal(_ spec: NetworkSpec) -> String? {
+    ///
+    /// - Parameter leavingEngine: whether its tasks may leave an engine's own network of that name.
+    package func reasonToStayLocal(_ spec: NetworkSpec, leavingEngine: Bool = false) -> String? {
         if spec.driver == "bridge" { return "its driver is bridge" }
-        if let node = nodeWithEngineNetwork(spec.name) {
+        if !leavingEngine, let node = nodeWithEngineNetwork(spec.name) {
             return "it belongs to the container engine of node \(shownName(node))"
         }
         return obstacleToSpanning
+    }
+
+    /// What to do about the `reasonToStayLocal`.
+    func adviceToSpan(_ spec: NetworkSpec, leavingEngine: Bool = false) -> String {
+        if spec.driver == "bridge" { return "give its services a network of another name, without that driver" }
+        guard !leavingEngine, let owner = nodeWithEngineNetwork(spec.name) else {
+            return "conclaved diagnose on that host, and then conclave network move \(spec.name)"
+        }
+        guard level >= FeatureLevel.moves else { return adviceToRemoveEngineNetwork(spec.name, on: owner) }
+        return "conclave network move --force \(spec.name), which takes the tasks out of the engine's network"
+    }
+
+    /// A node reports its routes only every few seconds.
+    private func adviceToRemoveEngineNetwork(_ name: String, on owner: Node) -> String {
+        "scale its services to 0, remove network \(name) with the engine's own command on \(shownName(owner)), "
+            + "run conclave network move \(name) ten seconds later, and deploy again"
     }
 
     package func nodeWithEngineNetwork(_ name: String) -> Node? {

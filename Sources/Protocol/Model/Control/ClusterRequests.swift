@@ -156,6 +156,10 @@ public struct ChangeCluster: Message {
     public var authority: AuthorityStep?
     /// Has the leader send a test message and a heartbeat; nothing else changes. Level 12.
     public var testsNotifications = false
+    /// A move from Docker Swarm that begins or continues; nothing else changes. Level 13.
+    @Boxed public var move: MoveRecord?
+    /// The stacks whose moves have ended; nothing else changes. Level 13.
+    public var endedMoves: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -180,6 +184,8 @@ public struct ChangeCluster: Message {
         try coder.string(16, "node_pool", &nodePool)
         try coder.message(17, "authority", &authority)
         try coder.bool(18, "tests_notifications", &testsNotifications)
+        try coder.message(19, "move", &_move)
+        try coder.strings(20, "ended_moves", &endedMoves)
         try coder.unknown(&unknown)
     }
 }

@@ -20,6 +20,8 @@ public struct PutNetwork: Message {
 @frozen
 public struct ConvertNetwork: Message {
     public var reference = ""
+    /// The tasks leave a container engine's own network of this name, which would otherwise prevent the move. Level 13.
+    public var leavesEngineNetwork = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -27,6 +29,7 @@ public struct ConvertNetwork: Message {
 
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "reference", &reference)
+        try coder.bool(2, "leaves_engine_network", &leavesEngineNetwork)
         try coder.unknown(&unknown)
     }
 }
@@ -93,6 +96,8 @@ public struct MoveNetwork: Message {
     /// Used if the name has no object yet.
     public var id = NetworkID.none
     public var name = ""
+    /// As in `ConvertNetwork`. Ignored below level 13.
+    public var leavesEngineNetwork = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -101,6 +106,7 @@ public struct MoveNetwork: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.string(2, "name", &name)
+        try coder.bool(3, "leaves_engine_network", &leavesEngineNetwork)
         try coder.unknown(&unknown)
     }
 }

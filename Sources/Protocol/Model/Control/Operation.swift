@@ -286,7 +286,7 @@ extension Operation {
 
         case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
         case .putNetwork: Row(.leader, .changes, .create, .network, level: FeatureLevel.networks)
-        case .convertNetwork: Row(.leader, .changes, .update, .network, level: FeatureLevel.networks)
+        case .convertNetwork(let convert): Row(.leader, .changes, .update, .network, level: convert.level)
         case .deleteNetwork: Row(.leader, .changes, .remove, .network, level: FeatureLevel.networks)
 
         case .listVolumes(let list): Row(.leader, .lists(list), .view, .volume, level: FeatureLevel.volumes)
@@ -324,11 +324,16 @@ extension ListObjects {
 
 extension ChangeCluster {
     fileprivate var level: UInt32? {
+        if concernsMove { return FeatureLevel.moves }
         if testsNotifications { return FeatureLevel.slowFaults }
         if authority != nil { return FeatureLevel.certificates }
         if concernsPools { return FeatureLevel.paths }
         return accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets
     }
+}
+
+extension ConvertNetwork {
+    fileprivate var level: UInt32 { leavesEngineNetwork ? FeatureLevel.moves : FeatureLevel.networks }
 }
 
 extension DeployStack {

@@ -173,6 +173,8 @@ public struct Cluster: Message {
     public var absentNodes: [Node] = []
     /// When it was last restored or recovered; 0: never, or below level 13.
     public var recreated = Timestamp.zero
+    /// The moves from Docker Swarm, or back, that have not ended. Level 13.
+    public var moves: [MoveRecord] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -205,6 +207,7 @@ public struct Cluster: Message {
         try coder.message(24, "restore", &_restore)
         try coder.messages(25, "absent_nodes", &absentNodes)
         try coder.uint64(26, "recreated", &recreated)
+        try coder.messages(27, "moves", &moves)
         try coder.unknown(&unknown)
     }
 }

@@ -109,6 +109,8 @@ package enum StoreLimits {
     /// The removed nodes that are still awaited, and the bytes of each: they are a part of the cluster's row.
     package static let absentNodes = 128
     package static let absentNodeBytes = 4096
+    /// The records of all unfinished moves from Docker Swarm: they are a part of the cluster's row.
+    package static let moveBytes = 32_768
     /// Homes of volumes. Further volumes are found only by the nodes' reports.
     package static let volumeHomes = 65_536
     /// The secrets, volumes and paths that stacks are remembered to have had. The stack with the most loses its oldest.
