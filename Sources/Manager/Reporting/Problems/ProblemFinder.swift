@@ -29,7 +29,7 @@ package struct ProblemFinder {
             observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, observed.remembered,
             valueProblems,
             rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, backupProblems,
-            revivedCredentials, clusterProblems,
+            revivedCredentials, moveProblems, clusterProblems,
         ]
         var found = Array(parts.joined())
         // A service that is down, or whose update is paused, has a problem that gives the same reason.
