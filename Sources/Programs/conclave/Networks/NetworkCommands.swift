@@ -14,7 +14,7 @@ enum NetworkCommands {
             Services in the same network find each other by name, on whichever nodes their tasks run. Traffic between \
             nodes is always encrypted. A network with the driver bridge is separate on each node.
             """,
-        commands: [NetworkCheck.verb, NetworkCreate.verb, inspect, list, move, NetworkPrune.verb, remove],
+        commands: [NetworkCheck.verb, NetworkCreate.verb, inspect, list, NetworkMove.verb, NetworkPrune.verb, remove],
         refusedCommands: DockerHabits.network)
 
     private static let list: Verb = Verb(
@@ -69,34 +69,6 @@ enum NetworkCommands {
                 guard error.code == .notFound, session.parsed.has("force") else { throw error }
             }
         }
-    }
-
-    private static let move: Verb = Verb(
-        "move", "Convert a bridge network into one that spans the nodes, and replace its tasks",
-        discussion: """
-            Convert a network that is a separate bridge on each node into one that spans all nodes.
-
-            The tasks of all services in the network are replaced, each service at the pace of its own update \
-            settings. Until that is done, old and new tasks can't reach each other. The command waits for the \
-            replacement unless you pass --detach.
-            """,
-        examples: [
-            Example("conclave network move shop_default", "Let the stack's services find each other on any node")
-        ],
-        flags: [Flags.detach, CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress")],
-        arguments: [Argument("NETWORK", offering: [.networks])]
-    ) { session throws(Failure) in
-        let reference = session.parsed.arguments[0]
-        let name = try findNetwork(reference, session).network?.name ?? reference
-        _ = try session.askDaemon(.convertNetwork(ConvertNetwork { $0.reference = reference }))
-        session.print(reference)
-        guard !session.parsed.has("detach") else { return 0 }
-        // A network's record lists only its first thousand services.
-        let moved = try ServiceCommands.listServices(ListObjects(), session).compactMap(\.service).filter {
-            $0.spec?.task?.networkNames.contains(name) == true
-        }
-        // As with scaling, a deploy that is held back is no failure of this command.
-        return try Convergence.awaitConvergence(for: moved.map(\.id.description), ignoresHold: true, session)
     }
 
     // MARK: - Helpers
