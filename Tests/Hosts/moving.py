@@ -96,8 +96,8 @@ class Swarm:
 
 
 @contextmanager
-def beside_swarm():
-    with booted(m1="swarm", w1="swarm") as cluster:
+def beside_swarm(**others):
+    with booted(m1="swarm", w1="swarm", **others) as cluster:
         # Swarm looks up Docker Hub before each task. The resolver's host refuses that, but by default only once a
         # second, and a lookup without an answer delays the task by 5 s.
         cluster.must("outside", "sysctl -qw net.ipv4.icmp_ratelimit=0")
@@ -262,6 +262,105 @@ def swarm_checks():
         expect(
             "app_web 1/1" in swarm.replicas("docker"), "a stack goes back although Swarm has made networks meanwhile"
         )
+
+
+def swarm_leaderless():
+    """A stack goes back from a cluster without a leader by the printed commands, and later leaves that cluster."""
+    with beside_swarm(m2="none") as swarm:
+        cluster = swarm.cluster
+        web = service("httpd", "-f", "-h", "/data", volumes=["data:/data"])
+        web["ports"] = [{"target": 80, "published": 8080, "mode": "host"}]
+        web["deploy"] = {"placement": {"constraints": ["node.hostname==w1"]}} | DNSRR
+        swarm.deploy("shop", {"web": web}, volumes={"data": None})
+        swarm.await_tasks()
+        swarm.must("docker exec $(docker ps -q) sh -c 'echo precious >/data/index.html'", "w1")
+        swarm.must(f"{MOVE} --stack shop")
+        swarm.must("conclave service create -q --name other --constraint node.hostname==w1 --init centos sleep 1d")
+        cluster.control("kill", "m2")
+        within(30, "m1 has no leader", lambda: "no-leader" not in swarm.run("conclave status --local")[1])
+
+        back = f"{MOVE} --back --stack shop --timeout {SCALE}s"
+        via = f"--via unix://{cluster.folder}/w1/engine/engine.sock"
+        code, said = swarm.run(f"{back} --force")
+        expect(code and "as root on w1:" in said, "a first --force only shows the commands for w1", said)
+        stop, *commands = [line.strip() for line in swarm.run(f"{back} 2>/dev/null")[1].splitlines()]
+        expect(stop == "systemctl disable --now conclaved", "the daemon is ended first", said)
+        code, said = swarm.run(f"{back} --force {via}")
+        expect(code and "w1 still has container" in said, "--force does not pass a container that it sees", said)
+        expect(not swarm.must("docker service ls -q"), "Swarm has started nothing")
+
+        # These hosts have no systemd.
+        cluster.control("kill", "w1")
+        swarm.must("; ".join(commands * 2), "w1")
+        left = swarm.must("docker ps -a --format '{{.Names}}'", "w1")
+        expect("other" in left and "shop" not in left, "the commands end only the stack's containers", left)
+        cluster.control("kill", "m1")
+        back = f"{MOVE} --back --stack shop"
+        expect(swarm.run(back)[0], "nothing goes on without --force")
+        said = swarm.must(f"{back} --force")
+        expect("Swarm runs stack shop again" in said and "As soon as it has a leader" in said, "--force goes on", said)
+        page = f"{CURL} -m {3 * SCALE} {cluster.address('w1')}:8080"
+        within(30, "Swarm serves the data", lambda: {swarm.run(page, "outside")[1]} - {"precious"})
+
+        for host in ["m1", "m2"]:
+            cluster.control("daemon", host)
+        said = swarm.must(back)
+        cluster.control("daemon", "w1")
+        left = swarm.must("conclave service ls --format '{{.Name}}'; ls /srv/journal")
+        expect(left.split() == ["other", "lock"], "neither the cluster nor the journal keeps the stack", said)
+        within(45, "there is no problem", cluster.problems)
+        within(30, "Swarm still serves the data", lambda: {swarm.run(page, "outside")[1]} - {"precious"})
+
+
+def swarm_forgotten():
+    """A move that is killed is a problem whose commands end it; one that only takes long is none."""
+    with beside_swarm() as swarm:
+        cluster = swarm.cluster
+        slow = service("sh", "-c", "trap 'sleep $$(cat /srv/delay); exit' TERM; sleep 1d & wait")
+        slow |= {"volumes": ["/srv:/srv:ro"], "stop_grace_period": "100s", "deploy": DNSRR}
+        swarm.deploy("shop", {"web": slow})
+        swarm.await_tasks()
+
+        def interruptions():
+            return [problem for problem in cluster.problems() if problem["Code"] == "move-interrupted"]
+
+        def follow_advice(place, side):
+            within(90, "the move is a problem", lambda: not interruptions())
+            (problem,) = interruptions()
+            expect(problem["Severity"] == "critical" and problem["Advice"].startswith("on m1,"), "for m1", problem)
+            cluster.must("m1", re.findall(r"conclave import [^;]*", problem["Advice"])[place])
+            expect(swarm.replicas(side) == ["shop_web 1/1"], f"its advice gives the stack to {side}", problem)
+            expect(not interruptions(), "that ends the problem")
+
+        cluster.on_all("echo 0 >delay")
+        swarm.kill_at("--stack shop", "Removing Swarm's networks")
+        follow_advice(1, "docker")
+        swarm.kill_at("--stack shop", "Creating the services")
+        follow_advice(0, "conclave")
+        swarm.kill_at("--back --stack shop", "Removing the cluster's networks")
+        follow_advice(0, "docker")
+
+        cluster.on_all("echo 80 >delay")
+        seen = swarm.must(f"{MOVE} --stack shop & while kill -0 $!; do conclave problem ls; sleep 1; done; wait $!")
+        expect("Moved stack" in seen and "move-interrupted" not in seen, "a slow move is no problem", seen)
+
+
+def compose_network():
+    """A stack that was deployed while Compose had its network leaves that network by the advised command."""
+    with booted(m1="docker") as cluster:
+        docker = f"docker -H unix://{cluster.folder}/m1/engine/engine.sock"
+        cluster.must("m1", f"{docker} network create shop_default")
+        cluster.must("m1", f"{docker} run -d --name shop-db-1 --network shop_default centos sleep 1d")
+        within(30, "m1 reports it", lambda: "shop_default" not in cluster.must("m1", "conclave node inspect m1"))
+        text = json.dumps({"services": {"db": service()}})
+        cluster.must("m1", f"echo {shlex.quote(text)} | conclave stack deploy --wait -c - shop")
+        code, said = cluster.run("m1", "conclave network move shop_default")
+        expect(code and "shop-db-1" in said and "docker compose down" in said, "Compose's container is named", said)
+        cluster.must("m1", f"{docker} rm -f shop-db-1; conclave network move shop_default")
+        scope = cluster.must("m1", "conclave network ls -f name=shop_default --format '{{.Scope}}'")
+        expect(scope == "swarm", "without it, the network spans the nodes", scope)
+        removal = f"{docker} network rm shop_default"
+        within(30, "Compose's network can be removed", lambda: cluster.run("m1", removal)[0])
 
 
 # Notes a second server in the folder, and takes 3 s to stop.

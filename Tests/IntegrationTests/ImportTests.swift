@@ -17,6 +17,14 @@ struct ImportTests {
         try expectHostScenarios("swarm-short")
     }
 
+    @Test func `a stack goes back from a cluster without a leader, by the commands that are printed`() throws {
+        try expectHostScenarios("swarm-leaderless")
+    }
+
+    @Test func `a stack that was deployed beside Compose can leave Compose's network`() throws {
+        try expectHostScenarios("compose-network")
+    }
+
     @Test func `a Swarm's secrets and configs come over byte for byte, and the Swarm stays as it was`() throws {
         let hosts = try Rig("import", ["m1": "swarm", "w1": "swarm"])
         defer { hosts.tearDown() }

@@ -7,7 +7,7 @@ import Wire
 /// that each stack has begun. A step is stored before it is done, and can be repeated.
 ///
 ///     leaving ──▶ starting ──▶ moved
-///        │           └───────────┴──▶ returning ──▶ restoring ──▶ (forgotten)
+///        │           └───────────┴──▶ returning ──▶ restoring ──▶ restored ──▶ (forgotten)
 ///        └──────────────────────────────────────────▲
 package struct MoveJournal: Equatable {
     package enum Step: String, CaseIterable {
@@ -20,8 +20,10 @@ package struct MoveJournal: Equatable {
         case returning
         /// Swarm's are being created again.
         case restoring
+        /// Swarm runs them, and the cluster is being told. One without a leader still has its own until then.
+        case restored
 
-        package var leadsBack: Bool { self == .returning || self == .restoring }
+        package var leadsBack: Bool { [.returning, .restoring, .restored].contains(self) }
     }
 
     package struct MovedNetwork: Equatable {
@@ -43,6 +45,8 @@ package struct MoveJournal: Equatable {
     package var nodes: [String: NodeID] = [:]
     /// By stack: the version that each of its files had in the cluster at the move, under a name such as `secret db`.
     package var versions: [String: [String: Int64]] = [:]
+    /// By stack; only while a way back without a leader waits for a person.
+    package var cleanups: [String: Cleanup] = [:]
 
     private static let format: Int64 = 1
 
@@ -61,7 +65,10 @@ package struct MoveJournal: Equatable {
     }
 
     package mutating func begin(_ step: Step, for stacks: Set<String>) {
-        for stack in stacks { steps[stack] = step }
+        for stack in stacks {
+            steps[stack] = step
+            cleanups[stack] = nil
+        }
     }
 
     package mutating func changeServices(of stacks: Set<String>, _ change: (inout MovedService) -> Void) {
@@ -69,7 +76,11 @@ package struct MoveJournal: Equatable {
     }
 
     package mutating func forget(_ stacks: Set<String>) {
-        for stack in stacks { (steps[stack], versions[stack]) = (nil, nil) }
+        for stack in stacks {
+            steps[stack] = nil
+            versions[stack] = nil
+            cleanups[stack] = nil
+        }
         services.removeAll { stacks.contains($0.stack) }
         networks = networks(of: Set(steps.keys))
     }
@@ -93,6 +104,9 @@ extension MoveJournal {
                 networks.map { ["Creation": $0.creation, "Subnet": JSON($0.subnet), "WasThere": JSON($0.wasThere)] }),
             "Nodes": Self.object(nodes) { JSON($0.description) },
             "Versions": Self.object(versions) { Self.object($0) { JSON($0) } },
+            "Cleanups": Self.object(cleanups) {
+                ["Hosts": .array($0.hosts.sorted().map { JSON($0) }), "Time": JSON($0.time)]
+            },
         ]
     }
 
@@ -105,6 +119,9 @@ extension MoveJournal {
         steps = Self.members(json["Steps"]) { Step(rawValue: $0.string ?? "") }
         nodes = Self.members(json["Nodes"]) { NodeID($0.string ?? "") }
         versions = Self.members(json["Versions"]) { Self.members($0, \.integer) }
+        cleanups = Self.members(json["Cleanups"]) {
+            Cleanup(hosts: Set(($0["Hosts"]?.array ?? []).compactMap(\.string)), time: $0["Time"]?.integer ?? 0)
+        }
         networks = (json["Networks"]?.array ?? []).map {
             MovedNetwork(
                 creation: $0["Creation"] ?? .null, subnet: $0.text(at: "Subnet"), wasThere: $0["WasThere"] == true)

@@ -193,8 +193,13 @@ package struct ReturnPlan {
 extension MoveJournal {
     /// Enters a way back that is about to stop its first service.
     package mutating func record(_ plan: ReturnPlan, for stacks: Set<String>) {
+        follow(plan, for: stacks)
+        begin(.returning, for: stacks)
+    }
+
+    /// Notes the nodes to which the services would return.
+    package mutating func follow(_ plan: ReturnPlan, for stacks: Set<String>) {
         services = services.filter { !stacks.contains($0.stack) } + plan.services
         nodes = plan.hosts.ids
-        begin(.returning, for: stacks)
     }
 }

@@ -15,7 +15,11 @@ enum ImportCommands {
             and data, the nodes' labels and your registry logins. It checks everything before it stops the first \
             service. The services are down from then until they have started in the cluster, on the same nodes. If \
             one that was healthy does not become so, Swarm runs them all again, and the exit code is 11. The same \
-            command continues a move that was interrupted, and --back takes a move back from any step.
+            command continues a move that was interrupted, and --back takes a move back from any step. Until \
+            then, the cluster reports the problem move-interrupted.
+
+            If the cluster has no leader, --back prints the commands that end its daemons and containers on the hosts \
+            that ran the stacks. Once you have run them, --back --force gives the stacks to Swarm.
 
             Without those options, the command only copies secrets and configs, with their names and labels.
 
@@ -65,6 +69,7 @@ enum ImportCommands {
         }
         for stack in parsed.list("stack") { try StackCommands.checkStackName(stack) }
         let run = try MoveRun(session)
+        defer { run.recorder.noteStop() }
         return try parsed.has("back") ? StackReturn(run).returnStacks() : StackMove(run).moveStacks()
     }
 }

@@ -12,6 +12,9 @@ final class MoveRun {
     let session: Session
     let swarm: SwarmAPI
     let file: JournalFile
+    let recorder: MoveRecorder
+    /// The engines of `--from` and `--via`.
+    let engines: [DockerClient]
     var isDry: Bool { session.parsed.has("dry-run") }
     /// Whether nodes that are down count as switched off. A move's own `--force` accepts other things, and must not let its
     /// automatic way back start a second writer beside a task that nobody could stop.
@@ -25,7 +28,10 @@ final class MoveRun {
 
     init(_ session: Session) throws(Failure) {
         self.session = session
-        swarm = try SwarmAPI(DockerClient(loop: Loop(), host: session.parsed.text("from")))
+        let manager = DockerClient(loop: Loop(), host: session.parsed.text("from"))
+        engines = [manager] + (session.parsed.text("via").map { [DockerClient(loop: manager.loop, host: $0)] } ?? [])
+        swarm = try SwarmAPI(manager)
+        recorder = MoveRecorder(session)
         file = try JournalFile(ofSwarm: swarm.id, isRead: session.parsed.has("dry-run"), session)
     }
 
@@ -94,6 +100,17 @@ final class MoveRun {
         return Dictionary(all.map { ($0, Int64(clamping: $1)) }) { first, _ in first }
     }
 
+    /// The cluster as the way back of these stacks finds it, without the surveys.
+    func readCluster(for stacks: Set<String>) throws(Failure) -> ReturnPlan.Origin {
+        var cluster = ReturnPlan.Origin()
+        cluster.nodes = try NodeCommands.allNodes(session)
+        cluster.services = try listServices()
+        cluster.versions = try listVersions()
+        cluster.tasks = try listTasks(of: journal.services(of: stacks), session.askDaemon)
+        cluster.homes = try VolumeCommands.listVolumes(ListObjects(), session).flatMap(\.homes)
+        return cluster
+    }
+
     func survey(_ nodes: [Node], examining containers: [String] = []) throws(Failure) -> [NodeID: EngineSurvey] {
         let requests = nodes.map { node in SurveyEngine { ($0.nodeID, $0.examined) = (node.id, containers) } }
         return Dictionary(zip(nodes.map(\.id), try session.client().surveyEngines(requests))) { first, _ in first }
@@ -116,6 +133,7 @@ final class MoveRun {
     {
         var (toldAt, told) = (ContinuousClock.now, "")
         return try session.poll(for: try stopLimit(of: services)) { (ask) throws(Failure) in
+            recorder.repeatIfDue()
             let left = try look(ask)
             if let left, left != told, .now > toldAt + .seconds(5) {
                 (toldAt, told) = (.now, left)
@@ -133,6 +151,7 @@ final class MoveRun {
                 throw Failure(.timedOut, "Swarm has not stopped service \(moved.name.printable)", try: "docker node ps")
             }
             usleep(100_000)
+            recorder.repeatIfDue()
             try swarm.readTasks(into: &state)
         }
     }
@@ -169,6 +188,7 @@ final class MoveRun {
             of: services, settling: isBrief ? .zero : Readiness.settling, limit: isBrief ? Self.proxyDelay : given)
         let begun = ContinuousClock.now
         while true {
+            recorder.repeatIfDue()
             switch readiness.judge(try look(), at: .now - begun) {
             case .ready: return []
             case .failed(let lacks): return lacks

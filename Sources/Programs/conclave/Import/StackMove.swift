@@ -28,7 +28,10 @@ struct StackMove {
                 try: "finish that first: \(run.command("--back --stack \(stack.printable)"))")
         }
         // Somebody may have gone back by hand.
-        stacks = stacks.filter { steps[$0] != .moved || swarm.stacks.contains($0) }
+        let finished = stacks.filter { steps[$0] == .moved && !swarm.stacks.contains($0) }
+        stacks.subtract(finished)
+        // The cluster may have missed their end, or may have been restored to a time before it.
+        if !run.isDry { try run.recorder.endMove(of: finished) }
         let begun = stacks.filter { [.leaving, .starting].contains(steps[$0]) }
         let fresh = stacks.subtracting(begun)
         guard !stacks.isEmpty else {
@@ -110,6 +113,7 @@ struct StackMove {
 
     private func switchOver(_ stacks: Set<String>) throws(Failure) -> Int32 {
         run.holdOn()
+        try run.recorder.beginMove(of: stacks)
         do throws(Failure) {
             try leaveSwarm(stacks.filter { run.journal.steps[$0] == .leaving })
             try startServices(stacks)
@@ -121,6 +125,11 @@ struct StackMove {
         try deploy(run.journal.services(of: stacks), isPinned: false)
         try run.file.update { $0.begin(.moved, for: stacks) }
         let options = MoveGroup(of: stacks, among: []).options
+        do throws(Failure) { try run.recorder.endMove(of: stacks) } catch {
+            session.printWarning(
+                "the cluster will report this move as interrupted (\(error.message)), until you run: "
+                    + run.command(options))
+        }
         session.printNote("Moved \(MoveRun.names(stacks)). To go back: \(run.command("--back \(options)"))")
         return 0
     }
@@ -137,6 +146,7 @@ struct StackMove {
         }
         session.printNote("Removing Swarm's services")
         try run.swarm.removeServices(present)
+        run.recorder.repeatIfDue()
         try run.awaitSwarmTasks(of: run.journal.services(of: stacks), in: &swarm)
         session.printNote("Removing Swarm's networks")
         let networks = Set(run.journal.networks(of: stacks).map(\.name))
@@ -173,6 +183,7 @@ struct StackMove {
         let hosts = Hosts(nodes: try NodeCommands.allNodes(session), ids: run.journal.nodes)
         let secrets = try run.listVersions()
         for (stack, own) in Dictionary(grouping: services, by: \.stack).sorted(by: { $0.key < $1.key }) {
+            run.recorder.repeatIfDue()
             var upload = try PieceUpload(stack: stack, isWhole: false, session)
             let used = Set(own.flatMap(\.service.networkNames))
             do throws(Failure) {
@@ -199,6 +210,7 @@ struct StackMove {
     private func confirmHomes(of moved: MovedService, _ hosts: Hosts) throws(Failure) {
         for home in moved.homes where moved.hasOtherWriter || moved.homes.count > 1 {
             guard let node = hosts.ids[home.node] else { continue }
+            run.recorder.repeatIfDue()
             for place in moved.data(at: home.slot).ownPlaces {
                 let change = ChangeVolume { ($0.volume, $0.node, $0.acceptsEmpty) = (place, node.description, true) }
                 _ = try session.askDaemon(.changeVolume(change))

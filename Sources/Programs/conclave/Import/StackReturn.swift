@@ -18,7 +18,9 @@ struct StackReturn {
         let stacks = try run.chooseStacks(among: Set(journal.steps.keys)) { [path = run.file.path] in
             Failure(
                 .notFound, "stack \($0) has not been moved from this Swarm", why: "\(path.printable) does not list it",
-                try: "on the host where it was moved, with the same --journal")
+                try:
+                    "on the host where it was moved, with the same --journal; if that journal is lost, conclave problem "
+                    + "accept move-interrupted \($0) ends an interrupted move")
         }
         guard !stacks.isEmpty else {
             session.printNote("No stack has been moved from this Swarm")
@@ -31,19 +33,30 @@ struct StackReturn {
                 .conflict, "\(MoveRun.names(stacks)) can't go back alone", why: group.reasons.joined(separator: "; "),
                 try: run.command("--back \(group.options)"))
         }
-        let arrived = self.arrived(stacks)
-        if !arrived.isEmpty, run.report(try plan(for: arrived, examinesVolumes: true).objections) {
+        // Only these need the cluster in order to get back.
+        let inCluster = stacks.filter { [.starting, .moved, .returning].contains(journal.steps[$0]) }
+        let leaderless = try LeaderlessReturn(run)
+        run.recorder.isMuted = leaderless != nil
+        if let leaderless {
+            if !inCluster.isEmpty { try leaderless.confirmEnd(of: inCluster, returning: stacks) }
+        } else if case let arrived = arrived(stacks), !arrived.isEmpty,
+            run.report(try plan(for: arrived, examinesVolumes: true).objections)
+        {
             throw Failure(.conflict, "nothing was taken back", try: "again, once the reasons above are gone")
         }
         guard !run.isDry else {
             for moved in journal.services(of: stacks) {
-                session.print("service \(moved.name.printable): returns to Swarm")
+                let action = journal.steps[moved.stack] == .restored ? "leaves the cluster" : "returns to Swarm"
+                session.print("service \(moved.name.printable): \(action)")
             }
             session.printNote("Nothing was changed (--dry-run)")
             return Session.changesPending
         }
         run.holdOn()
-        return try takeBack(stacks)
+        let restored = stacks.filter { journal.steps[$0] == .restored }
+        guard restored != stacks else { return try tellCluster(of: stacks) ? 0 : FailureCode.unavailable.exitCode }
+        if !restored.isEmpty { _ = try tellCluster(of: restored) }
+        return try takeBack(stacks.subtracting(restored), hasLeader: leaderless == nil)
     }
 
     /// Those of the stacks that may run in the cluster.
@@ -53,36 +66,39 @@ struct StackReturn {
 
     /// - Parameter examinesVolumes: searching volumes takes time, and serves only the objections.
     private func plan(for stacks: Set<String>, examinesVolumes: Bool) throws(Failure) -> ReturnPlan {
-        var cluster = ReturnPlan.Origin()
-        (cluster.nodes, cluster.services) = (try NodeCommands.allNodes(session), try run.listServices())
-        cluster.versions = try run.listVersions()
-        cluster.tasks = try run.listTasks(of: run.journal.services(of: stacks), session.askDaemon)
+        var cluster = try run.readCluster(for: stacks)
         let containers = examinesVolumes ? ReturnPlan.containers(of: cluster.tasks) : []
         cluster.surveys = try run.survey(cluster.nodes, examining: containers)
-        cluster.homes = try VolumeCommands.listVolumes(ListObjects(), session).flatMap(\.homes)
         return ReturnPlan(for: stacks, in: run.journal, from: cluster, to: try run.swarm.readState())
     }
 
     /// Returns the exit code: 0 if Swarm runs the services again.
-    func takeBack(_ stacks: Set<String>) throws(Failure) -> Int32 {
+    ///
+    /// - Parameter hasLeader: if not, a person has ended the cluster's tasks.
+    func takeBack(_ stacks: Set<String>, hasLeader: Bool = true) throws(Failure) -> Int32 {
         session.printNote("Taking \(MoveRun.names(stacks)) back to Swarm")
         do throws(Failure) {
             let arrived = arrived(stacks)
-            if !arrived.isEmpty {
+            if hasLeader, !arrived.isEmpty {
                 let plan = try plan(for: arrived, examinesVolumes: false)
                 // Stacks that run well are not stopped without a record. The others must get back even on a full disk.
                 let isRunning = arrived.contains { run.journal.steps[$0] == .moved }
                 try record(isNeeded: isRunning) { $0.record(plan, for: arrived) }
             }
-            try leaveCluster(stacks.filter { run.journal.steps[$0] == .returning })
+            run.recorder.beginReturn(of: stacks)
+            if hasLeader { try leaveCluster(stacks.filter { run.journal.steps[$0] == .returning }) }
             try record { $0.begin(.restoring, for: stacks) }
             return try restoreServices(stacks)
         } catch {
             session.reportFailure(error)
             throw Failure(
                 error.code, "the way back has stopped, and services may be down",
-                try: "continue it: \(run.command("--back \(MoveGroup(of: stacks, among: []).options)"))")
+                try: "continue it: \(command(for: stacks))")
         }
+    }
+
+    private func command(for stacks: Set<String>) -> String {
+        run.command("--back \(MoveGroup(of: stacks, among: []).options)")
     }
 
     /// Each step of the way back can be repeated from an older journal, and a move refuses to continue beside Swarm's
@@ -101,9 +117,7 @@ struct StackReturn {
         let services = run.journal.services(of: stacks)
         let names = Set(services.map(\.name))
         session.printNote("Removing the cluster's services")
-        for service in try run.listServices() where names.contains(service.name) {
-            _ = try session.askDaemon(.deleteService(.named(service.id.description)))
-        }
+        try removeServices(named: names)
         let left = try run.awaitEnd(of: services) { (ask) throws(Failure) in
             let live = try run.listTasks(of: services, ask).filter { !$0.hasEnded }
             // A node that is down never confirms the end.
@@ -121,14 +135,55 @@ struct StackReturn {
         }
         session.printNote("Removing the cluster's networks")
         let networks = run.journal.movingNetworks(of: stacks)
-        let own = try StackNetworks(session)
-        for network in try NetworkCommands.listNetworks(ListObjects(), session).compactMap(\.network)
-        where networks.contains(network.name) && network.id != .none {
-            try own.remove(network, until: .now + .seconds(10))
-        }
+        try removeNetworks(named: networks)
         let foreign = try run.swarm.readState().networks.filter(\.mustMove).map(\.name)
         let ids = Set(services.map(\.ownID.description))
         try run.awaitEngines(toDrop: ids, of: stacks, networks: networks.subtracting(foreign))
+    }
+
+    @discardableResult
+    private func removeServices(named names: Set<String>) throws(Failure) -> [Service] {
+        let services = try run.listServices().filter { names.contains($0.name) }
+        for service in services {
+            run.recorder.repeatIfDue()
+            _ = try session.askDaemon(.deleteService(.named(service.id.description)))
+        }
+        return services
+    }
+
+    private func removeNetworks(named names: Set<String>) throws(Failure) {
+        let own = try StackNetworks(session)
+        for network in try NetworkCommands.listNetworks(ListObjects(), session).compactMap(\.network)
+        where names.contains(network.name) && network.id != .none {
+            run.recorder.repeatIfDue()
+            try own.remove(network, until: .now + .seconds(10))
+        }
+    }
+
+    /// The last step. A cluster that had no leader still has the services, and would start them beside Swarm's.
+    ///
+    /// - Returns: whether the cluster was reached. If not, the journal keeps the stacks for a later `--back`.
+    private func tellCluster(of stacks: Set<String>) throws(Failure) -> Bool {
+        do throws(Failure) {
+            guard !run.recorder.isMuted else { throw Failure(.unavailable, "no leader answers") }
+            // What Swarm no longer has may have been moved by hand since, and then exists only in the cluster.
+            let swarm = try run.swarm.readState()
+            let names = Set(run.journal.services(of: stacks).map(\.name)).intersection(swarm.services.map(\.name))
+            for service in try removeServices(named: names) {
+                session.printNote("Removed service \(service.name) from the cluster")
+            }
+            let networks = swarm.networks.filter(\.mustMove).map(\.name)
+            try removeNetworks(named: run.journal.movingNetworks(of: stacks).intersection(networks))
+            try run.recorder.endMove(of: stacks)
+        } catch {
+            session.printWarning(
+                "the cluster does not know that Swarm runs \(MoveRun.names(stacks)) (\(error.message)), and may start "
+                    + "its own tasks again. As soon as it has a leader, and before you start its other daemons, run: "
+                    + command(for: stacks))
+            return false
+        }
+        try record { $0.forget(stacks) }
+        return true
     }
 
     private func restoreServices(_ stacks: Set<String>) throws(Failure) -> Int32 {
@@ -140,6 +195,7 @@ struct StackReturn {
         session.printNote("Creating Swarm's networks and services")
         for network in run.journal.networks(of: stacks)
         where !swarm.networks.contains(where: { $0.name == network.name }) {
+            run.recorder.repeatIfDue()
             try run.swarm.createNetwork(network.creation)
         }
         let (proxies, others) = (missing.filter(\.isProxy), missing.filter { !$0.isProxy })
@@ -151,7 +207,8 @@ struct StackReturn {
         session.printNote("Waiting until they are healthy")
         let lacks = try awaitHealth(of: run.journal.services(of: stacks), isBrief: false)
         try releasePins(stacks)
-        try record { $0.forget(stacks) }
+        try record { $0.begin(.restored, for: stacks) }
+        _ = try tellCluster(of: stacks)
         guard lacks.isEmpty else {
             let why = lacks.joined(separator: "; ")
             session.reportFailure(
@@ -167,6 +224,7 @@ struct StackReturn {
     private func create(_ services: [MovedService], in swarm: SwarmState) throws(Failure) {
         let logins = try? RegistryLogins.ofUser()
         for moved in services {
+            run.recorder.repeatIfDue()
             // The image is on its nodes, so a login that can't be read does not hold the service up.
             let login = try? logins?.login(for: ImageName(moved.service.image).registry, warn: { _ in })
             try naming(piece: "service \(moved.name)") { () throws(Failure) in
@@ -183,6 +241,7 @@ struct StackReturn {
                 held.constraints == moved.swarmService(in: swarm, isPinned: true).constraints,
                 held.id != moved.service.id
             else { continue }
+            run.recorder.repeatIfDue()
             let kept = moved.swarmService(in: swarm, isPinned: false).constraints
             if kept != held.constraints { try run.swarm.setConstraints(kept, of: held.id) }
             guard moved.keepsData, !moved.homes.isEmpty else { continue }
