@@ -26,6 +26,8 @@ public struct FaultReason: WireEnum {
     public static let outOfMemory = FaultReason(rawValue: 9)
     /// The registry does not have the image, or does not show it to this login.
     public static let imageMissing = FaultReason(rawValue: 10)
+    /// The container started, but its first process could not execute the program.
+    public static let execFailed = FaultReason(rawValue: 11)
     /// The node's container engine does not answer, or starts no container.
     public static let engineFailed = FaultReason(rawValue: 16)
     /// The node's disk or run directory is full, or refuses writes.
@@ -86,6 +88,7 @@ public struct FaultReason: WireEnum {
         (8, "FAULT_REASON_NO_CONTAINER_RUNNER"),
         (9, "FAULT_REASON_OUT_OF_MEMORY"),
         (10, "FAULT_REASON_IMAGE_MISSING"),
+        (11, "FAULT_REASON_EXEC_FAILED"),
         (16, "FAULT_REASON_ENGINE_FAILED"),
         (17, "FAULT_REASON_DISK_FAILED"),
         (18, "FAULT_REASON_NETWORK_FAILED"),

@@ -35,11 +35,11 @@ public struct TaskStatus: Message {
     public var nextRevision = Index.zero
     /// The digest at which it found that image's tag; empty: it did not look the tag up.
     public var nextDigest = ""
-    /// Why that image could not be pulled; empty if it could, or if the node itself is at fault.
+    /// Why that image could not be pulled, or the successor could not start; empty: the proof has passed.
     public var nextError = ""
     /// Why data that the task writes may not reach its successor; given by a slot's first task on a node.
     public var volumeNotice = ""
-    /// `nextError` is about a mount or a network, not about the image.
+    /// `nextError` is about a mount, a device, a port, a network or the image's processor, not about the pull.
     public var nextIsNoPull = false
     public var unknown = UnknownFields()
 

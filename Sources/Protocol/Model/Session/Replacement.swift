@@ -55,7 +55,7 @@ public struct NextImage: Message {
     /// Whether the task's own login to its registry is used; its value comes again in the same assignment.
     public var usesLogin = false
     /// As much of the successor as the node must prove: its image, bind mounts and new networks. From level 12 on, when
-    /// the node need not hold `taskID`.
+    /// the node need not hold `taskID`. A node of level 13 also gets volumes in host paths, devices and new host ports.
     @Boxed public var successor: StoredTask?
     /// The successor's login to its registry, whose value comes in the same assignment.
     @Boxed public var login: SourceVersion?
