@@ -39,20 +39,3 @@ extension ReplicatedStore {
 extension Node {
     package func hasRunner(for spec: TaskSpec) -> Bool { description?.runners.contains(spec.runner) ?? false }
 }
-
-extension ReplicatedStore {
-    /// Whether nodes with different processors could take a container of `spec` now.
-    package func suitsSeveralProcessors(_ spec: TaskSpec?) -> Bool {
-        guard level >= FeatureLevel.processors, let spec, spec.container != nil else { return false }
-        let constraints = spec.constraints
-        var first: String?
-        return nodes.contains { _, node in
-            let own = node.facts.architecture
-            guard own != first, node.takesTasks, node.hasRunner(for: spec),
-                constraints.allSatisfy({ $0.matches(node) })
-            else { return false }
-            defer { first = own }
-            return first != nil
-        }
-    }
-}

@@ -11,26 +11,73 @@ extension ReplicatedStore {
         successor.earlierImage = service.earlierImage(after: task, status) ?? service.fallbackImage
         let spec = service.spec?.task ?? TaskSpec()
         var placeholders = Placeholders(successor, service, on: node)
-        // A socket's source may be replaced by a gateway, and a path with the task's ID is not known yet.
-        let binds = (spec.program?.mounts ?? []).filter {
-            $0.type == .bind && !$0.source.hasSuffix(".sock") && !$0.source.contains(".Task.ID")
-                && !$0.source.contains(".Task.Name")
+        let mounts = (spec.program?.mounts ?? []).compactMap { $0.outline(filledBy: &placeholders) }
+        successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts.filter { $0.type == .bind } } }
+        // An earlier release would take a volume's name for a missing path, and checks neither devices nor ports.
+        if node.description?.level ?? 0 >= FeatureLevel.keptData {
+            successor.spec?.program?.mounts = mounts
+            successor.spec?.program?.devices = (spec.program?.devices ?? []).filter { PlaceName($0.source).isPath }
+            successor.ports = spec.hostPorts(besides: node.id == task.nodeID ? task.ports : [])
+            // Without the guard, a deployer could plant a link and learn from the proof whether its target exists.
+            successor.bindGuard = bindGuard(of: successor)
         }
-        let mounts = binds.compactMap { try? placeholders.fill($0.source, "") }.map { source in
-            Mount { ($0.type, $0.source) = (.bind, source) }
-        }
-        successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts } }
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
         successor.spec?.container?.neverPulls = container.neverPulls
-        // A successor that must stay with its data can't be passed on, so a pull that lacks its platform fails the proof.
-        if task.mayPassOn, data(at: task.slot, of: service).ownPlaces.isEmpty {
-            successor.mayPassOn = suitsSeveralProcessors(spec)
-        }
+        successor.mayPassOn = mayPassOnSuccessor(of: task, service)
         let joined = node.id == task.nodeID ? task.networks.compactMap(\.network?.id) : []
         successor.networks = networks(of: spec).filter { !joined.contains($0.id) }.map { network in
             TaskNetwork { $0.network = network.forNodes }
         }
         return successor
+    }
+
+    /// A successor that must stay on its node can't be passed on, so an image for another processor fails its proof.
+    private func mayPassOnSuccessor(of task: StoredTask, _ service: Service) -> Bool {
+        guard task.slot > 0, data(at: task.slot, of: service).ownPlaces.isEmpty, suitsSeveralProcessors(service) else {
+            return false
+        }
+        return VolumeFinder(self, for: service).demand(at: task.slot, for: service.spec?.task).node == nil
+    }
+}
+
+extension StoredTask {
+    /// For a successor's outline: whether its node has anything to prove besides the image.
+    var hasNeedsToProve: Bool {
+        let program = spec?.program ?? ProgramSpec()
+        return !program.mounts.isEmpty || !program.devices.isEmpty || !ports.isEmpty || !networks.isEmpty
+    }
+}
+
+extension TaskSpec {
+    /// The ports that a task needs on its own node. A number that the cluster chooses is not known before the start.
+    ///
+    /// - Parameter held: the ports that the node holds for the predecessor.
+    fileprivate func hostPorts(besides held: [PortConfig]) -> [PortConfig] {
+        guard publishesPorts else { return [] }
+        return ports.filter { $0.isHostMode && $0.published != 0 && !held.contains(where: $0.collides) }
+    }
+}
+
+extension Mount {
+    /// As much of the mount as names a path of the host; `nil`: it has none that can be checked beforehand.
+    fileprivate func outline(filledBy placeholders: inout Placeholders) -> Mount? {
+        guard storage == .host, let name = Self.fillEarly(source, &placeholders) else { return nil }
+        var outline = Mount()
+        outline.type = type
+        outline.source = name
+        outline.readOnly = readOnly
+        guard type == .volume else { return outline }
+        guard let device = Self.fillEarly(volumeOptions["device"] ?? "", &placeholders) else { return nil }
+        outline.volumeOptions["device"] = device
+        // The other options may hold a password.
+        outline.volumeOptions["o"] = "bind"
+        return outline
+    }
+
+    /// A socket may be replaced by a gateway, and a text with the task's ID is not known yet.
+    private static func fillEarly(_ text: String, _ placeholders: inout Placeholders) -> String? {
+        guard !text.hasSuffix(".sock"), !text.contains(".Task.ID"), !text.contains(".Task.Name") else { return nil }
+        return try? placeholders.fill(text, "")
     }
 }
