@@ -28,7 +28,7 @@ extension Orchestrator {
         let tasks = service.lacksDigest ? view.store.tasks(of: service.id).byAge : []
         return NewTaskTraits(
             isStep: mayBeStep && view.store.isAwaited(service),
-            suitsSeveralProcessors: view.store.suitsSeveralProcessors(service.spec?.task),
+            suitsSeveralProcessors: view.store.suitsSeveralProcessors(service),
             image: latestImage(among: tasks, of: service) ?? service.fallbackImage)
     }
 

@@ -35,9 +35,7 @@ extension ReplicatedStore {
             task.spec?.isOfSameImage(as: spec) == true
             && (!service.imageDigest.isEmpty || successor.earlierImage != nil)
         let needsImage = spec.container != nil && (node.id != own.id || !isSameImage)
-        let hasData = !successor.places.isEmpty || successor.volumeRules != nil
-        guard needsImage || hasData || successor.spec?.program?.mounts.isEmpty == false || !successor.networks.isEmpty
-        else { return nil }
+        guard needsImage || successor.hasNeedsToProve else { return nil }
         (question.image, question.lookup) = (service.image ?? "", spec.container?.lookup ?? 0)
         question.successor = successor
         let login = spec.container?.registry
@@ -69,7 +67,7 @@ extension ReplicatedStore {
             hasSuccessorNode(task, of: service), let own = nodes[task.nodeID], let spec = service.spec?.task
         else { return true }
         let finder = VolumeFinder(self, for: service)
-        return finder.demand(at: task.slot, for: spec).node != nil || !Self.takes(own, spec, finder)
+        return finder.demand(at: task.slot, for: spec).node != nil || !EligibleNodes(for: service, in: self).contains(own)
     }
 
     /// Adds what the node must find there before the successor could start (M1).
@@ -127,17 +125,12 @@ extension ReplicatedStore {
         return rollouts.reduce(services[task.serviceID]?.meta?.updated ?? .zero, max)
     }
 
-    private static func takes(_ node: Node, _ spec: TaskSpec, _ finder: VolumeFinder) -> Bool {
-        node.takesTasks && node.hasRunner(for: spec) && finder.suits(node)
-            && finder.requiredShares(of: spec).allSatisfy(node.hasShare)
-    }
-
     /// The node that the planner has chosen. Until it has: the node with the task's data; else its own node, if that can
     /// take the successor; else another one.
     private func successorNode(of task: StoredTask, _ service: Service) -> Node? {
         guard let spec = service.spec?.task else { return nil }
         let finder = VolumeFinder(self, for: service)
-        func takes(_ node: Node) -> Bool { Self.takes(node, spec, finder) }
+        let takes = EligibleNodes(for: service, in: self).contains
         if hasSuccessorNode(task, of: service), let chosen = nodes[task.successorNode], takes(chosen) { return chosen }
         switch finder.demand(at: task.slot, for: spec) {
         case .node(let home, _), .keptVolume(_, let home): return takes(home) ? home : nil
