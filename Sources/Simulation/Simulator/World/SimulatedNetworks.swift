@@ -42,6 +42,10 @@ final class SimulatedNetworks: TaskNetworks {
         process.time.after(.milliseconds(20)) { done(PathReport()) }
     }
 
+    func findTakenPort(among ports: [PortConfig], besides predecessor: Int32?, done: @escaping (Fault?) -> Void) {
+        done(nil)
+    }
+
     func namespace(of task: TaskID) -> String { "" }
     func leaveNetworks(done: @escaping () -> Void) { done() }
     func shutDown() {}
