@@ -59,8 +59,9 @@ class RunnerNode<R: Runner> {
     }
 
     /// Mounts the task's file system, in which the secret `db` has `value`.
-    func mount(_ launch: inout TaskLaunch, value: String) throws {
-        let memory = try SecretsFileSystem.mount(at: "\(tasks)/\(launch.task)", capacity: 4 << 20, demand: .required)
+    func mount(_ launch: inout TaskLaunch, value: String, allowsPrograms: Bool = false) throws {
+        let memory = try SecretsFileSystem.mount(
+            at: "\(tasks)/\(launch.task)", capacity: 4 << 20, demand: .required, allowsPrograms: allowsPrograms)
         files[launch.task] = memory
         try give(value, to: launch)
         launch.secretsDirectory = memory.path(of: .secrets)
@@ -102,6 +103,23 @@ class RunnerNode<R: Runner> {
         runner.prepareTask(launch, credentials: credentials) { result = $0 }
         wait { result != nil }
         facts[launch.task] = try result!.get()
+    }
+
+    /// Why the launch's mounts fail its proof; `nil`: they pass.
+    func proveMounts(of launch: TaskLaunch) -> String? {
+        var answers: [Fault?] = []
+        runner.proveMounts(of: launch) { answers.append($0) }
+        wait { !answers.isEmpty }
+        return answers[0]?.text
+    }
+
+    /// Why the launch's image or networks fail its proof; `nil`: they pass.
+    func prove(_ launch: TaskLaunch, credentials: SecretBox? = nil) -> SystemError? {
+        var result: Result<PreparedTask, SystemError>?
+        runner.proveTask(launch, credentials: credentials) { result = $0 }
+        wait { result != nil }
+        if case .failure(let error)? = result { return error }
+        return nil
     }
 
     func start(_ launch: TaskLaunch) throws {

@@ -73,9 +73,10 @@ import Wire
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
         _ = bench.step(.runner(task.id, .proved(Index(9), digest: nil)))
         #expect(bench.agent.task(task.id)?.status.nextRevision == Index(9))
-        for (revision, reason, error) in [(10, FaultReason.unspecified, "no"), (11, .engineFailed, "")] {
+        for (revision, reason, error) in [(10, FaultReason.unspecified, "no"), (11, .wrongProcessor, "")] {
             let fault = Fault(reason, text: "no")
             _ = bench.step(.runner(task.id, .proved(Index(UInt64(revision)), digest: nil, fault: fault)))
+            #expect(bench.agent.task(task.id)?.status.nextRevision == Index(UInt64(revision)))
             #expect(bench.agent.task(task.id)?.status.nextError == error)
         }
     }

@@ -68,6 +68,7 @@ extension ContainerLifecycle {
         var fetch = fetch
         var work = work
         let outcome = fetch.takeAnswer(answer)
+        imageArchitecture = fetch.architecture
         if let outcome, let processor = work.needs.processor, fetch.lacksVariant(for: processor, outcome) {
             return [.dropCredentials] + failPreparation(.wrongProcessor(work.needs.image, processor))
         }
@@ -77,6 +78,7 @@ extension ContainerLifecycle {
             return [.dropCredentials] + failPreparation(error.meansMissingImage ? .imageMissing(error) : .engine(error))
         case .success(let image):
             work.result = image
+            programName = ContainerCommand(work.needs.body).words(over: fetch.command).first
             work.needs.insertStarter(before: fetch.command)
             if let other = fetch.otherImage { work.needs.replaceImage(by: other) }
             guard work.needs.inheritsVolumes, !work.needs.isProof else {

@@ -48,6 +48,7 @@ extension ContainerLifecycle {
     }
 
     mutating func continueStart(_ step: StartStep, _ answer: EngineAnswer, at now: Moment) -> [Effect] {
+        noteStart(step, answer)
         switch (step, answer) {
         case (.failing(let reason), _): return reportFailure(reason)
         // An engine that did not answer may have started the container.
@@ -60,6 +61,17 @@ extension ContainerLifecycle {
         case (.resuming(let program, let hasWatchdog), _): return enterRunning(program, hasWatchdog: hasWatchdog)
         case (.polling(let poll), _): return continuePoll(poll, answer, at: now)
         case (.adopting, _), (.attaching, _): preconditionFailure("the driver of task \(task) owes `programSought`")
+        }
+    }
+
+    /// Only the engine's refusal, or its word that the container has not run, shows that the program never began.
+    private mutating func noteStart(_ step: StartStep, _ answer: EngineAnswer) {
+        switch (step, answer) {
+        case (.requesting, .failure(.refused)): mayHaveStarted = false
+        case (.requesting, _): mayHaveStarted = true
+        case (.polling(let poll), .success(let container)) where poll.lookup == .inspecting:
+            if !ContainerState(dockerJSON: container).hasRun { mayHaveStarted = false }
+        case (.polling, _), (.failing, _), (.adopting, _), (.resuming, _), (.awaitingEngine, _), (.attaching, _): break
         }
     }
 

@@ -44,6 +44,12 @@ package struct ContainerLifecycle {
     var record: ContainerRecord?
     /// Whether the container's process 1 was found and is watched; it may have exited since.
     package internal(set) var hasProgram = false
+    /// Whether the engine may have carried out this daemon's request to start the container.
+    package internal(set) var mayHaveStarted = false
+    /// The processor that the image is for, in the image's words; empty: not known.
+    package internal(set) var imageArchitecture = ""
+    /// The first word of the container's command; `nil`: an earlier daemon has prepared the container.
+    package internal(set) var programName: String?
     var stopSignal: Int32
     var isInGracePeriod = false
     var isKilled = false

@@ -34,7 +34,7 @@ struct ImageFetch {
     private var state = State.inspecting
     private var prepared = PreparedTask()
     private var isKept = false
-    private var architecture = ""
+    private(set) var architecture = ""
     private(set) var command = ContainerCommand(nil)
     /// The name by which the image was found, if that is not the task's.
     private(set) var otherImage: ImageName?

@@ -2,51 +2,12 @@ import Bytes
 import Glibc
 import Model
 import Platform
-import Wire
 import Worker
 
 // MARK: - What shortens a task's replacement
 
 extension AgentDriver {
     private static let idlePause = Duration.milliseconds(50)
-
-    func proveSuccessor(_ question: NextImage, _ credentials: SecretBox?) {
-        var launch = TaskLaunch()
-        // An ID of its own, so that the end of the proof takes no network from the running task.
-        launch.task = TaskID(high: ~question.taskID.high, low: question.taskID.low ^ question.revision.rawValue)
-        launch.service = question.successor?.serviceID ?? launches[question.taskID]?.service ?? .none
-        launch.spec = question.successor?.spec ?? TaskSpec { $0.container = ContainerSpec() }
-        launch.spec.container?.image = question.image
-        launch.spec.container?.lookup = question.lookup
-        (launch.networks, launch.earlierImage) = (question.successor?.networks ?? [], question.successor?.earlierImage)
-        launch.mayPassOn = question.successor?.mayPassOn == true
-        let answer = { [weak self] (digest: String?, fault: Fault?, isNoPull: Bool) -> Void in
-            self?.stepAgent(
-                .runner(question.taskID, .proved(question.revision, digest: digest, fault: fault, isNoPull: isNoPull)))
-        }
-        let runner = runner(for: launch.spec)
-        findMissing(among: (launch.spec.program?.mounts ?? []).map(\.source)) { [launch] missing in
-            if let missing { return answer(nil, Fault(text: "bind source path does not exist: \(missing)"), true) }
-            runner.proveTask(launch, credentials: credentials) { result in
-                switch result {
-                case .success(let image):
-                    let found = TaskStatus {
-                        ($0.imageDigest, $0.imageFetched) = (image.imageDigest, image.imageFetched)
-                    }
-                    // After a failed pull, the successor asks the registry itself, and so shows the warning.
-                    answer(image.imageWarning.isEmpty ? found.fetchedDigest : nil, nil, false)
-                case .failure(let error):
-                    answer(nil, runner.fault ?? error.fault, error.operation == TaskLaunch.networkProof)
-                }
-            }
-        }
-    }
-
-    private func findMissing(among paths: [String], done: @escaping (String?) -> Void) {
-        guard !paths.isEmpty else { return done(nil) }
-        let files = environment.files
-        environment.work.diskJob({ paths.first { !files.examinePlace($0).exists } }, done: done)
-    }
 
     /// - Parameter last: how many connections the task had accepted when it was last looked at, and since when.
     func awaitIdle(_ id: TaskID, for quiet: Duration, last: (accepted: UInt64, since: Moment)? = nil) {

@@ -11,6 +11,9 @@ struct LaunchPlan: Sendable {
     /// The default `PATH` of a task.
     static let path = LaunchLimits.searchPath
 
+    /// As in `TaskLaunch`.
+    var maskedPaths: [String] { [options.stateDirectory, options.runDirectory] + options.maskedPaths }
+
     /// A host program's user: the one that its service names, or else the service's own user from the node's range.
     ///
     /// - Throws: when a named user or group does not exist, or is not allowed.
@@ -78,7 +81,7 @@ struct LaunchPlan: Sendable {
         launch.stateDirectory = options.folder(of: task.id)
         launch.logPath = options.logPath(of: task.id)
         (launch.bindGuard, launch.bindsDirectory) = (task.bindGuard, "\(options.runDirectory)/binds")
-        launch.maskedPaths = [options.stateDirectory, options.runDirectory] + options.maskedPaths
+        launch.maskedPaths = maskedPaths
         return launch
     }
 

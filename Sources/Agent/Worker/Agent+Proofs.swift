@@ -28,11 +28,19 @@ extension Agent {
         }
     }
 
-    mutating func recordProof(beside id: TaskID, _ revision: Revision, digest: String?, fault: Fault?, isNoPull: Bool) {
+    mutating func recordProof(
+        beside id: TaskID, _ revision: Revision, digest: String?, fault: Fault?, isNoPull: Bool, at now: Moment
+    ) {
         var status = tasks[id]?.status ?? TaskStatus()
         guard tasks[id]?.mayHoldValues != false, revision > status.nextRevision else { return }
-        (status.nextRevision, status.nextDigest) = (revision, digest ?? "")
-        status.nextError = fault.flatMap { $0.reason.isOfNode ? nil : $0.text } ?? ""
+        // Only a successor that the leader may pass on to a node with another processor gets this reason.
+        let obstacle = fault?.reason == .wrongProcessor ? nil : fault
+        // A fault of the node says nothing about the successor, so the question stays open and the old task runs on.
+        guard obstacle?.reason.isOfNode != true else { return postponeProofs(at: now) }
+        proofPause = Self.proofPauses.lowerBound
+        status.nextRevision = revision
+        status.nextDigest = digest ?? ""
+        status.nextError = obstacle?.text ?? ""
         status.nextIsNoPull = isNoPull && !status.nextError.isEmpty
         guard tasks[id] != nil else {
             if isActive { guestProofs.append(TaskReport { ($0.taskID, $0.status) = (id, status.bounded) }) }
@@ -40,5 +48,19 @@ extension Agent {
         }
         tasks[id]?.status = status
         if !dirty.contains(id) { dirty.append(id) }
+    }
+
+    private mutating func postponeProofs(at now: Moment) {
+        guard proofRetry == nil else { return }
+        proofRetry = now + proofPause
+        proofPause = min(proofPause * 2, Self.proofPauses.upperBound)
+    }
+
+    /// The node has dropped the registry's login, and is not told when an update no longer needs its answer. So it
+    /// registers again: in a new session the dispatcher repeats the questions that are still open, with their logins.
+    mutating func retryProofs(at now: Moment) {
+        guard let due = proofRetry, due <= now else { return }
+        proofRetry = nil
+        if !isShuttingDown { owesDescription = true }
     }
 }

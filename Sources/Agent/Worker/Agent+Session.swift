@@ -11,6 +11,7 @@ extension Agent {
     private mutating func sendRegistration(at now: Moment, _ effects: inout [Effect]) {
         session = .registering
         owesDescription = false
+        proofRetry = nil
         nextHeartbeat = nil
         asked = now
         answerDue = now + Self.answerTimeout
@@ -144,6 +145,7 @@ extension Agent {
         }
         beginHealthChecks(at: now, &effects)
         stopLeavingTasks(at: now, &effects)
+        retryProofs(at: now)
         if let lapse, lapse <= now {
             self.lapse = nil
             for id in order where tasks[id]?.task.spec?.onPartition == .stop { endTask(id, at: now, &effects) }
@@ -171,10 +173,7 @@ extension Agent {
 
     func nextWake() -> [Effect] {
         let checks = watched.compactMap { tasks[$0]?.health?.due }
-        return
-            ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop, shutdown.deadline].compactMap(\.self)
-            + checks).min().map {
-                [.wakeAt($0)]
-            } ?? []
+        let deadlines = [redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop, shutdown.deadline, proofRetry]
+        return (deadlines.compactMap(\.self) + checks).min().map { [.wakeAt($0)] } ?? []
     }
 }

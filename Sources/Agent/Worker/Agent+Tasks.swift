@@ -15,6 +15,7 @@ extension Agent {
         guard tasks[id] == nil else { return }
         var held = HeldTask(adopted.task)
         held.files.recall(adopted.shown, unnotified: adopted.unnotified)
+        held.isAdopted = true
         held.folder?.knowsConsumers = false
         held.lacksFormerValues = adopted.shown.contains { $0.secretID != .none && !$0.atStart }
         held.needsWrite = !held.files.sources.isEmpty
@@ -153,7 +154,7 @@ extension Agent {
 
     mutating func handleRunnerEvent(_ id: TaskID, _ event: RunnerEvent, at now: Moment, _ effects: inout [Effect]) {
         if case .proved(let revision, let digest, let fault, let isNoPull) = event {
-            recordProof(beside: id, revision, digest: digest, fault: fault, isNoPull: isNoPull)
+            recordProof(beside: id, revision, digest: digest, fault: fault, isNoPull: isNoPull, at: now)
         }
         guard let held = tasks[id] else { return }
         switch event {
@@ -212,6 +213,8 @@ extension Agent {
 
     /// The exit code of a program that SIGHUP has ended.
     private static let hangUpCode: Int32 = 129
+    /// The exit code of a program whose end nobody saw.
+    private static let unknownCode: Int32 = -1
 
     private mutating func programExited(_ id: TaskID, code: Int32, message: Fault, _ effects: inout [Effect]) {
         guard let held = tasks[id], held.isLive else { return }
@@ -238,6 +241,8 @@ extension Agent {
             // The task was being stopped anyway, so it is not at fault for never running.
             setTaskState(id, .shutdown, "shutdown")
         } else {
+            // The program may have run under the earlier daemon, so the task must not count as `neverBegan`.
+            if tasks[id]?.isAdopted == true { tasks[id]?.status.exitCode = Self.unknownCode }
             tasks[id]?.status.fault = why
             setTaskState(id, state, state == .rejected ? "preparing" : "starting")
         }

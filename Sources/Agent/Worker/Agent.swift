@@ -187,6 +187,9 @@ package struct Agent {
     var acknowledging: UInt64 = 0
     /// The successors to prove once the values that came with them are open, each with its own login if it has one.
     var proofs: [(question: NextImage, login: SecretBox?)] = []
+    /// When to ask for the proofs again that a fault of this node has left unanswered.
+    var proofRetry: Moment?
+    var proofPause = Agent.proofPauses.lowerBound
 
     // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
@@ -318,6 +321,8 @@ extension Agent {
     /// The first pause before dialling again, doubling up to `longestPause`; a whole cluster must not dial in step.
     static let firstPause: UInt64 = 50
     static let longestPause: UInt64 = 5_000
+    /// The pause before a proof is tried again, which doubles: each try may be a pull, and registries count requests.
+    static let proofPauses = Duration.seconds(10)...Duration.seconds(160)
     /// The size of each of the two lists in a message to the dispatcher; the driver's timestamps fit into the rest.
     static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.

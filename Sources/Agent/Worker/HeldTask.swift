@@ -44,6 +44,8 @@ package struct HeldTask: Sendable {
     /// The first health check whose success confirms the last change; `nil`: none is awaited.
     var confirmingCheck: UInt64?
     var isStopping = false
+    /// Whether an earlier agent has prepared or started the task.
+    var isAdopted = false
     /// As in `PreparedTask`.
     var sharesKeptVolume = false
     var keepsData = false

@@ -51,10 +51,14 @@ package struct TaskLaunch: Equatable, Sendable {
     package var gatewaySocket: String?
     /// Whether the task gets no gateway while its engine is in a swarm: its service is older, and may serve that swarm.
     package var keepsSwarm = false
+    /// In a proof: the image that the predecessor runs on this node; empty: it runs none here.
+    package var predecessorImage = ""
     package init() {}
 
     /// The operation of the error with which `proveTask` fails for a network.
     package static let networkProof = "set up a network"
+    /// The same for an image that the host's processor can't run.
+    package static let processorProof = "run the image"
 }
 
 /// What a container engine knows about places.
@@ -185,7 +189,11 @@ package protocol Runner: AnyObject {
     func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void)
     /// Joins the standard streams of a prepared task, before its start. `ended` says that all output has come.
     func attach(to task: TaskID, events: @escaping (ExecEvent) -> Void) -> (any Execution)?
-    /// Fetches the image that `launch` names and tries its networks. Nothing but the image is left.
+    /// Checks the host paths that only the runner can find: guarded sources, and the folders of volumes. Creates nothing.
+    ///
+    /// - Parameter done: gets the reason why the task could not start, or `nil`. May be called inside the call.
+    func proveMounts(of launch: TaskLaunch, done: @escaping (Fault?) -> Void)
+    /// Fetches the image that `launch` names, checks its processor, and tries its networks. Nothing but the image is left.
     func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
     /// Starts a prepared task. `events` receives all its later events.
@@ -221,6 +229,11 @@ package protocol Runner: AnyObject {
     func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
 }
 
+extension Fault {
+    /// With Docker's text.
+    package static func missingSource(_ path: String) -> Fault { "bind source path does not exist: \(path)" }
+}
+
 extension Runner {
     package var fault: Fault? { nil }
     package var volumes: NodeVolumes? { nil }
@@ -241,6 +254,8 @@ extension Runner {
     package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) {
         done(EngineSurvey(failure: Failure(.unavailable, "it has no container engine")))
     }
+
+    package func proveMounts(of launch: TaskLaunch, done: @escaping (Fault?) -> Void) { done(nil) }
 
     package func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void

@@ -23,6 +23,11 @@ package protocol TaskNetworks: AnyObject {
     /// Calls `done`, in a later turn, once the program of a task that `followTasks` has named can start.
     func connectTask(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
 
+    /// Finds one of `ports` that another program holds on this host. May call `done` inside the call.
+    ///
+    /// - Parameter predecessor: the program of a task that will have ended before the ports are needed.
+    func findTakenPort(among ports: [PortConfig], besides predecessor: Int32?, done: @escaping (Fault?) -> Void)
+
     /// The path of the network namespace that `connectTask` makes for a host program.
     func namespace(of task: TaskID) -> String
 

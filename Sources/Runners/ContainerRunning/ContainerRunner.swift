@@ -32,18 +32,12 @@ package final class ContainerRunner: Runner, TaskKeeper {
         var mountsBeneath = true
         /// `false`: as on a kernel before 5.12.
         package var showsStaged = Kernel.mountsViews
+        /// Where the kernel lists its emulators.
+        var emulatorsFolder = "/proc/sys/fs/binfmt_misc"
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory
         }
-    }
-
-    /// The proof of a successor, which the tasks of one service share: registries count requests.
-    private struct SharedProof {
-        let key: String
-        let credentials: SecretBox?
-        let prover: ContainerTask
-        var waiting: [(Result<PreparedTask, SystemError>) -> Void]
     }
 
     package let name = "container"
@@ -58,7 +52,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let binds: GuardedBinds
     let pulled: PulledImages
     package var tasks: [TaskID: ContainerTask] = [:]
-    private var proofs: [SharedProof] = []
+    var proofs: [SharedProof] = []
     /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
@@ -103,6 +97,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     /// The engine, once it has been found; requests fail while it is unavailable.
     package var engine: Engine? { finder.contact?.engine }
+    var engineSocket: String? { if case .unix(let path)? = finder.socket { path } else { nil } }
     var limits: EngineLimits { finder.contact?.limits ?? EngineLimits(parsing: "") }
     package var rootOwner: (uid: UInt32, gid: UInt32) { finder.contact?.rootOwner ?? (0, 0) }
 
@@ -164,27 +159,6 @@ package final class ContainerRunner: Runner, TaskKeeper {
         tasks[launch.task] = task
         unnamed.admitTask(launch)
         task.prepare(credentials: credentials, done: done)
-    }
-
-    package func proveTask(
-        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
-    ) {
-        let container = launch.spec.container ?? ContainerSpec()
-        let key = "\(launch.service) \(container.lookup) \(container.image) \(launch.networks.map(\.network?.id))"
-        // A retry with another login must not inherit the refusal of the first.
-        if let place = proofs.firstIndex(where: { $0.key == key && $0.credentials == credentials }) {
-            return proofs[place].waiting.append(done)
-        }
-        let prover = ContainerTask(launch, runner: self)
-        proofs.append(SharedProof(key: key, credentials: credentials, prover: prover, waiting: [done]))
-        prover.prove(credentials: credentials) { [weak self, unowned prover] result in
-            prover.cleanUp { [weak self, id = ObjectIdentifier(prover)] _ in
-                guard let self, let place = proofs.firstIndex(where: { ObjectIdentifier($0.prover) == id }) else {
-                    return
-                }
-                for done in proofs.remove(at: place).waiting { done(result) }
-            }
-        }
     }
 
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) {

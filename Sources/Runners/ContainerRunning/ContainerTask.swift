@@ -71,7 +71,10 @@ package final class ContainerTask: KeptTask {
 
     /// Takes only the first steps of a preparation; a cleanup gives the networks back.
     func prove(credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void) {
-        if let why = runner.unavailable ?? plan.refusal(credentials: credentials) {
+        if let why = runner.unavailable {
+            return done(.failure(SystemError("fetch an image", reason: .engineFailed, detail: why)))
+        }
+        if let why = plan.refusal(credentials: credentials) {
             return done(.failure(SystemError("fetch an image", detail: why)))
         }
         (self.credentials, prepared) = (credentials, done)
@@ -156,8 +159,11 @@ package final class ContainerTask: KeptTask {
         case .report(.ended(let code, var fault)) where hasEndedWithEngine:
             fault.reason = .engineFailed
             events(.ended(code: code, reason: fault))
+        case .report(.ended(let code, let fault)):
+            attachment?.programEnded()
+            reportEnd(code, fault)
+        case .report(.failed(let fault)): reportFailure(fault)
         case .report(let event):
-            if case .ended = event { attachment?.programEnded() }
             if case .started = event {
                 runner.doubt?.containerStarted()
                 runner.unnamed.noteContainer(of: launch.task)
@@ -169,13 +175,32 @@ package final class ContainerTask: KeptTask {
         case .reportRefusedStart(let reason):
             runner.doubt?.startRefused(reason)
             let explained = layout.explain(startFailure: reason)
-            events(.failed(reason: explained == reason ? .refusedStart(reason) : Fault(text: explained)))
+            reportFailure(explained == reason ? .refusedStart(reason) : Fault(text: explained))
         case .reportCleanUp(let failure):
             if launch.bindGuard != nil { HeldSource.release("\(launch.task)-", in: launch.bindsDirectory) }
             for done in exchange(&cleaned, with: []) {
                 done(failure.map { .failure(SystemError("remove a container", detail: $0)) } ?? .success(()))
             }
         }
+    }
+
+    /// `failed` promises that the program never ran, and the leader may then run an earlier spec on the task's data.
+    private func reportFailure(_ fault: Fault) {
+        events(lifecycle.mayHaveStarted ? .ended(code: -1, reason: fault) : .failed(reason: fault))
+    }
+
+    private func reportEnd(_ code: Int32, _ fault: Fault) {
+        let usesInit = launch.spec.program?.usesInit == true
+        let launcher: ExecFailure.Launcher = layout.starter != nil ? .starter : usesInit ? .engineInit : .runtime
+        guard fault.reason == .unspecified, let program = lifecycle.programName,
+            let failure = ExecFailure(of: program, by: launcher, code: code), let engine = runner.engine,
+            let container = lifecycle.containerID
+        else { return events(.ended(code: code, reason: fault)) }
+        FinalLines(host.time) { [weak self] lines in
+            var fault = fault
+            if failure.isShown(by: lines) { fault.reason = .execFailed }
+            self?.events(.ended(code: code, reason: fault))
+        }.startReading(engine, container, terminal: plan.program.terminal)
     }
 
     private func perform(_ operation: ContainerLifecycle.Operation, done: @escaping (EngineAnswer) -> Void) {
@@ -218,8 +243,7 @@ package final class ContainerTask: KeptTask {
     }
 
     private func checkMounts(_ mounts: [Mount], done: @escaping (EngineAnswer) -> Void) {
-        let socket: String? = if case .unix(let path)? = runner.finder.socket { path } else { nil }
-        runner.binds.checkSources(of: launch, engineSocket: socket) { [weak self] in
+        runner.binds.checkSources(of: launch, engineSocket: runner.engineSocket) { [weak self] in
             self?.prepared != nil
         } done: { [host] sources in
             guard case .success = sources else { return done(sources) }

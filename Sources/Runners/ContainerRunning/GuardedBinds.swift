@@ -19,6 +19,7 @@ final class GuardedBinds {
         /// `nil`: only root could change what is at `path`.
         let held: HeldSource?
         let isKept: Bool
+        let exists: Bool
     }
 
     private let host: any Host
@@ -46,6 +47,29 @@ final class GuardedBinds {
         done: @escaping (EngineAnswer) -> Void
     ) {
         guard let rules = launch.bindGuard else { return done(.done) }
+        findSources(of: launch, rules, engineSocket: engineSocket) { [self] result in
+            guard isWanted() else { return done(.done) }
+            do throws(RunnerError) { done(.success(.object(try mountSources(result.get(), of: launch)))) } catch {
+                done(.failure(.refused(status: 400, "\(error)")))
+            }
+        }
+    }
+
+    /// Answers with the reason why a guarded source could not be mounted, or `nil`. Mounts and records nothing.
+    func proveSources(of launch: TaskLaunch, engineSocket: String?, done: @escaping (Fault?) -> Void) {
+        guard let rules = launch.bindGuard else { return done(nil) }
+        findSources(of: launch, rules, engineSocket: engineSocket) { result in
+            switch result {
+            case .success(let sources): done(sources.first { !$0.exists }.map { .missingSource($0.written) })
+            case .failure(let error): done(Fault(text: "\(error)"))
+            }
+        }
+    }
+
+    private func findSources(
+        of launch: TaskLaunch, _ rules: BindGuard, engineSocket: String?,
+        done: @escaping (Result<[Source], RunnerError>) -> Void
+    ) {
         let (kept, closed) = (
             links.filter { $0.serviceID == launch.service }, launch.maskedPaths + [engineSocket].compactMap(\.self)
         )
@@ -62,11 +86,8 @@ final class GuardedBinds {
                     }
                 }
             }
-        } done: { [self] result in
-            guard isWanted() else { return done(.done) }
-            do throws(RunnerError) { done(.success(.object(try mountSources(result.get(), of: launch)))) } catch {
-                done(.failure(.refused(status: 400, "\(error)")))
-            }
+        } done: {
+            done($0)
         }
     }
 
@@ -110,7 +131,8 @@ final class GuardedBinds {
             throw .refused("it would show \(other), which needs --root")
         }
         let held = HostPath.isFixed(path, writable: rules.writable) && !isKept ? nil : try HeldSource(path)
-        return Source(written: source, path: path, held: held, isKept: isKept)
+        let exists = held != nil || HostPath.facts(of: path) != nil
+        return Source(written: source, path: path, held: held, isKept: isKept, exists: exists)
     }
 
     private static func follow(_ source: String, writable: [String]) throws(RunnerError) -> String {

@@ -28,7 +28,7 @@ enum PodmanMounts {
 
     private static func refusal(of mount: Mount, _ files: any Files) -> String? {
         if mount.type == .bind, (try? files.status(mount.source)) == nil {
-            return "bind source path does not exist: \(mount.source)"
+            return Fault.missingSource(mount.source).text
         }
         guard mount.type == .volume else { return nil }
         if mount.source.isEmpty, mount.noCopy || mount.hasDriver {

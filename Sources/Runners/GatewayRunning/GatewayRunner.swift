@@ -146,6 +146,10 @@ extension GatewayRunner {
         base.attach(to: task, events: events)
     }
 
+    package func proveMounts(of launch: TaskLaunch, done: @escaping (Fault?) -> Void) {
+        base.proveMounts(of: launch, done: done)
+    }
+
     package func proveTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {

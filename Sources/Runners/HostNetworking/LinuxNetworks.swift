@@ -188,6 +188,22 @@ package final class LinuxNetworks: TaskNetworks {
         requestPass()
     }
 
+    package func findTakenPort(among ports: [PortConfig], besides predecessor: Int32?, done: @escaping (Fault?) -> Void)
+    {
+        guard description.unavailable.isEmpty else { return done(nil) }
+        // `heldPorts` lacks the ports that the helper has taken during this pass, and all before a daemon's first pass.
+        let status = SmallFile.bytes("\(sharedFolder)/status/held").flatMap { try? PortStatus(parsing: $0) }
+        let asked = (writtenPorts?.ports ?? []).filter { status?.refused[$0] == nil }
+        // The scheduler knows which of the cluster's own tasks have ports, and when they give them up.
+        let own = heldPorts.union(asked).map { PortConfig($0) }
+        let others = ports.filter { !own.contains(where: $0.collides) }
+        host.work.diskJob {
+            PortTrial.firstTaken(of: others, besides: predecessor)
+        } done: { taken in
+            done(taken.map { Fault(.portRefused, text: PortTrial.inUse($0)) })
+        }
+    }
+
     package func namespace(of task: TaskID) -> String {
         "\(HostNames.namespaceFolder)/\(HostNames.namespace(of: task, on: node))"
     }

@@ -155,9 +155,8 @@ final class NetworkPass {
     /// A port for one address is simply not open on the nodes that lack this address.
     private func refusal(of port: HeldPort) -> String? {
         guard let code = refused[port], code != EADDRNOTAVAIL else { return nil }
-        let name = "port \(PortConfig(port).publishedText)"
-        return code == EADDRINUSE
-            ? "\(name) is in use by another program on the host" : "\(RunnerError.system("open \(name)", code))"
+        guard code != EADDRINUSE else { return PortTrial.inUse(PortConfig(port)) }
+        return "\(RunnerError.system("open port \(PortConfig(port).publishedText)", code))"
     }
 
     // MARK: - The helpers

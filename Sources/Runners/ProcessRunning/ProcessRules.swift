@@ -58,7 +58,7 @@ struct ProcessRules {
         return target
     }
 
-    private func withCheckedSource(_ mount: Mount) throws(SystemError) -> Mount {
+    func withCheckedSource(_ mount: Mount) throws(SystemError) -> Mount {
         switch mount.type {
         case .tmpfs: return mount
         case .bind:

@@ -99,6 +99,23 @@ package final class ProcessRunner: Runner, TaskKeeper {
         host.time.atEndOfTurn { done(result) }
     }
 
+    package func proveMounts(of launch: TaskLaunch, done: @escaping (Fault?) -> Void) {
+        guard let bindGuard = launch.bindGuard else { return done(nil) }
+        let rules = ProcessRules(masks: masks(launch), bindGuard: bindGuard)
+        let guarded = (launch.spec.program?.mounts ?? []).filter { bindGuard.sources.contains($0.source) }
+        // A source may be on a file system that is slow to answer.
+        host.work.diskJob { () -> Fault? in
+            do throws(SystemError) {
+                for mount in guarded { _ = try rules.withCheckedSource(mount) }
+                return nil
+            } catch {
+                return Fault(text: error.detail)
+            }
+        } done: {
+            done($0)
+        }
+    }
+
     package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is started a second time")
         let task = SandboxedTask(launch, runner: self, events: events)

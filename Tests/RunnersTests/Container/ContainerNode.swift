@@ -19,10 +19,11 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
 
     init(socket: String, host: TestHost = TestHost(cgroups: NoCgroups()), mountsBeneath: Bool = true) throws {
         self.socket = socket
-        try super.init(host: host, timeout: .seconds(60)) { _, state in
+        try super.init(host: host, timeout: .seconds(60)) { scratch, state in
             var options = ContainerRunner.Options(stateDirectory: state)
             options.sockets = [.unix(path: socket)]
             options.mountsBeneath = mountsBeneath
+            options.emulatorsFolder = scratch.folder("emulators")
             return ContainerRunner(host: host, options: options)
         }
         begin([])
@@ -50,7 +51,9 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     }
 
     /// A task that runs `script` in the container's shell, with one secret `db` of value `hello`.
-    func launch(_ script: String, image: String = "centos", value: String = "hello") throws -> TaskLaunch {
+    func launch(_ script: String, image: String = "centos", value: String = "hello", allowsPrograms: Bool = false)
+        throws -> TaskLaunch
+    {
         var launch = newTask()
         launch.logPath = "\(launch.stateDirectory)/log"
         launch.spec.container = ContainerSpec { $0.image = image }
@@ -62,7 +65,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         var none = NetworkAttachment()
         none.network = "none"
         launch.spec.networks = [none]
-        try mount(&launch, value: value)
+        try mount(&launch, value: value, allowsPrograms: allowsPrograms)
         return launch
     }
 

@@ -39,5 +39,17 @@ extension EngineTests {
         #expect(try refusal(of: "\(other)-index", mayPassOn: false)?.isOfNode == false)
         #expect(try refusal(of: other, mayPassOn: true) == .wrongProcessor)
         #expect(try refusal(of: other, mayPassOn: false) == nil)
+
+        // The image is on the node by now.
+        var successor = try node.launch("true", image: "127.0.0.1:\(port)/busybox:\(other)")
+        successor.predecessorImage = "centos"
+        let error = try #require(node.prove(successor))
+        #expect(error.detail.hasPrefix("it is built for \(other)") && !error.fault.reason.isOfNode)
+        successor.predecessorImage = "127.0.0.1:\(port)/busybox:\(other)"
+        #expect(node.prove(successor) == nil)
+        successor.predecessorImage = ""
+        node.scratch.write("emulators/status", "enabled\n")
+        node.scratch.write("emulators/any", "enabled\ninterpreter /qemu\nflags: F\noffset 0\nmagic 7f454c46\n")
+        #expect(node.prove(successor) == nil)
     }
 }

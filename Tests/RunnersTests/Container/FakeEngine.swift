@@ -51,10 +51,16 @@ final class FakeEngine {
 
     func asked(_ line: String) -> [Request] { requests.filter { $0.line.hasPrefix(line) } }
 
+    /// Sends more bytes on each connection whose answer was `held`.
+    func continueHeld(_ text: String) {
+        for client in clients where client.isHeld { client.write(text) }
+    }
+
     private final class Client: ConnectionEvents {
         private let connection: any Connection
         private let answer: (Request) -> Answer
         private var held: [UInt8] = []
+        private(set) var isHeld = false
 
         init(_ connection: any Connection, answer: @escaping (Request) -> Answer) {
             self.connection = connection
@@ -77,12 +83,14 @@ final class FakeEngine {
             case .raw(let text): write(text)
             case .nothing: break
             case .silence: return
-            case .held(let text): return write(text)
+            case .held(let text):
+                isHeld = true
+                return write(text)
             }
             connection.close()
         }
 
-        private func write(_ text: String) { connection.write([Bytes(utf8: text)]) }
+        func write(_ text: String) { connection.write([Bytes(utf8: text)]) }
         func receivedEnd() { connection.close() }
         func writesDrained() {}
         func connectionClosed(_ reason: CloseReason) {}

@@ -27,6 +27,8 @@ package final class Engine {
     private var creations: [(request: HTTPRequest, done: Answer<JSON>)] = []
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
     package private(set) var sharesKernel = true
+    /// When any of this daemon's pulls last advanced.
+    var pullAdvanced = Moment.zero
     private let sockets: any Sockets
     private let time: any Time
 
@@ -36,8 +38,6 @@ package final class Engine {
     private static let plainRuntimes = ["runc", "crun", "youki", "nvidia"]
     /// An engine under load is slow, but not silent for this long.
     package static let silence = Duration.seconds(60)
-    /// A pull reports progress whenever it receives data.
-    private static let pullSilence = Duration.seconds(300)
     /// The maximum size of a response; the longest is a list of containers.
     private static let maxBytes = 8 << 20
 
@@ -73,11 +73,12 @@ package final class Engine {
 
     /// Sends a request whose response is a stream.
     package func requestStream(
-        _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
+        _ request: HTTPRequest, silence: Duration?, credentials: SecretBox? = nil,
+        events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
         EngineCall(
             request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: silence,
-            events: events)
+            credentials: credentials, events: events)
     }
 
     /// Probes `socket` and returns the engine behind it, or the reason why there is none.
@@ -173,7 +174,7 @@ extension Engine {
     /// - Parameter credentials: the value of `X-Registry-Auth`; only a pull sends it.
     package func send(_ request: EngineRequest, credentials: SecretBox? = nil, done: @escaping Answer<JSON>) {
         switch request {
-        case .pullImage: pull(request.http, credentials: credentials, done: done)
+        case .pullImage: ImagePull(self, time, done: done).startPull(request.http, credentials: credentials)
         // Podman 4 locks a new container's volumes in any order, so two creations that share two can hang it for good.
         case .createContainer where isPodman && release.hasPrefix("4."):
             creations.append((request.http, done))
@@ -196,35 +197,6 @@ extension Engine {
             sendNextCreation()
             done(answer)
         }
-    }
-
-    private func pull(_ request: HTTPRequest, credentials: SecretBox?, done: @escaping Answer<JSON>) {
-        var (progress, advanced) = (PullProgress(), time.now)
-        var call: EngineCall?
-        call = EngineCall(
-            request, to: socket, prefix: prefix(of: request), sockets: sockets, time: time, silence: Self.pullSilence,
-            credentials: credentials
-        ) { [time] event in
-            switch event {
-            case .head(let head): progress.head = head
-            case .body(let bytes):
-                if progress.parseProgress(bytes) { advanced = time.now }
-                guard time.now > advanced + Self.pullSilence else { return }
-                call.take()?.cancel()
-                done(
-                    .failure(
-                        .refused(status: 504, "the download has stalled for \(Self.pullSilence.components.seconds) s")))
-            case .drained: break
-            case .ended:
-                call = nil
-                let outcome = progress.outcome
-                done(outcome.map { progress.digest.map { JSON($0) } ?? .null })
-            case .failed(let error):
-                call = nil
-                done(.failure(error))
-            }
-        }
-        _ = call
     }
 }
 

@@ -16,9 +16,15 @@ struct PullProgress {
     private var error: String?
     /// The bytes of each layer that have been downloaded.
     private var downloaded: [String: Int64] = [:]
+    /// The layers whose latest line says that they wait for their turn, and that they are being downloaded.
+    private var waiting: Set<String> = []
+    private var downloading: Set<String> = []
     private var hasAdvanced = false
 
     private static let maxLayers = 1024
+
+    /// Whether the pull only waits for the downloads of other pulls.
+    var isQueued: Bool { !waiting.isEmpty && downloading.isEmpty }
 
     /// - Returns: whether the pull has advanced. Docker's containerd store repeats its lines while a download is stalled.
     @discardableResult
@@ -32,6 +38,7 @@ struct PullProgress {
         guard let progressLine = try? JSON.read(line) else { return }
         let words = (progressLine["status"]?.string ?? "").split(separator: " ").map { String($0) }
         if words.count == 2, words[0] == "Digest:", ImageName.isDigest(words[1]) { digest = words[1] }
+        if let layer = progressLine["id"]?.string { noteState(words, of: layer) }
         if words == ["Downloading"], let layer = progressLine["id"]?.string, downloaded.count < Self.maxLayers {
             let bytes = progressLine["progressDetail"]?["current"]?.integer ?? 0
             if downloaded.updateValue(bytes, forKey: layer) != bytes { hasAdvanced = true }
@@ -43,6 +50,14 @@ struct PullProgress {
         if let text = detail ?? progressLine["error"]?.string ?? (head.isGood ? nil : progressLine["message"]?.string) {
             error = text
         }
+    }
+
+    private mutating func noteState(_ words: [String], of layer: String) {
+        waiting.remove(layer)
+        downloading.remove(layer)
+        guard waiting.count + downloading.count < Self.maxLayers else { return }
+        if words == ["Waiting"] { waiting.insert(layer) }
+        if words == ["Downloading"] { downloading.insert(layer) }
     }
 
     /// The result of the pull; read once, at the end.
