@@ -6,12 +6,20 @@ import Worker
 
 // MARK: - Proving a successor
 //
-//     paths, devices ──▶ guarded sources, volumes' folders ──▶ host ports ──▶ image, processor, networks
+//     data ──▶ paths, devices ──▶ guarded sources, volumes' folders ──▶ host ports ──▶ image, processor, networks
 //
 // The pull comes last, since it may take long and the other steps may make it pointless.
 
 extension AgentDriver {
     func proveSuccessor(_ question: NextImage, _ credentials: SecretBox?) {
+        examineData(of: question.successor ?? StoredTask()) { [self] _, doubt in
+            guard let doubt else { return proveStart(question, credentials) }
+            let advice = "conclave volume ls shows the command that confirms it"
+            answerProof(question, fault: Fault(text: "\(doubt); \(advice)"), isNoPull: true)
+        }
+    }
+
+    private func proveStart(_ question: NextImage, _ credentials: SecretBox?) {
         let launch = proofLaunch(question)
         let runner = runner(for: launch.spec)
         findObstacle(to: launch, question, runner) { [weak self] obstacle in

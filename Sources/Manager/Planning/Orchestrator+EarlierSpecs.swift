@@ -77,7 +77,8 @@ extension StoredTask {
 
     var mayHaveBegun: Bool {
         guard nodeID != .none else { return false }
-        guard let status, [.rejected, .failed, .shutdown].contains(status.state) else { return true }
-        return status.started != .zero || status.exitCode != nil
+        guard let status else { return true }
+        let wasStoppedBefore = status.state == .shutdown && status.started == .zero && status.exitCode == nil
+        return !status.neverBegan && !wasStoppedBefore
     }
 }

@@ -94,7 +94,7 @@ struct Scheduler {
             return isOfOtherSpec || !last.frozen.isEmpty ? last.successorNode : last.nodeID
         }
         let wasRestarted =
-            view.store.level >= FeatureLevel.provenNodes && last.state == .shutdown && !last.frozen.isEmpty
+            view.store.level >= FeatureLevel.provenNodes && last.state == .shutdown && view.store.isOutdated(last)
         return last.status?.nextRevision ?? .zero >= task.serviceRevision || wasRestarted ? last.nodeID : nil
     }
 

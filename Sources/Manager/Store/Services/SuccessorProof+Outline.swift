@@ -21,6 +21,7 @@ extension ReplicatedStore {
             // Without the guard, a deployer could plant a link and learn from the proof whether its target exists.
             successor.bindGuard = bindGuard(of: successor)
         }
+        addData(to: &successor, of: service, on: node)
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec { ($0.image, $0.lookup) = (container.image, container.lookup) }
         successor.spec?.container?.neverPulls = container.neverPulls
@@ -30,6 +31,20 @@ extension ReplicatedStore {
             TaskNetwork { $0.network = network.forNodes }
         }
         return successor
+    }
+
+    /// Adds the data that the node checks before a start, since its last report may be seconds old (M1).
+    private func addData(to successor: inout StoredTask, of service: Service, on node: Node) {
+        guard level >= FeatureLevel.provenNodes, node.reportsKeptData, service.hasMounts else { return }
+        var whole = successor
+        whole.spec = service.spec?.task
+        whole.desired = .running
+        successor.places = expectedPlaces(of: whole).filter { place in
+            let home = volumeHomes[CompositeKey(place.name, service.name)].flatMap(self.node(at:))
+            return place.identity != 0 && home?.id == node.id && service.volumePolicy(for: place.name) == .wait
+        }
+        let rules = volumeRules(of: whole, VolumeTraits())
+        if rules?.shares.isEmpty == false || rules?.needed.isEmpty == false { successor.volumeRules = rules }
     }
 
     /// A successor that must stay on its node can't be passed on, so an image for another processor fails its proof.
@@ -45,7 +60,8 @@ extension StoredTask {
     /// For a successor's outline: whether its node has anything to prove besides the image.
     var hasNeedsToProve: Bool {
         let program = spec?.program ?? ProgramSpec()
-        return !program.mounts.isEmpty || !program.devices.isEmpty || !ports.isEmpty || !networks.isEmpty
+        let hasData = !places.isEmpty || volumeRules != nil
+        return hasData || !program.mounts.isEmpty || !program.devices.isEmpty || !ports.isEmpty || !networks.isEmpty
     }
 }
 

@@ -29,8 +29,7 @@ extension ReplicatedStore {
         var question = NextImage()
         question.taskID = task.id
         question.revision = max(successorRevision(of: task, service), task.successorAsked)
-        var successor = outline(ofSuccessor: task, status, service, on: node)
-        addData(to: &successor, of: service, on: node)
+        let successor = outline(ofSuccessor: task, status, service, on: node)
         let isSameImage =
             task.spec?.isOfSameImage(as: spec) == true
             && (!service.imageDigest.isEmpty || successor.earlierImage != nil)
@@ -67,22 +66,8 @@ extension ReplicatedStore {
             hasSuccessorNode(task, of: service), let own = nodes[task.nodeID], let spec = service.spec?.task
         else { return true }
         let finder = VolumeFinder(self, for: service)
-        return finder.demand(at: task.slot, for: spec).node != nil || !EligibleNodes(for: service, in: self).contains(own)
-    }
-
-    /// Adds what the node must find there before the successor could start (M1).
-    private func addData(to successor: inout StoredTask, of service: Service, on node: Node) {
-        guard level >= FeatureLevel.provenNodes, node.reportsKeptData, service.hasMounts else { return }
-        var whole = successor
-        whole.spec = service.spec?.task
-        whole.desired = .running
-        successor.places = expectedPlaces(of: whole).filter {
-            $0.identity != 0 && service.volumePolicy(for: $0.name) == .wait
-                && VolumeFinder(self, for: service).demand(of: [$0.name]).node?.id == node.id
-                && volumeHomes[CompositeKey($0.name, service.name)].flatMap(self.node(at:))?.id == node.id
-        }
-        let rules = volumeRules(of: whole, VolumeTraits())
-        if rules?.shares.isEmpty == false || rules?.needed.isEmpty == false { successor.volumeRules = rules }
+        return finder.demand(at: task.slot, for: spec).node != nil
+            || !EligibleNodes(for: service, in: self).contains(own)
     }
 
     /// Whether an update that goes on has yet to replace the task.

@@ -119,15 +119,15 @@ public struct StoredTask: Message {
     public var firstLevel: UInt32 = 0
     /// Other services await its completion, as for a migration. Level 12.
     public var isStep = false
+    /// Only in an assignment: its service has other replicas.
+    public var hasPeers = false
+    /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
+    public var mayPassOn = false
     /// Level 12.
     @Boxed public var earlierImage: EarlierImage?
     /// The node that proves the task's successor, and gets the successor's registry login for that. None: its own node
     /// does, with its own login. Level 12.
     public var successorNode = NodeID.none
-    /// Only in an assignment: its service has other replicas.
-    public var hasPeers = false
-    /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
-    public var mayPassOn = false
     /// Only in an assignment: its own places, each with the identity that it must have.
     public var places: [PlaceFacts] = []
     /// The lines that Conclave adds to its `/etc/hosts`, as `address name`; kept only for a task that is meant to run on.
