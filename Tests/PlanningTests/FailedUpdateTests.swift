@@ -5,7 +5,7 @@ import Wire
 @testable import Planning
 @testable import Store
 
-/// A failed update leaves its service running (P4, P5), and a good one spreads it again.
+/// A failed update leaves its service running (M5, M11), and a good one spreads it again.
 struct FailedUpdateTests {
     private static let paces: [(FailureAction, Double)] = [
         (.pause, 0), (.pause, 1), (.rollback, 0), (.rollback, 1), (.continue, 0),

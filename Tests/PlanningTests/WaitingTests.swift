@@ -6,7 +6,7 @@ import Wire
 @testable import Planning
 @testable import Store
 
-/// Whatever waits says so (P6).
+/// Whatever waits says so (P4).
 struct WaitingTests {
     private static let path = "/srv/site"
 

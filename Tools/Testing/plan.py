@@ -22,7 +22,8 @@ BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderS
 # They begin in this order, so a suite that takes long belongs near the top.
 HEAVY = ["Team", *BOOTED, "ShippedDrivers", "NetworkFaults", "GatewayReplay", "Containers", "Database"]
 HEAVY += ["ContainerPages", "GatewayClients", "Engine", "Roles", "ContainerTargets", "Web", "Locking", "StackLogins"]
-HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "ImageVolumes", "Logs", "Lifetime", "GatewayDiscovery"]
+HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "ImageVolumes", "FailedUpdates", "Logs", "Lifetime"]
+HEAVY += ["GatewayDiscovery"]
 HEAVY += ["ConsumerPages", "NetworkPages", "ForeignNoise", "VolumePages", "ConsumerFaults", "TaskSocket"]
 HEAVY += ["RotationPages", "KeyCrash"]
 HEAVY += ["Race", "Notify", "Variables", "KeyRotation", "ProgramPages", "Interface", "ComposeStories", "Verification"]

@@ -5,7 +5,7 @@ import Wire
 // MARK: - Returning to the spec that a position ran
 //
 // Some faults of a spec show only when a task starts. A program that never began has touched no data, so the spec that
-// served before can run again (P5). One that began may have changed its data, and is left to the failure action.
+// served before can run again (M11). One that began may have changed its data, and is left to the failure action.
 
 extension Orchestrator {
     /// Such an update has shown that its spec can't start, so a task that is lost meanwhile need not try it.

@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - Proving a successor before its predecessor stops
 //
-// A running task is stopped only for a successor that has a node, and whose node has shown that it can start it (P4).
+// A running task is stopped only for a successor that has a node, and whose node has shown that it can start it (M5).
 // Neither time nor the failure action changes that.
 
 extension UpdateSupervisor {

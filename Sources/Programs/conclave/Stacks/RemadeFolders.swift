@@ -1,4 +1,5 @@
 import Client
+import CommandLine
 import Model
 import Text
 import Wire

@@ -5,14 +5,14 @@ import Store
 // MARK: - Changes end, or are problems
 
 extension DataStory {
-    /// Each change ends, or is a problem after 15 minutes, and an update that says "completed" has completed (P6).
+    /// Each change ends, or is a problem after 15 minutes, and an update that says "completed" has completed (P4).
     func checkChangesEnd() throws(Failure) {
         var waited: UInt64 = 0
         var silent = try silentChanges()
         while let change = silent.first {
             // A pull's end, or a time limit, may be the last progress.
             let patience = 16 * 60 + (events.contains(.slowPull) ? ImageFlaw.slowPullSeconds : 120)
-            guard waited < patience else { throw cluster.failure("P6: \(change) stands still, and no problem says so") }
+            guard waited < patience else { throw cluster.failure("P4: \(change) stands still, and no problem says so") }
             let step: UInt64 = waited < 30 ? 2 : 30
             try cluster.advanceSeconds(step)
             waited += step
@@ -23,7 +23,7 @@ extension DataStory {
             let tasks = store.tasks(of: service.id).filter(\.isPlaced)
             guard !tasks.isEmpty, !tasks.contains(where: { service.isRun(by: $0, $0.status) }) else { continue }
             guard tasks.allSatisfy({ $0.spec?.container?.image == service.spec?.task?.container?.image }) else {
-                throw cluster.failure("P6: the update of \(service.name) has completed, and an earlier spec runs")
+                throw cluster.failure("P4: the update of \(service.name) has completed, and an earlier spec runs")
             }
         }
     }
