@@ -176,8 +176,9 @@ struct UpdateSupervisor {
 
     /// The task of the earlier spec at a position where no program of this spec has begun.
     private func leftover(at occupied: Occupied) -> Leftover? {
-        guard let old = occupied.active.first(where: { !isOfSpec($0) }), let fault = failureReason(occupied),
-            attempts(occupied).allSatisfy({ $0.isActive ? !view.runs($0) : $0.nodeID == .none || $0.neverBegan })
+        let earlier = failedStart(at: occupied) == nil ? occupied.active : occupied.tasks
+        guard let old = earlier.last(where: { !isOfSpec($0) }), let fault = failureReason(occupied),
+            attempts(occupied).allSatisfy({ $0.hasEnded ? !$0.mayHaveBegun : !view.runs($0) })
         else { return nil }
         return (old, fault)
     }
