@@ -80,4 +80,8 @@ package enum FeatureLevel {
     package static let keptData: UInt32 = 13
     /// The scheduler chooses a successor's node before the old task stops, and a deploy can replace unchanged tasks.
     package static let provenNodes: UInt32 = 13
+    /// A service that is created from this level on is a problem if it keeps exiting with 0.
+    package static let quickExits: UInt32 = 13
+    /// Messages can be plain JSON, and a new leader knows which problems have returned.
+    package static let laterMessages: UInt32 = 13
 }

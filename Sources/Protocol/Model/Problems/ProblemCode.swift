@@ -107,8 +107,10 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// - Remedy: Raise the memory limit, or read the tasks' logs and correct the service.
     case tasksKeepFailing = "tasks-keep-failing"
     /// A service's tasks have exited with 0 five times in a row, each within ten minutes, and the service has no restart
-    /// policy of its own. It may be a job that is repeated for ever.
-    /// - Remedy: Give it a [restart policy](../Users/Services/Jobs.md): `"no"` runs it once.
+    /// policy of its own. It may be a job that is repeated for ever. The problem ends 15 minutes after the last such
+    /// exit, or when the service is changed.
+    /// - Remedy: Give it a [restart policy](../Users/Services/Jobs.md): `"no"` runs it once, and `always` says that
+    ///   it is meant to repeat.
     case serviceKeepsEnding = "service-keeps-ending"
     /// For two minutes, a running task's replacement would have had to wait or would have failed. The next crash, reboot
     /// or rotation would leave the service down.
@@ -268,7 +270,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// - Remedy: [Replace it, or accept the problem](../Users/Failures/AllManagersLost.md). An acceptance covers only
     ///   this restore.
     case credentialRevived = "credential-revived"
-    /// A message or a heartbeat has failed three times in a row. The leader keeps retrying.
+    /// A message or a heartbeat has failed three times in a row. The leader keeps retrying, and sends no heartbeat while
+    /// messages fail.
     /// - Remedy: Fix the receiver or [its URL](../Users/Monitoring/Notifications.md), and run `conclave notify test`.
     case notificationFailed = "notification-failed"
     /// The unlock key has changed, and nobody has read the new one.
