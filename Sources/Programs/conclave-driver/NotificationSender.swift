@@ -4,6 +4,10 @@ import Text
 
 /// Sends a message or a heartbeat with curl. The URL is a secret, so no error quotes it, or what curl or the server said.
 struct NotificationSender {
+    /// curl stops reading a longer answer, with the exit code `answerTooLong`; its status still counts.
+    private static let mostAnswerBytes = 65536
+    private static let answerTooLong: Int32 = 63
+
     private let url: String
 
     /// The command that replaces the URL.
@@ -21,7 +25,29 @@ struct NotificationSender {
         url = String(words[0])
     }
 
-    func sendHeartbeat() throws(Failure) { try send([]) }
+    /// A check of Healthchecks that takes only POST answers a GET with 200, and ignores it. Uptime Kuma 1 refuses a POST.
+    /// So a heartbeat is a POST, and a GET if that is refused.
+    func sendHeartbeat() throws(Failure) {
+        let path = DriverRun.temporaryPath("answer")
+        func request(_ options: [(name: String, value: String)]) throws(Failure) -> Int {
+            try Files.writeText("", at: path)
+            return try send(options + [("output", path), ("max-filesize", "\(Self.mostAnswerBytes)")])
+        }
+        var status = try request([("data", "")])
+        if status / 100 != 2 { status = try request([]) }
+        try check(status, isOfMessage: false)
+        switch MonitorRefusal(answer: try Files.readBytes(at: path)) {
+        case nil: break
+        case .unknownCheck:
+            throw Failure(
+                "the monitor answers that it has no such check", try: "copy the check's URL again, and run \(setter)")
+        case .rateLimited:
+            throw Failure("the monitor has ignored the heartbeat, since it gets too many", try: "again later")
+        case .other:
+            throw Failure(
+                "the monitor answers that it has not taken the heartbeat", try: "check that the check is active")
+        }
+    }
 
     /// Sends the message on standard input, and returns the format's name.
     func sendMessage() throws(Failure) -> String {
@@ -29,28 +55,21 @@ struct NotificationSender {
         else {
             throw Failure("the message is not the JSON of a notification")
         }
-        let format =
-            NotifyContract.Format(rawValue: DriverRun.variable(NotifyContract.formatVariable)) ?? Self.format(of: url)
+        let chosen = NotifyContract.Format(rawValue: DriverRun.variable(NotifyContract.formatVariable))
+        let format = chosen ?? .recognise(url.utf8) ?? .fallback
         var headers = ["Content-Type: \(format == .ntfy ? "text/plain; charset=utf-8" : "application/json")"]
         if format == .ntfy, message["Critical"]?.bool == true, !url.contains("priority=") {
             headers.append("Priority: high")
         }
         let path = DriverRun.temporaryPath("body")
-        try Files.writeText(Self.body(text, as: format), at: path)
-        try send(headers.map { ("header", $0) } + [("data-binary", "@\(path)")])
+        try Files.writeText(Self.body(of: message, text, as: format), at: path)
+        let status = try send(headers.map { ("header", $0) } + [("data-binary", "@\(path)"), ("output", "/dev/null")])
+        try check(status, isOfMessage: true)
         return format.rawValue
     }
 
-    /// Each chat's hooks have a path of their own, wherever it is hosted. An ntfy topic has none.
-    static func format(of url: String) -> NotifyContract.Format {
-        let path = url.prefix { $0 != "?" }.split(separator: "/").dropFirst(2)
-        if path.count > 2, path.contains("webhooks") { return path.last == "slack" ? .slack : .discord }
-        if path.count > 2, path.first == "services" { return .slack }
-        return path.dropLast().last == "hooks" ? .mattermost : .ntfy
-    }
-
     /// A chat gets the text as a block of code, in which it reads no markup, and from which commands can be copied.
-    static func body(_ text: String, as format: NotifyContract.Format) -> String {
+    private static func body(of message: JSON, _ text: String, as format: NotifyContract.Format) -> String {
         let block = "```\n\(text)\n```"
         let escaped = block.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
         let json: JSON? =
@@ -59,25 +78,32 @@ struct NotificationSender {
             case .mattermost: ["text": JSON(block)]
             case .discord: ["content": JSON(block), "allowed_mentions": ["parse": .array([])]]
             case .ntfy: nil
+            case .json: message
             }
         return json?.text ?? text
     }
 
-    /// No redirect is followed: a message would go where no administrator has sent it.
-    private func send(_ request: [(name: String, value: String)]) throws(Failure) {
+    /// Returns the answer's HTTP status. No redirect is followed: a message would go where no administrator has sent it.
+    private func send(_ request: [(name: String, value: String)]) throws(Failure) -> Int {
         let options =
             request + [
-                ("url", url), ("proto", "=http,https"), ("output", "/dev/null"), ("write-out", "%{http_code}"),
+                ("url", url), ("proto", "=http,https"), ("write-out", "%{http_code}"),
                 ("connect-timeout", "\(ClientProgram.connectSeconds)"),
                 ("max-time", "\(2 * ClientProgram.connectSeconds)"),
             ]
         let result = try ClientProgram(.curl).runCurl(options)
-        guard result.exitCode == 0, let status = Int(result.output) else { throw failure(ofCurl: result.exitCode) }
+        guard [0, Self.answerTooLong].contains(result.exitCode), let status = Int(result.output) else {
+            throw failure(ofCurl: result.exitCode)
+        }
+        return status
+    }
+
+    private func check(_ status: Int, isOfMessage: Bool) throws(Failure) {
         guard status / 100 != 2 else { return }
         let advice =
             switch status {
             case 300..<400: "set the URL that it redirects to"
-            case 400 where !request.isEmpty, 415, 422:
+            case 400 where isOfMessage, 415, 422:
                 "name the receiver's format with conclave notify set --format, or use a hook"
             case 400, 401, 403, 404, 410:
                 "check that the URL is complete, with any login that it needs, and has not been revoked"

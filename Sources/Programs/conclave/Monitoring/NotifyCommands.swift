@@ -18,8 +18,11 @@ enum NotifyCommands {
             Mattermost or Discord, or a topic of ntfy. The URL is read from FILE, or from standard input with "-", and is \
             stored as a secret that no service or user can be given.
 
+            If the URL does not show its format, the command asks for it. Without a terminal it assumes ntfy, and says so. \
+            --format json posts the JSON that a hook would get.
+
             With --heartbeat, the command sets a second URL, which the leader requests every five minutes. A monitor that \
-            misses these requests knows that the whole cluster is down.
+            misses these requests knows that the whole cluster is down, or that its messages can't be delivered.
 
             With --hook, the program "notify" in that folder of each manager's --hook-dir gets the message as JSON on its \
             standard input. It finds the content of FILE, if you give one, in $CONCLAVE_SECRETS/url.
@@ -44,9 +47,11 @@ enum NotifyCommands {
         let level = try administratorsStatus(session).level
         try Operation.changeCluster(ChangeCluster { $0.testsNotifications = true }).checkLevel(level)
         var labels = StringMap()
-        labels[NotifyContract.formatLabel] = parsed.text("format")
         labels[NotifyContract.hookLabel] = parsed.text("hook")
         let value = try readURL(parsed.arguments.first, isForHook: parsed.isGiven("hook"))
+        if !parsed.has("heartbeat"), !parsed.isGiven("hook") {
+            labels[NotifyContract.formatLabel] = try NotifyFormat.choose(for: value, level: level, session)?.rawValue
+        }
         if let old = try receiver(named: name, session) {
             var replace = ReplaceSecret { ($0.reference, $0.value, $0.labelsAdded) = (name, value, labels) }
             replace.labelsRemoved = [NotifyContract.formatLabel, NotifyContract.hookLabel].filter {
@@ -108,12 +113,13 @@ enum NotifyCommands {
             let via =
                 labels?[NotifyContract.hookLabel].map { "hook \($0)" }
                 ?? labels?[NotifyContract.formatLabel].map { "URL, as \($0)" }
+            let isHeld = name == NotifyContract.heartbeatSecret && heartbeatHold(in: status) != nil
             listing.append(
                 id: kind,
                 [
                     "Kind": JSON(kind), "Via": JSON((via ?? "URL").printable),
                     "Updated": JSON(session.ago(secret.meta?.updated ?? .zero)),
-                    "State": problem(of: name, in: status) == nil ? "set" : "failing",
+                    "State": isHeld ? "withheld" : problem(of: name, in: status) == nil ? "set" : "failing",
                 ])
         }
         try listing.showListing(session)
@@ -150,6 +156,11 @@ enum NotifyCommands {
     /// The problem of the URL in that secret.
     static func problem(of name: String, in status: ClusterStatus) -> Problem? {
         status.problems.first { $0.knownCode == .notificationFailed && $0.object?.name == name }
+    }
+
+    /// The problem for which the leader sends no heartbeats.
+    static func heartbeatHold(in status: ClusterStatus) -> Problem? {
+        problem(of: NotifyContract.messageSecret, in: status).flatMap { $0.accepted ? nil : $0 }
     }
 
     /// Others don't see the URLs' secrets, and would be told that none is set.
