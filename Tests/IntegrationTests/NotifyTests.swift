@@ -50,6 +50,61 @@ import Testing
         )
     }
 
+    private func hostWithReceiver() throws -> WholeHosts {
+        let hosts = try WholeHosts(1)
+        do {
+            let receiver = "python3 -B \(Repository.root.path)/Tests/Hosts/receiver.py 8065 received"
+            try hosts.must(1, "\(receiver) >/dev/null 2>&1 </dev/null &")
+            try hosts.startDaemon(1)
+            try hosts.waitFor(1, "curl -fs 127.0.0.1:8065 && conclave swarm init")
+        } catch {
+            hosts.tearDown()
+            throw error
+        }
+        return hosts
+    }
+
+    @Test func `an unknown URL's format is asked for on a terminal and noted elsewhere, and can be plain JSON`() throws
+    {
+        let hosts = try hostWithReceiver()
+        defer { hosts.tearDown() }
+        try hosts.must(1, "echo http://127.0.0.1:8065/flow/s3cret >url; echo http://127.0.0.1:8065/hooks/s3cret >known")
+        func set(_ file: String, typing keys: String) throws -> String {
+            try hosts.run(1, "script -qec 'conclave notify set \(file)' /dev/null", input: keys).all
+        }
+        #expect(try set("url", typing: "\r").contains("no format was chosen"))
+        #expect(try !hosts.must(1, "conclave notify ls").contains("messages"))
+        let asked = try set("url", typing: "teams\rjson\r")
+        #expect(asked.components(separatedBy: "Which does it take").count == 3 && !asked.contains("s3cret"), "\(asked)")
+        #expect(try hosts.must(1, "conclave notify test").contains("in the format json"))
+        let last = try hosts.must(1, "tail -n 1 received")
+        let note = try #require(try JSONSerialization.jsonObject(with: Data(last.utf8)) as? [String: Any])
+        let body = Data(try #require(note["body"] as? String).utf8)
+        let message = try #require(try JSONSerialization.jsonObject(with: body) as? [String: Any])
+        #expect(Set(message.keys) == ["Cluster", "Sender", "Test", "Critical", "Text", "Began", "Ended"])
+        #expect(try !set("known", typing: "").contains("format"))
+        let scripted = try hosts.must(1, "conclave notify set url 2>&1 && conclave notify test")
+        #expect(scripted.contains("note: the URL does not show its format") && scripted.contains("in the format ntfy"))
+    }
+
+    @Test func `a heartbeat counts only if the monitor has taken it, by POST or else by GET`() throws {
+        let hosts = try hostWithReceiver()
+        defer { hosts.tearDown() }
+        for (path, method, code) in [
+            ("ping", "POST", 0), ("get-only", "GET", 0), ("page", "POST", 0), ("no-check", "POST", 1),
+        ] {
+            let end = try hosts.run(
+                1, "conclave notify set --heartbeat - && conclave notify test", input: "http://127.0.0.1:8065/\(path)")
+            #expect(end.code == code && end.all.contains("has no such check") == (code == 1), "\(path): \(end.all)")
+            #expect(try hosts.must(1, "grep /\(path) received").contains(#""method": "GET""#) == (method == "GET"))
+        }
+        let checklist = "conclave status --production | grep Heartbeat"
+        #expect(try hosts.must(1, checklist).contains("MISSING"))
+        let replaced = try hosts.must(
+            1, "conclave notify set --heartbeat - && \(checklist)", input: "http://127.0.0.1:8065/a")
+        #expect(replaced.contains("ok"))
+    }
+
     @Test func `a message goes through the daemon's proxy`() throws {
         let hosts = try WholeHosts(1)
         defer { hosts.tearDown() }

@@ -48,4 +48,28 @@ import Testing
         try cluster.must("m1", "service", "rm", "web")
         try create()
     }
+
+    @Test(.enabled(if: isRoot, "sandboxes and mounts need root"))
+    func `a quiet deploy warns of a service that exits with 0 after it has converged, and the advice ends that`() throws
+    {
+        let cluster = try TestCluster("exits")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        let file = cluster.base.appending(path: "shop.yml")
+        let stack = """
+            services:
+              init: {x-conclave-process: true, command: sleep 2, deploy: {update_config: {monitor: 1ms}}}
+              loop: {x-conclave-process: true, command: sleep 2, restart: always, deploy: {update_config: {monitor: 1ms}}}
+              slow: {x-conclave-process: true, command: sleep 1d, deploy: {update_config: {monitor: \(Int(scaled(2)) + 3)s}}}
+            """
+        try stack.write(to: file, atomically: true, encoding: .utf8)
+        let deploy = try cluster.conclave("m1", "stack", "deploy", "-q", "--wait", "-c", file.path, "shop")
+        let warnings = deploy.errors.split(separator: "\n").filter { $0.contains("has exited with 0") }
+        #expect(deploy.code == 0 && warnings.count == 1, "\(deploy.all)")
+        let advice = "conclave service update --restart-condition none shop_init"
+        #expect(warnings.first?.contains(advice) == true && warnings.first?.contains(#"restart: "no""#) == true)
+        let cure = try cluster.conclave(
+            "m1", "service", "update", "-q", "--update-monitor", "3s", "--restart-condition", "none", "shop_init")
+        #expect(cure.code == 0 && !cure.errors.contains("has exited with 0"), "\(cure.all)")
+    }
 }

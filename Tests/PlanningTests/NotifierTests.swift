@@ -1,4 +1,5 @@
 import Bytes
+import DriverContract
 import Model
 import Store
 import Testing
@@ -76,13 +77,77 @@ struct NotifierTests {
         #expect(desk.messages.map(\.began.count) == [101, 0] && desk.messages.map(\.ended.count) == [0, 101])
     }
 
-    @Test func `a problem that flaps is sent once an hour`() {
+    @Test func `a warning that flaps is sent once an hour`() {
         var desk = Desk()
         for _ in 0..<20 {
-            desk.pass(180, [Self.node])
+            desk.pass(180, [Problem(.diskFilling, .node("w1", .none), "its disk is 91 % full")])
             desk.pass(180)
         }
         #expect(desk.messages.filter { !$0.began.isEmpty }.map(\.at) == [60, 3660])
+    }
+
+    @Test(arguments: [false, true])
+    func `a critical problem that returns is sent once more, and its end after an hour's quiet`(changesLeader: Bool) {
+        var desk = Desk()
+        for round in 0..<20 {
+            desk.pass(180, [Self.node])
+            desk.pass(180)
+            if changesLeader, round > 0, round < 19 { desk.elect() }
+        }
+        desk.pass(4000)
+        #expect(desk.messages.map(\.at) == [60, 240, 420, 7020 + 3600])
+        #expect(desk.messages.map(\.began) == [["w1"], [], ["w1"], []] && desk.notifier.isEmpty)
+        desk.pass(180, [Self.node])
+        desk.pass(180)
+        #expect(desk.messages.suffix(2).map(\.ended) == [[], ["w1"]])
+    }
+
+    @Test func `a brief return is not sent, and the message of a lasting one says when its end comes`() throws {
+        var desk = Desk()
+        for seconds: UInt64 in [180, 55] {
+            desk.pass(seconds, [Self.node])
+            desk.pass(180)
+        }
+        #expect(desk.messages.count == 2)
+        desk.isDown = true
+        desk.pass(65, [Self.node])
+        let text = try #require(desk.notifier.dueMessage(at: desk.now)).text(from: "m1")
+        #expect(text.contains("CRITICAL node-down") && text.contains("its end is sent only after an hour"))
+    }
+
+    @Test func `the wait for an hour's quiet delays no other end, and needs no frequent scans`() {
+        var desk = Desk()
+        desk.pass(180, [Self.node])
+        desk.pass(180)
+        desk.pass(180, [Self.node, Self.service("web")])
+        desk.pass(180)
+        #expect(desk.messages.last?.at == 600 && desk.messages.last?.ended == ["web"])
+        #expect(!desk.notifier.isUnsettled && !desk.notifier.isEmpty)
+    }
+
+    @Test(arguments: 1...20)
+    func `during a critical problem that has lasted, the last message about it is never its end`(seed: UInt64) {
+        var desk = Desk()
+        var generator = SplitMix(seed: seed)
+        for _ in 0..<40 {
+            desk.pass(5 * (generator.next() % (generator.next() % 8 == 0 ? 1000 : 40)))
+            if generator.next() % 4 == 0 { desk.elect() }
+            let seconds = 5 * (1 + generator.next() % 40)
+            desk.pass(seconds, [Self.node])
+            #expect(seconds <= 60 || desk.messages.last?.began == ["w1"])
+        }
+    }
+
+    @Test func `while messages fail there is always one to retry, since only a delivery ends the failure`() {
+        let object = ProblemObject("secret", NotifyContract.messageSecret, id: "")
+        let failing = [Problem(.notificationFailed, object, "messages can't be delivered")]
+        var desk = Desk()
+        for pause: UInt64 in [30, 300, 300] {
+            let before = desk.messages.count
+            desk.pass(120, failing)
+            #expect(desk.messages.count == before + 1)
+            desk.pass(pause)
+        }
     }
 
     @Test func `a problem that returns within the hour is sent after a failed repair, and to a new receiver`() {
@@ -134,7 +199,7 @@ struct NotifierTests {
             owed.formUnion(lasted.filter { $0.value > 60 }.keys)
         }
         desk.isDown = false
-        desk.pass(300)
+        desk.pass(3700)
         #expect(!owed.isEmpty && desk.notifier.isEmpty)
         for name in owed {
             #expect(desk.messages.last { ($0.began + $0.ended).contains(name) }?.ended.contains(name) == true)
@@ -168,13 +233,13 @@ struct NotifierTests {
         let secret = try #require(leader.world.store.secret(named: "seed"))
         var (pacer, attempts) = (DeliveryPacer(pause: .seconds(60), receiver: secret), [UInt64]())
         for second: UInt64 in 0..<1000 where pacer.isReady(at: Moment(milliseconds: second * 1000)) {
-            #expect((pacer.problem(of: "messages", leader.world.store) != nil) == (attempts.count >= 3))
+            #expect((pacer.problem(in: leader.world.store) != nil) == (attempts.count >= 3))
             attempts.append(second)
             _ = pacer.noteEnd(to: secret, "exit code 1", at: Moment(milliseconds: second * 1000), time: .zero)
         }
         #expect(attempts == [0, 10, 30, 70, 150, 310, 610, 910])
         try leader.commit(.updateSecret(UpdateSecret { ($0.id, $0.change) = (secret.id, VersionChange()) }), 2)
         let isNew = pacer.follow(leader.world.store.secret(named: "seed"))
-        #expect(isNew && pacer.isReady(at: .zero) && pacer.problem(of: "messages", leader.world.store) == nil)
+        #expect(isNew && pacer.isReady(at: .zero) && pacer.problem(in: leader.world.store) == nil)
     }
 }

@@ -21,6 +21,7 @@ final class Messenger {
         self.manager = manager
         notifier = Notifier(inherited: inherited, at: manager.now)
         pacer = DeliveryPacer(pause: .seconds(60), receiver: manager.store.messageReceiver)
+        pacer.inheritFailure(from: inherited, time: manager.wallClock)
     }
 
     func sendIfDue() {

@@ -14,6 +14,8 @@ final class ProblemWatch {
     private let messenger: Messenger
     private var heartbeats: DeliveryPacer
     private var failures = FailureHistory()
+    private var exits = ExitHistory()
+    private(set) var lossBlame: LossBlame
     let images: ImageWatch
     private var restarts = RestartWatch()
     /// When the problems were last listed, and as of which entry.
@@ -37,9 +39,13 @@ final class ProblemWatch {
         messenger = Messenger(manager, inherited: inherited)
         heartbeats = DeliveryPacer(pause: .seconds(300), receiver: store.heartbeatReceiver)
         images = ImageWatch(manager, inherited: services(with: .imageUnavailable))
+        lossBlame = LossBlame(inherited: inherited, at: manager.now)
         scanned = (manager.now, .zero)
         for id in services(with: .serviceCannotRestart) {
             restarts.inherit(id, at: manager.now, time: manager.wallClock)
+        }
+        for id in services(with: .serviceKeepsEnding) {
+            exits.inherit(id, store, at: manager.now, time: manager.wallClock)
         }
         for id in services(with: .tasksKeepFailing) {
             failures.inherit(id, store, at: manager.now, time: manager.wallClock)
@@ -49,13 +55,14 @@ final class ProblemWatch {
     /// The problems that only this leader's memory shows.
     var problems: [Problem] {
         let store = manager.store
-        let deliveries = [messenger.pacer.problem(of: "messages", store), heartbeats.problem(of: "heartbeats", store)]
-        return failures.problems(in: store, at: manager.now) + restarts.problems(in: store, at: manager.now)
-            + images.problems + deliveries.compactMap(\.self)
+        let deliveries = [messenger.pacer, heartbeats].compactMap { $0.problem(in: store) }
+        let ends = failures.problems(in: store, at: manager.now) + exits.problems(in: store, at: manager.now)
+        return ends + restarts.problems(in: store, at: manager.now) + images.problems + deliveries
     }
 
     func taskChanged(_ id: TaskID) {
-        guard let row = manager.store.sharedTask(id), row.value.state == .failed else { return }
+        guard let row = manager.store.sharedTask(id), row.value.hasEnded else { return }
+        exits.noteEnd(of: row.value, manager.store, at: manager.now, time: manager.wallClock)
         failures.noteEnd(of: row.value, manager.store, at: manager.now, time: manager.wallClock)
     }
 
@@ -78,7 +85,10 @@ final class ProblemWatch {
         scanned = (manager.now, manager.store.index)
         failures.forgetOld(at: manager.now)
         restarts.observe(manager.store, at: manager.now, time: manager.wallClock)
-        let (began, ended) = messenger.notifier.observe(manager.leadersProblems, at: manager.now)
+        exits.forgetOld(at: manager.now)
+        let present = manager.leadersProblems
+        lossBlame.observe(present, at: manager.now)
+        let (began, ended) = messenger.notifier.observe(present, at: manager.now)
         let lines =
             began.map { line(.warning, "a problem began", $0) } + ended.map { line(.info, "a problem ended", $0) }
         for line in lines.prefix(Self.mostLines) { manager.logger.write(line) }
@@ -101,7 +111,8 @@ final class ProblemWatch {
     private func recordOwed() {
         let store = manager.store
         guard !isRecording, store.level >= FeatureLevel.slowFaults else { return }
-        let owed = store.messageReceiver == nil ? [] : messenger.notifier.owed
+        var owed = store.messageReceiver == nil ? [] : messenger.notifier.owed
+        if store.level < FeatureLevel.laterMessages { for place in owed.indices { owed[place].hasReturned = false } }
         guard owed != store.cluster?.notifications?.problems ?? [] else { return }
         isRecording = true
         leadership.proposeCommand(.noteNotifications(NoteNotifications { $0.problems = owed })) { leadership, _ in
@@ -109,10 +120,15 @@ final class ProblemWatch {
         }
     }
 
+    /// A cluster whose messages fail can raise an alarm only by missing its heartbeats. An operator may accept the failure.
+    private var holdsHeartbeats: Bool {
+        messenger.pacer.problem(in: manager.store)?.marked(by: manager.store.acceptances).accepted == false
+    }
+
     private func sendHeartbeatIfDue() {
         let receiver = manager.store.heartbeatReceiver
         _ = heartbeats.follow(receiver)
-        guard let receiver, heartbeats.isReady(at: manager.now) else { return }
+        guard let receiver, heartbeats.isReady(at: manager.now), !holdsHeartbeats else { return }
         heartbeats.noteStart()
         manager.deliver(nil, to: receiver) { [weak self] end in
             guard let self else { return }

@@ -44,16 +44,31 @@ package struct DeliveryPacer {
     /// A test has reached the receiver, so what has failed is sent again at once.
     package mutating func noteReached() { if failing.take() != nil { due = .zero } }
 
-    /// - Parameter noun: `messages` or `heartbeats`.
-    package func problem(of noun: String, _ store: ReplicatedStore) -> Problem? {
+    /// Continues an earlier leader's failures, so that a change of leader lets no heartbeat through.
+    ///
+    /// - Parameter inherited: that leader's problems. If it has delivered its own failure, the receiver works again.
+    package mutating func inheritFailure(from inherited: [OwedProblem], time: Timestamp) {
+        let hasFailed = inherited.contains {
+            $0.code == ProblemCode.notificationFailed.rawValue && $0.object?.id == receiver?.id.description
+                && !$0.isSent
+        }
+        if hasFailed { failing = (Self.toleratedFailures + 1, time, "the last leader's attempts have failed") }
+    }
+
+    package func problem(in store: ReplicatedStore) -> Problem? {
         guard var failing, failing.count > Self.toleratedFailures,
             let secret = receiver.flatMap({ store.secret($0.id) })
         else { return nil }
         failing.fault.output = failing.fault.output.asOneSentence
-        let option = secret.id == store.heartbeatReceiver?.id ? " --heartbeat" : ""
+        let isHeartbeat = secret.id == store.heartbeatReceiver?.id
+        let option = isHeartbeat ? " --heartbeat" : ""
+        let holdsHeartbeats =
+            !isHeartbeat && store.heartbeatReceiver != nil
+            && !store.acceptances.contains { $0.covers(ProblemCode.notificationFailed.rawValue, ProblemObject(secret)) }
+        let words = "the cluster's \(isHeartbeat ? "heartbeats" : "messages") can't be delivered"
         return Problem(
             .notificationFailed, ProblemObject(secret), since: failing.since,
-            failing.fault.prefixed("the cluster's \(noun) can't be delivered: "),
+            failing.fault.prefixed(words + (holdsHeartbeats ? ", so it sends no heartbeats either: " : ": ")),
             try:
                 "conclave notify test shows why; fix that, or replace the URL with conclave notify set\(option), and test again"
         )

@@ -8,9 +8,13 @@ package struct Notification {
     package let began: [Problem]
     package let ended: [Problem]
     let endedKeys: [Notifier.Key]
+    /// Whether one of `began` has returned within the hour, so that the reader must not wait for its end.
+    private let hasReturns: Bool
 
     /// Discord takes 2,000 characters, which is the least of the receivers, and its format needs some of them.
     private static let textBytes = 1900
+    private static let returnNote =
+        "A problem has returned within the hour, so its end is sent only after an hour without it; see conclave status"
     private static let mostListed = 1000
     /// The kinds of objects, in the order in which their faults cause those of others.
     private static let causes = ["node", "cluster", "network", "service", "job"]
@@ -18,7 +22,7 @@ package struct Notification {
     /// The message of `conclave notify test`.
     package static var test: Notification { Notification(began: [], ended: [], endedKeys: []) }
 
-    init(began: [Problem], ended: [Problem], endedKeys: [Notifier.Key]) {
+    init(began: [Problem], ended: [Problem], endedKeys: [Notifier.Key], hasReturns: Bool = false) {
         func rank(_ problem: Problem) -> (Int, Int, String, String) {
             (
                 Self.causes.firstIndex(of: problem.object?.kind ?? "") ?? Self.causes.count,
@@ -27,6 +31,7 @@ package struct Notification {
         }
         (self.began, self.ended) = (began.sorted { rank($0) < rank($1) }, ended.sorted { rank($0) < rank($1) })
         self.endedKeys = endedKeys
+        self.hasReturns = hasReturns
     }
 
     /// What a hook or the driver gets.
@@ -59,7 +64,8 @@ package struct Notification {
         let head = Self.plain("Conclave on \(sender): \(summary)")
         let groups = Self.groups(of: began, hasEnded: false) + Self.groups(of: ended, hasEnded: true)
         var shown = groups.map { _ in 0 }
-        func lines() -> [String] { [head] + zip(groups, shown).flatMap { $0.lines(showing: $1) } }
+        let foot = hasReturns ? [Self.returnNote] : []
+        func lines() -> [String] { [head] + zip(groups, shown).flatMap { $0.lines(showing: $1) } + foot }
         func fits(_ lines: [String]) -> Bool { lines.reduce(0) { $0 + $1.utf8.count + 1 } <= Self.textBytes }
         for round in 1...5 {
             for place in groups.indices where shown[place] == round - 1 && groups[place].problems.count >= round {

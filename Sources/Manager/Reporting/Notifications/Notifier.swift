@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Wire
 
@@ -5,6 +6,9 @@ import Wire
 ///
 ///     present ──lasts a minute──▶ owed ──delivered──▶ sent ──absent for a minute──▶ ended ──delivered──▶ forgotten
 ///        └──absent──▶ forgotten
+///
+/// A problem that comes and goes is sent at most once an hour. But the receiver's last message must not say "ended" during an
+/// outage. So a critical problem that returns is sent once more, and then counts as ended only after an hour without it.
 ///
 /// Only the monotonic clock is read, so a wrong date delays nothing. The store keeps a copy of `owed`, from which a new
 /// leader continues: it may repeat a message, but omits none.
@@ -29,11 +33,15 @@ package struct Notifier {
         var isOwed = false
 
         var isUnsent: Bool { !record.isSent || problem.severity == .critical && !record.isSentAsCritical }
+        var awaitsQuiet: Bool { record.hasReturned && !isPresent }
+        /// When its beginning or its end has lasted long enough to be sent.
+        var due: Moment { since + (awaitsQuiet ? Notifier.flapPause : Notifier.patience) }
     }
 
     private static let patience = Duration.seconds(60)
-    /// The beginning of one problem is sent at most once in this time.
+    /// A problem that returns within this time of its last message is flapping.
     private static let flapPause = Duration.seconds(3600)
+    private static let codesWithSubjects: [ProblemCode?] = [.tasksKeepFailing, .serviceKeepsEnding, .volumeLeftBehind]
 
     private var entries: [Key: Entry] = [:]
     /// The subject is a failing service's spec. If the next spec fails too, that is no flap, but a repair that has failed.
@@ -61,15 +69,22 @@ package struct Notifier {
             if entries[key]?.isPresent != true { began.append(problem) }
             var entry = entries[key] ?? Entry(problem: problem, record: record, since: now)
             if !entry.isPresent || entry.problem.accepted { entry.since = now }
-            (entry.problem, entry.isPresent) = (problem, true)
-            let subject =
-                [.tasksKeepFailing, .volumeLeftBehind].contains(problem.knownCode) ? problem.fault?.subject ?? "" : ""
+            // Only a delivered message ends this problem, so it must always have one to retry.
+            if problem.isAboutMessages, entries[key]?.isPresent != true {
+                entry.record.isSent = false
+                lastOwed[key] = nil
+            }
+            entry.problem = problem
+            entry.isPresent = true
+            let subject = Self.codesWithSubjects.contains(problem.knownCode) ? problem.fault?.subject ?? "" : ""
             if entry.isOwed { lastOwed[key]?.subject = subject }
             if lastOwed[key]?.subject != subject { lastOwed[key] = nil }
             if problem.accepted {
                 (entry.isOwed, entry.record, lastOwed[key]) = (false, record, nil)
-            } else if !entry.isOwed, now >= entry.since + Self.patience, lastOwed[key] == nil {
-                (entry.isOwed, lastOwed[key]) = (true, (now, subject))
+            } else if !entry.isOwed, now >= entry.due, mayBeSent(key, entry) {
+                entry.isOwed = true
+                entry.record.hasReturned = lastOwed[key] != nil
+                lastOwed[key] = (now, subject)
             }
             entries[key] = entry
         }
@@ -84,8 +99,14 @@ package struct Notifier {
         return (began, ended)
     }
 
-    /// Whether time alone may make a message due.
-    package var isUnsettled: Bool { entries.values.contains { !$0.problem.accepted && !($0.isOwed && $0.isPresent) } }
+    private func mayBeSent(_ key: Key, _ entry: Entry) -> Bool {
+        lastOwed[key] == nil || entry.problem.severity == .critical
+    }
+
+    /// Whether time alone may soon make a message due.
+    package var isUnsettled: Bool {
+        entries.values.contains { !$0.problem.accepted && !($0.isOwed && $0.isPresent) && !$0.awaitsQuiet }
+    }
     package var isEmpty: Bool { entries.isEmpty }
 
     /// What the store should remember.
@@ -99,15 +120,16 @@ package struct Notifier {
         let all = entries.sorted { $0.key < $1.key }
         let began = all.filter { $0.value.isOwed && $0.value.isPresent && $0.value.isUnsent }
         let absent = all.filter { !$0.value.isPresent }
-        let ended = absent.filter { now >= $0.value.since + Self.patience }
-        let young = all.filter { !$0.value.isOwed && !$0.value.problem.accepted && lastOwed[$0.key] == nil }
+        let ended = absent.filter { now >= $0.value.due }
+        let young = all.filter { !$0.value.isOwed && !$0.value.problem.accepted && mayBeSent($0.key, $0.value) }
         func isReady(_ due: [(key: Key, value: Entry)], before others: [(key: Key, value: Entry)]) -> Bool {
-            guard let first = due.map(\.value.since).min() else { return false }
-            return !others.contains { $0.value.since < first + Self.patience && now < $0.value.since + Self.patience }
+            guard let first = due.map(\.value.due).min() else { return false }
+            return !others.contains { $0.value.due < first + Self.patience && now < $0.value.due }
         }
         guard isReady(began, before: young) || isReady(ended, before: absent) else { return nil }
         return Notification(
-            began: began.map(\.value.problem), ended: ended.map(\.value.problem), endedKeys: ended.map(\.key))
+            began: began.map(\.value.problem), ended: ended.map(\.value.problem), endedKeys: ended.map(\.key),
+            hasReturns: began.contains(where: \.value.record.hasReturned))
     }
 
     package mutating func noteDelivered(_ message: Notification) {
@@ -136,11 +158,18 @@ package struct Notifier {
     }
 }
 
+extension Problem {
+    fileprivate var isAboutMessages: Bool {
+        knownCode == .notificationFailed && object?.name == NotifyContract.messageSecret
+    }
+}
+
 extension OwedProblem {
-    /// A node may have one code for several ports, disks or peers.
+    /// A node may have one code for several ports, disks or peers. But it has one report for all its lossy paths, whose
+    /// subject changes as they recover.
     fileprivate init(_ problem: Problem) {
         self.init()
         (code, object) = (problem.code, problem.object)
-        if problem.object?.kind == "node" { subject = problem.fault?.subject ?? "" }
+        if problem.object?.kind == "node", problem.knownCode != .packetLoss { subject = problem.fault?.subject ?? "" }
     }
 }

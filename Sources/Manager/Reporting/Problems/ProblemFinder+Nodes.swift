@@ -29,7 +29,9 @@ extension ProblemFinder {
         return reported.map { problem in
             // A node chooses its own words and times, and may be hostile.
             var problem = problem
+            let peer = problem.knownCode == .packetLoss ? NodeID(problem.fault?.subject ?? "") : nil
             problem.fault = "node \(name): \(problem.sentence.prefix(bytes: 400).printable)"
+            if let peer { problem.fault?.subject = peer.description }
             problem.since = min(problem.since, time)
             return problem
         }

@@ -11,7 +11,21 @@ struct ProductionChecklist {
         /// What the cluster lacks; `nil`: nothing.
         let lack: String?
         let advice: String
+
+        /// A failed test opens no problem, but it shows that the present URL does not work.
+        fileprivate func unlessTestFailed(
+            of receiver: Secret?, _ test: NotificationTest?, fault: (NotificationTest) -> Fault?
+        ) -> Item {
+            guard let revision = receiver?.meta?.specRevision, let test, test.asked > revision, fault(test) != nil
+            else {
+                return self
+            }
+            return Item(name: name, lack: "its last test has failed", advice: "conclave notify test shows why")
+        }
     }
+
+    /// Fewer than the problem `service-keeps-ending` needs, since the store keeps only a few tasks of each position.
+    private static let exitsForAdvice = 3
 
     let items: [Item]
 
@@ -24,12 +38,18 @@ struct ProductionChecklist {
         let nodes = try NodeCommands.allNodes(session)
         let voters = status.members.count(where: \.voter)
         let workers = nodes.filter(Self.isReadyWorker).map(\.name).sorted()
-        let unchecked = try Self.servicesWithoutCheck(session)
+        let services = try ServiceCommands.listServices(ListObjects(), session)
+        let unchecked = try Self.servicesWithoutCheck(among: services, session)
+        let repeating = try ExitWatch.findRepeating(
+            among: services.compactMap(\.service).filter(\.restartsByDefault), exits: Self.exitsForAdvice, session)
+        let messages = try NotifyCommands.receiver(named: NotifyContract.messageSecret, session)
+        let heartbeats = try NotifyCommands.receiver(named: NotifyContract.heartbeatSecret, session)
         func lack(_ words: String, unless isMet: Bool) -> String? { isMet ? nil : words }
         let failing = [
             "backups": status.problems.first { [.backupFailed, .backupOverdue].contains($0.knownCode) },
             "notification": NotifyCommands.problem(of: NotifyContract.messageSecret, in: status),
-            "heartbeat": NotifyCommands.problem(of: NotifyContract.heartbeatSecret, in: status),
+            "heartbeat": NotifyCommands.heartbeatHold(in: status)
+                ?? NotifyCommands.problem(of: NotifyContract.heartbeatSecret, in: status),
         ]
         let settings = [
             Item(
@@ -53,23 +73,25 @@ struct ProductionChecklist {
                 lack: lack("no backup has been tested", unless: status.backups?.restorable ?? .zero != .zero),
                 advice: "conclave backup rehearse --key backup.key FILE"),
             Item(
-                name: "notification",
-                lack: lack(
-                    "nobody is told of problems",
-                    unless: try NotifyCommands.receiver(named: NotifyContract.messageSecret, session) != nil),
-                advice: "conclave notify set -"),
+                name: "notification", lack: lack("nobody is told of problems", unless: messages != nil),
+                advice: "conclave notify set -"
+            ).unlessTestFailed(of: messages, status.notificationTest, fault: \.messageFault),
             Item(
-                name: "heartbeat",
-                lack: lack(
-                    "nobody is told if the whole cluster is down",
-                    unless: try NotifyCommands.receiver(named: NotifyContract.heartbeatSecret, session) != nil),
-                advice: "conclave notify set --heartbeat -"),
+                name: "heartbeat", lack: lack("nobody is told if the whole cluster is down", unless: heartbeats != nil),
+                advice: "conclave notify set --heartbeat -"
+            ).unlessTestFailed(of: heartbeats, status.notificationTest, fault: \.heartbeatFault),
             Item(
                 name: "health checks",
                 lack: lack("a broken task looks healthy in \(Names.list(unchecked))", unless: unchecked.isEmpty),
                 advice:
                     "conclave service update --health-cmd COMMAND \(unchecked.first ?? ""), or healthcheck in its stack file"
             ),
+            Item(
+                name: "restarts",
+                lack: lack(
+                    "tasks keep exiting with 0, and are started again for lack of a restart policy, in "
+                        + Names.list(repeating.map(\.name)), unless: repeating.isEmpty),
+                advice: repeating.first.map(QuickExits.advice) ?? ""),
         ]
         // What is set up, but does not work, is lacking too.
         items = settings.map { item in
@@ -86,8 +108,9 @@ struct ProductionChecklist {
     }
 
     /// An image may bring its own check, which only the service's tasks show.
-    private static func servicesWithoutCheck(_ session: Session) throws(Failure) -> [String] {
-        let services = try ServiceCommands.listServices(ListObjects(), session).filter { $0.desired > $0.completed }
+    private static func servicesWithoutCheck(among all: [ShownService], _ session: Session) throws(Failure) -> [String]
+    {
+        let services = all.filter { $0.desired > $0.completed }
             .compactMap(\.service)
             .filter { $0.kind == .service && $0.spec?.task?.program?.health?.isOn != true }
         guard !services.isEmpty else { return [] }

@@ -10,6 +10,8 @@ public struct OwedProblem: Message {
     /// Whether its beginning was delivered, and whether it was critical then.
     public var isSent = false
     public var isSentAsCritical = false
+    /// It has returned within an hour, so its end is sent only after an hour without it. Level 13.
+    public var hasReturned = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -21,6 +23,7 @@ public struct OwedProblem: Message {
         try coder.string(3, "subject", &subject)
         try coder.bool(4, "is_sent", &isSent)
         try coder.bool(5, "is_sent_as_critical", &isSentAsCritical)
+        try coder.bool(6, "has_returned", &hasReturned)
         try coder.unknown(&unknown)
     }
 }
