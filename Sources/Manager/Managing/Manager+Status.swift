@@ -61,14 +61,19 @@ extension Manager {
         status.acceptances = store.acceptances.filter { $0.object.map(store.wasRemoved) == false }
         let finder = problemFinder(beside: status)
         status.authority = finder.shownAuthority
-        status.addProblems(finder.problems, acceptances: status.acceptances)
+        status.addProblems(problems(of: finder), acceptances: status.acceptances)
         return status
     }
 
     /// All problems that the leader knows, without the limit of a status.
     var leadersProblems: [Problem] {
-        let found = problemFinder(beside: ClusterStatus { $0.members = memberStatuses }).problems + ownProblems
+        let found = problems(of: problemFinder(beside: ClusterStatus { $0.members = memberStatuses })) + ownProblems
         return found.map { $0.marked(by: store.acceptances) }
+    }
+
+    private func problems(of finder: ProblemFinder) -> [Problem] {
+        let found = finder.problems
+        return leadership?.watch.lossBlame.attribute(found) ?? found
     }
 
     private var ownProblems: [Problem] {
