@@ -76,12 +76,15 @@ struct Convergence {
         var followed = references.map {
             Convergence($0, isRollback: isRollback, isForced: isForced, ignoresHold: ignoresHold)
         }
+        var exits = ExitWatch(references)
         while true {
             let passed = limit.flatMap { now() - start >= $0 ? $0 : nil }
             for index in followed.indices { try followed[index].pollService(timedOutAfter: passed, session) }
-            let news = followed.indices.map { exchange(&followed[$0].news, with: "") }.joined()
+            let isOver = followed.allSatisfy { $0.verdict != nil }
+            let causes = followed.indices.map { exchange(&followed[$0].news, with: "") }.joined()
+            let news = causes + exits.news(isLast: isOver, session)
             display.showProgress(followed.compactMap { $0.section(isNamed: followed.count > 1) }, and: news)
-            if followed.allSatisfy({ $0.verdict != nil }) { break }
+            if isOver { break }
             usleep(pollMicroseconds)
         }
         for service in followed {
