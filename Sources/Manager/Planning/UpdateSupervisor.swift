@@ -410,12 +410,20 @@ struct UpdateSupervisor {
 
     /// The reason why a position failed. A position counts as one failure, however often it is retried.
     private func failureReason(_ occupied: Occupied) -> Fault? {
-        if let task = attempts(occupied).last(where: isFailure) {
+        if let task = attempts(occupied).last(where: isFailure), !isExpectedEnd(task, occupied) {
             var fault: Fault = "failure or early termination of task \(task.id)"
             fault.subject = task.id.description
             return fault
         }
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
+    }
+
+    /// An update that tells a repeating program to run once must not fail because the program ends. A server that now exits
+    /// with 0 is still a failure, so the program must have ended that way before the update too.
+    private func isExpectedEnd(_ task: StoredTask, _ occupied: Occupied) -> Bool {
+        guard task.state == .complete, task.spec.isMeantToEnd else { return false }
+        let earlier = occupied.tasks.last { $0.serviceRevision != revision && RestartSupervisor.endedByItself($0) }
+        return earlier?.isQuickExit == true
     }
 
     /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.
