@@ -21,6 +21,8 @@ import Simulator
 ///     simulate --story EVENTS [--seed N] [--seeds N]           one story about data, such as new-image,rollback
 ///     simulate --pairs [--seed N] [--seeds N]                  every story of two events, N times
 ///     simulate --stories [--seed N] [--seeds N] [--minutes N]  seeded stories of up to eight events, for N minutes
+///     simulate --quiet [--seed N] [--seeds N] [--minutes N]    a sound cluster sends only heartbeats, for an hour or N minutes
+///     simulate --lost-messages [--seed N] [--seeds N]          messages fail, and the heartbeats must stop
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --schedules [--seed N] [--seeds N] [--days N]   a year of rotations, with failing sources and leaders
@@ -33,7 +35,7 @@ struct Main {
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks | --grants] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks | --sick-nodes | --volumes)
                  [--seed N] [--seeds N] [--trace]
-               simulate (--refusals | --lost-leader) [--seed N] [--seeds N] [--trace]
+               simulate (--refusals | --lost-leader | --lost-messages | --quiet [--minutes N]) [--seed N] [--seeds N] [--trace]
                simulate (--story EVENT,... | --pairs | --stories) [--minutes N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
@@ -69,7 +71,8 @@ struct Main {
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
-                "--sick-nodes", "--volumes", "--team", "--lost-leader", "--pairs", "--stories",
+                "--sick-nodes", "--volumes", "--team", "--lost-leader", "--pairs", "--stories", "--quiet",
+                "--lost-messages",
             ]
             .contains(name) {
                 kind = name
@@ -155,6 +158,16 @@ struct Main {
             runCluster(seeds, kind, "", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.keepDataThroughTrouble()
+            }
+        case "--quiet":
+            runCluster(seeds, kind, "--minutes \(minutes)", managers: 3, workers: 1, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.stayQuiet(minutes: minutes == 0 ? 60 : minutes)
+            }
+        case "--lost-messages":
+            runCluster(seeds, kind, "", managers: 3, workers: 1, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.loseMessages()
             }
         case "--refusals":
             runCluster(seeds, kind, "", managers: managers ?? 3, isTraced: isTraced) {
@@ -271,7 +284,7 @@ struct Main {
     }
 
     private static func runCluster(
-        _ seeds: Range<UInt64>, _ kind: String, _ length: String, managers: Int?, isTraced: Bool,
+        _ seeds: Range<UInt64>, _ kind: String, _ length: String, managers: Int?, workers: Int? = nil, isTraced: Bool,
         _ run: (ClusterSimulation) throws(ClusterSimulation.Failure) -> Void
     ) {
         var pace = Pace()
@@ -280,7 +293,7 @@ struct Main {
         var cases: [String: Int] = [:]
         for seed in seeds {
             LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length) --managers \(managers ?? 0)")
-            let simulation = ClusterSimulation(seed: seed, managers: managers)
+            let simulation = ClusterSimulation(seed: seed, managers: managers, workers: workers)
             simulation.isTraced = isTraced
             do throws(ClusterSimulation.Failure) {
                 try run(simulation)
