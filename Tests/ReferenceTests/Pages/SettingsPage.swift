@@ -19,6 +19,7 @@ enum SettingsPage {
         ),
         (["DOCKER_CONFIG"], "The folder of Docker's `config.json`, for registry logins. The default is `~/.docker`."),
         (["DOCKER_AUTH_CONFIG"], "The text of that `config.json`, used if the file does not exist."),
+        (["DOCKER_HOST"], "The engine that `import swarm` reads, unless `--from` names one."),
         (["HOME"], "The home directory, for the default folders and for `~` in a stack file."),
         (["XDG_CONFIG_HOME"], "Logins are saved in the folder `conclave` below this one. The default is `~/.config`."),
         (

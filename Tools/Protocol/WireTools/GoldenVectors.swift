@@ -171,6 +171,7 @@ extension GoldenVectors {
             append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }, tested,
             Reply { $0.result = .report(SecretReport()) }, Cluster { $0.absentNodes = [Node { $0.name = "m2" }] },
             StoredTask { $0.volumeRules = VolumeRules { $0.keepsNone = true } },
+            StoredTask { $0.successorAsked = Index(9) }, StoredTask { $0.pinnedNames = ["10.0.0.2 db"] },
         ]
     }
 
