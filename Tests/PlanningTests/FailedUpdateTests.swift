@@ -116,7 +116,7 @@ struct FailedUpdateTests {
     @Test func `the earlier spec comes back without any history of tasks`() {
         var world = World(provers: 1, piledWith: World.container())
         world.store.cluster?.spec = ClusterSpec { $0.taskHistory = 0 }
-        world.elect(2)
+        world.elect(7)
         world.update(World.container("2", .rejected))
         world.prove()
         #expect(world.images == ["app:1"] && world.status?.state == .paused)

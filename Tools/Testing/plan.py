@@ -35,7 +35,7 @@ HEAVY_TESTS = [
     "daemons that crash on one object start in safe mode, report it, and allow its removal",
     "a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns",
     "in a year of schedules no credential is retired in use, and none is forgotten",
-    "a task runs until its node has the next image, or the time is up",
+    "a task runs until its node has the next image, or an earlier release's time is up",
     "updates that no node takes cost one replica in all",
     "long refusals are remembered in abridged form",
     "a cluster under faults keeps acknowledged changes, sends values only where needed, and settles",
