@@ -20,6 +20,13 @@ import Wire
         #expect(container.answer(.created("c1")).last == .reportPrepared(.success(prepared)))
     }
 
+    @Test func `a pull that is no longer wanted ends the preparation at once`() {
+        let container = TestContainer.preparing()
+        container.answer(.refused(404))
+        #expect(container.step(.abandonPull) == [.dropCredentials, .reportPrepared(.failure(.abandoned))])
+        #expect(container.answer(.success("sha256:9")) == [])
+    }
+
     /// Carries a preparation on from its image to its result.
     private func result(of container: TestContainer) -> PreparedTask? {
         container.answer(.done)

@@ -347,13 +347,15 @@ def swarm_forgotten():
 
 def compose_network():
     """A stack that was deployed while Compose had its network leaves that network by the advised command."""
-    with booted(m1="docker") as cluster:
+    with booted(m1="docker", w1="docker") as cluster:
         docker = f"docker -H unix://{cluster.folder}/m1/engine/engine.sock"
         cluster.must("m1", f"{docker} network create shop_default")
         cluster.must("m1", f"{docker} run -d --name shop-db-1 --network shop_default centos sleep 1d")
         within(30, "m1 reports it", lambda: "shop_default" not in cluster.must("m1", "conclave node inspect m1"))
-        text = json.dumps({"services": {"db": service()}})
+        text = json.dumps({"services": {"db": service(deploy={"replicas": 2})}})
         cluster.must("m1", f"echo {shlex.quote(text)} | conclave stack deploy --wait -c - shop")
+        listed = cluster.must("m1", "conclave problem ls")
+        expect("network-local" in listed, "a stack that the network splits is a problem", listed)
         code, said = cluster.run("m1", "conclave network move shop_default")
         expect(code and "shop-db-1" in said and "docker compose down" in said, "Compose's container is named", said)
         cluster.must("m1", f"{docker} rm -f shop-db-1; conclave network move shop_default")

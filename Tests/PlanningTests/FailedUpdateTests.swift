@@ -49,6 +49,14 @@ struct FailedUpdateTests {
         #expect(world.nodeNumbers == [1] && world.status?.state == .completed)
     }
 
+    @Test(arguments: ["data", "/srv/data"])
+    func `replicas that share a volume or folder stay with it`(source: String) {
+        var world = World(provers: 2, piledWith: World.database(source, replicas: 2))
+        world.forceRun()
+        world.prove()
+        #expect(world.nodeNumbers == [1, 1] && world.status?.state == .completed)
+    }
+
     // MARK: Proofs
 
     @Test(arguments: paces)
@@ -108,6 +116,7 @@ struct FailedUpdateTests {
         world.update(World.container("2", replicas: 2, .rejected, update: pace))
         world.prove()
         #expect(world.images == ["app:1", "app:1"] && world.status?.state == endState(action, ratio))
+        #expect(ratio == 0 || world.status?.message.contains("could not replace web.1, web.2: ") == true)
         // That holds for a later crash too.
         world.crashPrograms()
         #expect(world.images == ["app:1", "app:1"])
@@ -120,6 +129,42 @@ struct FailedUpdateTests {
         world.update(World.container("2", .rejected))
         world.prove()
         #expect(world.images == ["app:1"] && world.status?.state == .paused)
+    }
+
+    @Test func `a task that crashes during a slow pull comes back, and is replaced once the image is there`() {
+        var world = World(provers: 1, piledWith: World.container())
+        world.settle(120)
+        world.update(World.container("2"))
+        world.settle()
+        world.crashPrograms()
+        #expect(world.images == ["app:1"] && world.status?.state == .updating)
+        world.prove()
+        #expect(world.images == ["app:2"] && world.status?.state == .completed)
+    }
+
+    @Test func `the earlier spec comes back if the proved node is lost while the old task stops`() throws {
+        var spec = World.container("1", .stubborn)
+        spec.task?.placement?.constraints = ["node.hostname==n1"]
+        var world = World(provers: 2, piledWith: spec)
+        let old = try #require(world.running.first)
+        spec.task?.placement?.constraints = ["node.hostname==n2"]
+        world.update(spec)
+        world.prove(for: 20)
+        world.set(2, .pause)
+        world.finish([old], as: .shutdown)
+        world.settle(700)
+        #expect(world.nodeNumbers == [1] && world.status?.state == .paused)
+    }
+
+    @Test func `an outage stays a problem through the rollback of a task that never ran`() {
+        var world = World(provers: 1, piledWith: World.container())
+        world.update(World.container("2", .hangs))
+        world.prove(for: 20)
+        world.skip(minutes: 6)
+        #expect(world.problems(.serviceBelowReplicas).count == 1)
+        world.rollBack()
+        world.plan()
+        #expect(world.problems(.serviceBelowReplicas).count == 1)
     }
 
     @Test func `a program that began and crashed does not bring the earlier spec back`() {

@@ -55,7 +55,7 @@ struct WaitingTests {
         world.report(1, volumes: [], places: folder(8))
         #expect(restartProblem(world) == nil)
         world.report(1, volumes: [], places: folder(0))
-        #expect(restartProblem(world)?.sentence.hasSuffix("/srv/site, which no longer exists on node n1") == true)
+        #expect(restartProblem(world)?.sentence.hasSuffix("/srv/site, which does not exist on node n1") == true)
     }
 
     @Test func `a paused node is a reason only if no other could take the task`() {
@@ -101,7 +101,7 @@ struct WaitingTests {
         #expect(world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil)
         world.settle()
         #expect(world.problems.map(\.knownCode) == [.changeStalled])
-        #expect(world.problems.first?.advice.hasSuffix("conclave service update --force shop_migrate") == true)
+        #expect(world.problems.first?.advice.hasSuffix("conclave service scale shop_migrate=0") == true)
     }
 
     @Test func `a rollout whose task never takes its version is a problem`() throws {

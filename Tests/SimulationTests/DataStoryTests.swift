@@ -8,7 +8,9 @@ struct DataStoryTests {
     private static let onceFailed: [(events: String, seed: UInt64)] = [
         ("rotation,rotation,rotation,rotation,week", 2), ("new-image,rollback", 2), ("reinstall", 2), ("lost-state", 2),
         ("late-disk", 2), ("restore", 2), ("remade-folder,crash", 2), ("new-variable,partition", 2),
-        ("drain,restore", 331), ("failing-mount,crash", 2), ("failing-mount,rotation", 2),
+        ("drain,restore", 331), ("redeploy,rebuilt-tag", 295), ("same-deploy,slow-pull", 18),
+        ("failing-mount,crash", 2),
+        ("failing-mount,rotation", 2),
         ("failing-mount,rotation", 10308),
         ("new-files,partition", 89), ("scaling,restore", 187), ("redeploy,same-deploy,scaling,remade-folder", 134),
         ("lost-state,restore,new-leader,restore,new-leader,crash,new-variable", 24),

@@ -1,6 +1,6 @@
 """Tools/bench resting: the CPU time of an idle leader with 1,000 services, beside another release's.
 
-Both clusters run at the same time. Each has one manager, and a worker that runs a host program for every service.
+The clusters run one after the other. Each has one manager, and a worker that runs a host program for every service.
 Every other service mounts a folder.
 """
 
@@ -56,12 +56,28 @@ def start_cluster(programs: Path, folder: Path, port: int, count: int, stack: Ex
     for number in range(count):
         options = ["--detach", f"--name=s{number}", "--process", *[mount] * (number % 2)]
         ask(programs, manager, "service", "create", *options, "--", "sleep", "1d")
+        if number % 50 == 49 or number == count - 1:
+            await_services(programs, manager)
+    return leader
+
+
+def await_services(programs: Path, manager: Path) -> None:
     deadline = time.monotonic() + 600
     while set(ask(programs, manager, "service", "ls", "--format={{.Replicas}}").split()) != {"1/1"}:
         if time.monotonic() > deadline:
             raise SystemExit(f"not all services run:\n{ask(programs, manager, 'status')}")
-        time.sleep(2)
-    return leader
+        time.sleep(0.5)
+
+
+def measure(programs: Path, count: int, seconds: int) -> float:
+    """The leader's milliseconds of CPU."""
+    with tempfile.TemporaryDirectory(prefix="conclave-resting-", dir="/var/tmp") as folder, ExitStack() as stack:
+        Path(folder).chmod(0o755)
+        leader = start_cluster(programs, Path(folder), 27410, count, stack)
+        time.sleep(20)
+        before = cpu_ms(leader)
+        time.sleep(seconds)
+        return cpu_ms(leader) - before
 
 
 def main() -> None:
@@ -70,16 +86,7 @@ def main() -> None:
     parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--seconds", type=int, default=120)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="conclave-resting-", dir="/var/tmp") as folder, ExitStack() as stack:
-        Path(folder).chmod(0o755)
-        leaders = [
-            start_cluster(programs, Path(folder, str(port)), port, options.services, stack)
-            for programs, port in [(BIN, 27410), (options.other.resolve(), 27420)]
-        ]
-        time.sleep(30)
-        before = [cpu_ms(leader) for leader in leaders]
-        time.sleep(options.seconds)
-        ours, theirs = [cpu_ms(leader) - used for leader, used in zip(leaders, before)]
+    ours, theirs = [measure(programs, options.services, options.seconds) for programs in [BIN, options.other.resolve()]]
     print(f"an idle leader with {options.services} services, ms of CPU in {options.seconds} s")
     print(f"this release {ours:.0f}, the other {theirs:.0f}, ratio {ours / theirs:.2f}")
 

@@ -10,6 +10,8 @@ extension ContainerLifecycle {
         case start(obstacle: Fault?)
         /// Takes over from an earlier daemon, with the record that is on disk, if any.
         case adopt(ContainerRecord?, networks: [String])
+        /// The task is no longer wanted. Only a pull can take so long that this matters.
+        case abandonPull
         case stop(grace: Duration)
         case kill
         /// `noEngine`: the reason why this daemon has never found an engine.

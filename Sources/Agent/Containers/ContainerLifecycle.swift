@@ -81,6 +81,8 @@ package struct ContainerLifecycle {
         case (.running, .watchdogSpawned(let watchdog)): recordWatchdog(watchdog)
         case (.running, .programExited): awaitExitStatus(at: now)
         case (.over, .programExited), (.removing, .programExited): []
+        case (.preparing(.fetchingImage, _), .abandonPull): abandonPull()
+        case (_, .abandonPull): []
         case (_, .stop(let grace)): stopProgram(grace: grace)
         case (_, .kill), (_, .timerFired(.grace)): killProgram()
         case (_, .killSent(let wasAlive)): followKill(wasAlive: wasAlive)
@@ -105,6 +107,13 @@ package struct ContainerLifecycle {
         case .over: []
         case .idle, .ready, .running: preconditionFailure("the driver of task \(task) answered an operation twice")
         }
+    }
+
+    /// The engine goes on with the pull, and its answer is dropped.
+    private mutating func abandonPull() -> [Effect] {
+        state = .idle
+        awaited += 1
+        return [.dropCredentials, .reportPrepared(.failure(.abandoned))]
     }
 
     /// Enters `next`, which waits for the answer to `operation`.

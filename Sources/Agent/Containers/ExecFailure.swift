@@ -37,7 +37,9 @@ package struct ExecFailure {
 
     /// - Parameter output: the container's lines, or the last few of them.
     package func isShown(by output: [String]) -> Bool {
-        guard output.count == 1, let line = output[0].split(whereSeparator: \.isNewline).first else { return false }
+        // catatonit writes its line in pieces, which an engine may log apart.
+        let lines = launcher == .engineInit && code == 1 ? [output.joined()] : output
+        guard lines.count == 1, let line = lines[0].split(whereSeparator: \.isNewline).first else { return false }
         return switch launcher {
         case .runtime: isOfRuntime(line)
         case .engineInit: isOfInit(line)
@@ -67,7 +69,10 @@ package struct ExecFailure {
 
     private func isOfInit(_ line: Substring) -> Bool {
         if line.hasPrefix("[FATAL tini (") { return line.contains(")] exec \(program) failed: ") }
-        return code == 1 && line.hasPrefix("ERROR (catatonit:") && line.contains("): failed to exec pid1: ")
+        let words = "failed to exec pid1: "
+        // Podman sometimes loses the first piece.
+        return code == 1
+            && (line.hasPrefix(words) || line.hasPrefix("ERROR (catatonit:") && line.contains("): \(words)"))
     }
 
     private func isOfStarter(_ line: Substring) -> Bool {

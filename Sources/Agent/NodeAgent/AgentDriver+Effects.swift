@@ -51,6 +51,7 @@ extension AgentDriver {
             taskFiles.discardStagedFiles(id)
         case .notify(let id, let generation, let action): performAction(action, in: id, generation)
         case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
+        case .abandonPreparation(let id): abandonPreparation(of: id)
         case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(grace))
         case .cleanUp(let id):
             // The task's outcome is recorded before the runner forgets it.
@@ -172,6 +173,16 @@ extension AgentDriver {
                 reportData(of: task, prepared) { [self] in connectTask(task, prepared: $0) }
             case .failure(let error): rejectTask(task.id, error)
             }
+        }
+        // The stop may have come before the runner knew the task.
+        if agent.task(task.id)?.isStopping == true { abandonPreparation(of: task.id) }
+    }
+
+    /// The runner answers inside the call, and the agent must have finished its present step by then.
+    private func abandonPreparation(of id: TaskID) {
+        environment.time.atEndOfTurn { [weak self] in
+            guard let self, !isShut, agent.task(id)?.phase == .preparing else { return }
+            runner(of: id).abandonPreparation(of: id)
         }
     }
 

@@ -28,7 +28,7 @@ extension AgentDriver {
         guard let path = mount.hostPath, !["/dev/", "/proc/", "/sys/"].contains(where: (path + "/").hasPrefix),
             files.isOtherFile(path, than: mount.target, of: pid)
         else { return false }
-        // The system replaces the files in /etc, and a writable file may be a database that exists only in the task now.
-        return !files.examinePlace(path).isFile || mount.readOnly && !path.hasPrefix("/etc/")
+        // The system itself replaces the files in /etc.
+        return !path.hasPrefix("/etc/") || !files.examinePlace(path).isFile
     }
 }

@@ -144,6 +144,7 @@ extension Agent {
         case .preparing:
             ending.insert(id)
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
+            effects.append(.abandonPreparation(id))
         case .accepted, .ready:
             tasks[id]?.isStopping = true
             setTaskState(id, .shutdown, "shutdown")

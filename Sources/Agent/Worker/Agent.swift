@@ -106,6 +106,8 @@ package struct Agent {
         case notify(TaskID, generation: UInt64, TaskAction)
         /// Runs a health check of a running task.
         case check(TaskID, number: UInt64, HealthCheck)
+        /// Asks for an early end of the task's preparation, which may wait for a pull of any length.
+        case abandonPreparation(TaskID)
         /// Ends the program: sends its stop signal, then KILL after the grace period.
         case stop(TaskID, graceMilliseconds: UInt64)
         /// Overwrites and unmounts the task's files and removes what is left of it, keeping the record.

@@ -43,7 +43,7 @@ package struct HeldTask: Sendable {
     var shownConfigs: [ConfigKey: Bytes] = [:]
     /// The first health check whose success confirms the last change; `nil`: none is awaited.
     var confirmingCheck: UInt64?
-    var isStopping = false
+    package internal(set) var isStopping = false
     /// Whether an earlier agent has prepared or started the task.
     var isAdopted = false
     /// As in `PreparedTask`.

@@ -205,6 +205,8 @@ package protocol Runner: AnyObject {
     ///
     /// `done` is called once, when the task sees them or has ended; inside the call if there is nothing to replace.
     func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
+    /// Lets a preparation that waits for an image fail at once, since its task is no longer wanted.
+    func abandonPreparation(of task: TaskID)
     /// Asks the task to end, and kills it when `grace` is over. The end comes as an event.
     func stopTask(_ task: TaskID, grace: Duration)
     /// Sends a signal to the task's program; `false`: it does not run.
@@ -244,6 +246,7 @@ extension Runner {
     package var showsStaged: Bool { false }
 
     package var showsOpeners: Bool { true }
+    package func abandonPreparation(of task: TaskID) {}
 
     package var unnamedVolumes: (any UnnamedVolumeKeeper)? { nil }
     package var keptLinks: [KeptLink] { [] }

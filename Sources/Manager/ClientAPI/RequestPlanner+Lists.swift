@@ -209,14 +209,15 @@ extension RequestPlanner {
         {
         case .confirmed: shown.confirmed += 1
         case .failed: shown.failed += 1
-        case .behind(let lag): noteWait(restartObstacle(to: task) ?? Fault(text: lag.text))
+        case .behind(let lag): noteWait(reasonToKeep(task, observed) ?? Fault(text: lag.text))
         case .obstructed(let fault): noteWait(fault)
         }
     }
 
-    private func restartObstacle(to task: StoredTask) -> Fault? {
-        guard store.isOutdated(task), !task.isStep, let service = store.service(task.serviceID) else { return nil }
-        return RestartCheck(of: service, in: store).obstacle(to: task)?.fault.prefixed("it could not be restarted: ")
+    private func reasonToKeep(_ task: StoredTask, _ observed: Observations) -> Fault? {
+        guard store.isOutdated(task), let service = store.service(task.serviceID) else { return nil }
+        return RestartCheck(of: service, in: store).reasonToKeep(task, observed.status(of: task))?
+            .prefixed("it has to be restarted, but ")
     }
 
     private static func whyUnplaced(_ task: StoredTask) -> String {
@@ -245,7 +246,10 @@ extension RequestPlanner {
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             shown.addProgress(ofJob: service, in: store, zones: zones)
-            if !list.references.isEmpty { shown.restartProblem = RestartCheck(of: service, in: store).problem() }
+            if !list.references.isEmpty {
+                let check = RestartCheck(of: service, in: store)
+                shown.restartProblem = check.problem() ?? check.waitOfUpdate(observed)
+            }
             if service.hold != nil {
                 let order = DeployOrder(
                     store, observed, at: observed.time)

@@ -91,7 +91,9 @@ struct DataAffinity {
         if let first = withSource.first { familiar.formUnion(withSource.reduce(first) { $0.intersection($1) }) }
         guard service.kind == .service, let last = slots.lastPlaced[task.slot]?.value.nodeID else { return }
         let hasLocalVolume = data.sharedPlaces.contains { !store.isRemote($0) }
-        if hasLocalVolume && slots.staying[last] == nil || data.writesToHost && service.hasOneReplica {
+        // Another node would give the replica an empty volume, or other files, so balance is no reason to move it.
+        let hasLocalData = hasLocalVolume || task.spec?.plainPlaces.contains { !store.isRemote($0) } == true
+        if hasLocalData || data.writesToHost && service.hasOneReplica {
             preferred.append(last)
         } else if data.writesToHost {
             familiar = [last]

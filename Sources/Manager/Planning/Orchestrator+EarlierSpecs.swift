@@ -8,9 +8,11 @@ import Wire
 // served before can run again (M11). One that began may have changed its data, and is left to the failure action.
 
 extension Orchestrator {
-    /// Such an update has shown that its spec can't start, so a task that is lost meanwhile need not try it.
-    func hasPausedUntried(_ supervisor: UpdateSupervisor, _ positions: some Sequence<Occupied>) -> Bool {
-        guard view.store.level >= FeatureLevel.successors, supervisor.isPaused else { return false }
+    /// Whether an update goes on or is paused, and no program of its spec has begun.
+    func isUntried(_ supervisor: UpdateSupervisor, _ positions: some Sequence<Occupied>) -> Bool {
+        guard view.store.level >= FeatureLevel.successors, supervisor.isPaused || supervisor.state == .updating else {
+            return false
+        }
         return !positions.contains { $0.tasks.contains { $0.spec == supervisor.spec && $0.mayHaveBegun } }
     }
 
@@ -20,8 +22,11 @@ extension Orchestrator {
     mutating func returnToEarlierSpec(_ occupied: inout Occupied, _ supervisor: UpdateSupervisor) -> Bool {
         guard let earlier = earlierTask(at: occupied, supervisor), let last = occupied.tasks.last else { return false }
         let hasFailed = supervisor.failedStart(at: occupied) != nil
-        let isUntried = isPausedUntried && earlier.spec?.placement == supervisor.spec.placement
-        guard hasFailed || isUntried, isUsable(earlier.spec) else { return false }
+        // A paused update has shown that its spec can't start, and a running one may be far from having its image.
+        let isTooEarly =
+            isSpecUntried && earlier.spec?.placement == supervisor.spec.placement
+            && (supervisor.isPaused || wasLostDuringPull(last, supervisor))
+        guard hasFailed || isTooEarly, isUsable(earlier.spec) else { return false }
         guard last.serviceRevision == earlier.serviceRevision else {
             createTask(supervisor.service, &occupied, like: earlier)
             return true
@@ -32,6 +37,34 @@ extension Orchestrator {
             return true
         case .never: return hasFailed
         }
+    }
+
+    /// Whether a sound task has crashed, or gone with its host, before the update could stop it for another image.
+    private func wasLostDuringPull(_ task: StoredTask, _ supervisor: UpdateSupervisor) -> Bool {
+        guard view.store.level >= FeatureLevel.provenNodes, view.store.node(task.nodeID)?.provesSuccessors == true,
+            !supervisor.startsFirst, !supervisor.spec.isOfSameImage(as: task.spec), PositionHistory.hasServed(task)
+        else { return false }
+        return RestartSupervisor.endedByItself(task) || task.state == .orphaned || task.status?.reason == .hostShutDown
+    }
+
+    /// The node that has proved a successor may fail while the old task stops. If the successor then finds no other, but
+    /// the earlier spec would, it counts as a task that could not start.
+    mutating func giveUpStrandedSuccessor(_ occupied: Occupied, _ supervisor: UpdateSupervisor) {
+        guard occupied.isRefused, let task = occupied.active.first, supervisor.isCurrent(task),
+            var status = task.status,
+            status.fault?.reason != .volumeAway, let earlier = earlierTask(at: occupied, supervisor),
+            earlier.successorNode != .none, let spec = earlier.spec, spec.placement != supervisor.spec.placement
+        else { return }
+        awaitsTasks = true
+        let end = min(task.meta?.created ?? view.time, view.time).adding(milliseconds: PlanLimits.pendingMilliseconds)
+        guard end <= view.time else { return plan.wake(at: end) }
+        guard isUsable(spec), let node = view.store.node(earlier.nodeID), node.takesTasks, spec.allows(node),
+            node.fault(hindering: spec) == nil
+        else { return }
+        status.state = .rejected
+        status.since = view.time
+        status.fault = Fault(text: status.error)
+        plan.editChange(task.id) { $0.status = status }
     }
 
     /// The ended tasks by which `returnToEarlierSpec` decides, however short the history is.
@@ -47,8 +80,11 @@ extension Orchestrator {
         let service = supervisor.service
         guard ![.completed, .rollbackCompleted].contains(service.updateStatus?.state),
             let begun = occupied.tasks.last(where: { !$0.isActive && $0.mayHaveBegun }),
-            !service.isRun(by: begun, begun.status), !begun.isStep, begun.state != .complete
+            !begun.isStep, begun.state != .complete
         else { return nil }
+        guard !service.isRun(by: begun, begun.status) || begun.spec?.placement != supervisor.spec.placement else {
+            return nil
+        }
         if begun.spec == service.previousSpec?.task, !service.previousIsUnproven { return begun }
         return occupied.tasks.last { $0.serviceRevision == begun.serviceRevision && PositionHistory.hasServed($0) }
     }

@@ -38,8 +38,8 @@ struct Orchestrator {
     var newTask: NewTaskTraits?
     /// Whether the service that was planned last also depends on the room that other services' tasks leave.
     var awaitsRoom = false
-    /// Whether the update of the service in hand has paused before any program of its spec has begun.
-    var isPausedUntried = false
+    /// Whether the service in hand is being updated, and no program of its spec has begun.
+    var isSpecUntried = false
     /// The tasks that must leave their node but serve on for now.
     private(set) var displaced: [TaskID: Displacement] = [:]
 
@@ -85,7 +85,7 @@ struct Orchestrator {
             }
         }
         guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
-        isPausedUntried = hasPausedUntried(supervisor, positions.values)
+        isSpecUntried = isUntried(supervisor, positions.values)
         for position in wanted {
             guard !plan.isFull else { return false }
             if !displaced.isEmpty { replaceDisplacedTasks(&positions[position, default: Occupied(position)], service) }
@@ -293,7 +293,7 @@ extension Orchestrator {
 
     /// Creates the next task of a vacant position, if the restart policy allows it.
     private mutating func fillPosition(_ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
-        guard occupied.isVacant else { return }
+        guard occupied.isVacant else { return giveUpStrandedSuccessor(occupied, supervisor) }
         guard !returnToEarlierSpec(&occupied, supervisor) else { return }
         guard let last = occupied.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
             let leftRoom = occupied.tasks.last.map { $0.nodeID != .none } ?? false
@@ -408,6 +408,7 @@ extension Orchestrator {
         plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
         task.spec = task.spec ?? service.spec?.task
+        task.serviceName = service.name
         task.desired = .running
         created.append(task)
         occupied.tasks.append(task)

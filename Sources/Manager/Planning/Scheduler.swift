@@ -82,7 +82,14 @@ struct Scheduler {
         if task.spec?.program?.mounts.isEmpty == false, let owner = view.store.service(task.serviceID) {
             affinity.addCreatableSources(of: owner, in: view.store)
         }
-        if let service, task.spec?.container != nil { affinity.addUnnamedVolumes(of: service, in: view.store) }
+        guard let service, task.spec?.container != nil else { return affinity }
+        affinity.addUnnamedVolumes(of: service, in: view.store)
+        // A predecessor that is still starting may be about to write to a volume that its node has not reported yet.
+        if service.mayHaveKeptVolumes, let last = slots(of: task).lastPlaced[task.slot]?.value, last.isAlive,
+            !view.runs(last)
+        {
+            affinity.addProof(by: last.nodeID)
+        }
         return affinity
     }
 

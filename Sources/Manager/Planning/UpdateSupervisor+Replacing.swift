@@ -43,7 +43,7 @@ extension UpdateSupervisor {
     ) -> [Leftover] {
         var room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
-        let first = dirty.filter { !positions[$0].active.contains(where: view.mayServe) }
+        let first = dirty.filter { !positions[$0].active.contains { view.mayServe($0) || isComingBack($0) } }
         let serving = dirty.filter { positions[$0].active.contains(where: view.mayServe) }
         let rest = decision.isOnTrial && config.effectiveParallelism != 0 ? [] : serving
         lazy var hasSoundNode = findSoundNode()
@@ -80,6 +80,12 @@ extension UpdateSupervisor {
             }
         }
         return refused
+    }
+
+    /// A task that this update has made from the earlier spec is meant to serve until its successor is proved.
+    private func isComingBack(_ task: StoredTask) -> Bool {
+        state == .updating && view.store.level >= FeatureLevel.provenNodes && !isOfSpec(task)
+            && task.meta?.specRevision ?? Index(.max) > revision && task.status?.error.isEmpty != false
     }
 
     private func mayHaveFailedProof(_ occupied: Occupied) -> Bool {

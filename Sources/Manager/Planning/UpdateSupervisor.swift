@@ -241,6 +241,8 @@ struct UpdateSupervisor {
         switch judge.verdict(on: first) {
         case .waiting: return .underWay
         case .notItsFault where first.isActive: return .underWay
+        // A task that is stopped for its failure counts as failed only once it has ended.
+        case .failed where first.isAlive: return .underWay
         case .onTrial, .sound, .failed, .notItsFault: return .settled(status.since, runs: status.state == .running)
         }
     }
@@ -317,10 +319,12 @@ struct UpdateSupervisor {
         return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 
-    /// An update that tells a repeating program to run once must not fail because the program ends. A server that now exits
+    /// An update that gives a repeating program a restart policy must not fail because the program ends. A server that now exits
     /// with 0 is still a failure, so the program must have ended that way before the update too.
     private func isExpectedEnd(_ task: StoredTask, _ occupied: Occupied) -> Bool {
-        guard task.state == .complete, task.spec.isMeantToEnd else { return false }
+        guard task.state == .complete, task.spec?.restart?.condition ?? .unspecified != .unspecified else {
+            return false
+        }
         let earlier = occupied.tasks.last { $0.serviceRevision != revision && RestartSupervisor.endedByItself($0) }
         return earlier?.isQuickExit == true
     }

@@ -210,6 +210,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         task.mountedFiles.refresh(done: done)
     }
 
+    package func abandonPreparation(of task: TaskID) { tasks[task]?.abandonPull() }
     package func stopTask(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
     package func programRuns(_ task: TaskID) -> Bool { tasks[task]?.liveProgram != nil }

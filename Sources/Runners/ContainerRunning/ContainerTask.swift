@@ -101,6 +101,7 @@ package final class ContainerTask: KeptTask {
         stepCore(.adopt(record, networks: plan.networks.map(\.network)))
     }
 
+    func abandonPull() { stepCore(.abandonPull) }
     func stop(grace: Duration) { stepCore(.stop(grace: grace)) }
     func kill() { stepCore(.kill) }
     func signal(_ number: Int32) -> Bool { lifecycle.hasProgram && sendSignal(number) }

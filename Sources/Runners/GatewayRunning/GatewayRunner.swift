@@ -156,6 +156,7 @@ extension GatewayRunner {
         base.proveTask(launch, credentials: credentials, done: done)
     }
 
+    package func abandonPreparation(of task: TaskID) { base.abandonPreparation(of: task) }
     package func stopTask(_ task: TaskID, grace: Duration) { base.stopTask(task, grace: grace) }
     package func killTask(_ task: TaskID) { base.killTask(task) }
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { base.signalTask(task, number) }

@@ -173,6 +173,7 @@ private struct JoinedCores {
         case .verify(let task, let generation, _, _), .notify(let task, let generation, _):
             toAgent.append(.runner(task, .actionEnded(generation: generation, CommandResult())))
         case .awaitWithdrawal(let task): toAgent.append(.withdrawn(task))
+        case .abandonPreparation: break
         case .awaitIdle(let task, _): toAgent.append(.runner(task, .idle))
         case .prove(let next, _): toAgent.append(.runner(next.taskID, .proved(next.revision, digest: nil)))
         case .watchPlaces, .noteVolumeRules: break

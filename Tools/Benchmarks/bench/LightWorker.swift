@@ -121,7 +121,9 @@ final class LightWorker {
             answerAsRunner(id, .published(generation: generation))
         case .stop(let id, _): answerAsRunner(id, .program(.ended(code: 0, reason: "")))
         case .cleanUp(let id): answerAsRunner(id, .cleaned)
-        case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .prove, .watchPlaces, .noteVolumeRules: break
+        case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .prove, .watchPlaces, .noteVolumeRules,
+            .abandonPreparation:
+            break
         case .verify, .discard, .notify, .check:
             preconditionFailure("a light worker was given a task with a reaction or a health check")
         }

@@ -65,7 +65,18 @@ extension ProblemFinder {
             store.networks.values.filter { $0.isLocal && store.isNamedByServices($0.name) } + store.unstoredNetworks
         let movable = local.filter { store.reasonToStayLocal($0.spec ?? NetworkSpec()) == nil }
         let isNeeded = store.networks.contains { !$0.value.isLocal && store.hasAddresses(in: $0.key) }
-        return movable.map(Self.localNetwork) + (isNeeded ? Self.nodesLackingNetworks(in: store) : [])
+        return (movable + local.filter(splitsItsStack)).map(Self.localNetwork)
+            + (isNeeded ? Self.nodesLackingNetworks(in: store) : [])
+    }
+
+    /// Whether a stack's network is an engine's, as after a deploy beside Compose, and its tasks are on several nodes.
+    private func splitsItsStack(_ network: Network) -> Bool {
+        guard store.level >= FeatureLevel.moves, let stack = network.meta?.stack, !stack.isEmpty,
+            let spec = network.spec,
+            store.reasonToStayLocal(spec) != nil, store.reasonToStayLocal(spec, leavingEngine: true) == nil
+        else { return false }
+        let users = store.services(in: stack).filter { $0.spec?.task?.networkNames.contains(network.name) == true }
+        return Set(users.flatMap { store.tasks(of: $0.id) }.filter(\.isPlaced).map(\.nodeID)).count > 1
     }
 
     static func localNetwork(_ network: Network) -> Problem {

@@ -65,10 +65,12 @@ extension ProblemFinder {
         guard task.isBegunStep, task.isActive, case let since = observed.status(of: task).since,
             hasStalled(since: since)
         else { return nil }
+        // `--force` would start the same migration again, even one that was rolled back.
+        let stop = service.spec?.replicated == nil ? "update --force \(service.name)" : "scale \(service.name)=0"
         return Problem(
             .changeStalled, ProblemObject(service), since: since,
             "migration \(task.name) has been running on node \(nodeName(of: task)) for more than 15 minutes",
-            try: "conclave logs \(service.name); to stop it: conclave service update --force \(service.name)")
+            try: "conclave logs \(service.name); to stop it until the next deploy: conclave service \(stop)")
     }
 
     // MARK: Updates
@@ -123,17 +125,7 @@ extension ProblemFinder {
     }
 
     private func reasonToKeep(_ task: StoredTask, of service: Service) -> Fault? {
-        let status = observed.status(of: task)
-        guard !service.isRun(by: task, status) || store.isOutdated(task) else { return nil }
-        if let obstacle = RestartCheck(of: service, in: store).obstacle(to: task) { return obstacle.fault }
-        let proof = store.successorProof(for: task, status)
-        let node = proof?.node.id ?? task.nodeID
-        if let fault = store.fault(of: node, hindering: service.spec?.task) {
-            return fault.prefixed("task \(task.name) runs on, since node \(store.node(node)?.name ?? "") has a fault: ")
-        }
-        guard let proof, status.nextRevision < proof.question.revision else { return nil }
-        let work = proof.question.image.isEmpty ? "checking its mounts" : "pulling \(proof.question.image)"
-        return "task \(task.name) runs on, since node \(store.shownName(proof.node)) is still \(work)"
+        RestartCheck(of: service, in: store).reasonToKeep(task, observed.status(of: task))
     }
 
     // MARK: Rollouts

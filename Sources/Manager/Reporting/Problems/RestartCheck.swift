@@ -6,9 +6,9 @@ import Wire
 /// Finds the reason why a running task's replacement would have to wait or would fail, as far as that is known now.
 package struct RestartCheck {
     /// What stands in the way, and what to do about it.
-    package struct Obstacle {
-        package var fault: Fault
-        package var advice: String
+    private struct Obstacle {
+        var fault: Fault
+        var advice: String
     }
 
     private let store: ReplicatedStore
@@ -35,7 +35,36 @@ package struct RestartCheck {
         return nil
     }
 
-    package func obstacle(to task: StoredTask) -> Obstacle? {
+    /// Why a task that is due to be replaced runs on; `nil`: it is not due, or no reason is known.
+    package func reasonToKeep(_ task: StoredTask, _ status: TaskStatus) -> Fault? {
+        guard !task.isStep, !service.isRun(by: task, status) || store.isOutdated(task) else { return nil }
+        if let obstacle = obstacle(to: task) { return obstacle.fault }
+        let proof = store.successorProof(for: task, status)
+        let node = proof?.node.id ?? task.nodeID
+        if let fault = store.fault(of: node, hindering: service.spec?.task) {
+            return fault.prefixed("task \(task.name) runs on, since node \(store.node(node)?.name ?? "") has a fault: ")
+        }
+        guard let proof, status.nextRevision < proof.question.revision else { return nil }
+        let work = proof.question.image.isEmpty ? "checking its mounts" : "pulling \(proof.question.image)"
+        return "task \(task.name) runs on, since node \(store.shownName(proof.node)) is still \(work)"
+    }
+
+    /// What an update has been waiting for, once that has taken longer than a proof usually does.
+    package func waitOfUpdate(_ observed: Observations) -> Problem? {
+        guard let update = service.updateStatus, [.updating, .rollbackStarted].contains(update.state) else {
+            return nil
+        }
+        let tasks = store.tasks(of: service.id).filter(\.isActive).sorted { $0.slot < $1.slot }
+        let latest = tasks.compactMap(\.meta?.updated).reduce(update.started, max)
+        guard latest.adding(milliseconds: 15_000) <= observed.time,
+            let fault = tasks.lazy.compactMap({ reasonToKeep($0, observed.status(of: $0)) }).first
+        else { return nil }
+        let cure =
+            update.state == .updating && service.canRollBack ? ", or conclave service rollback \(service.name)" : ""
+        return Problem(.changeStalled, ProblemObject(service), since: latest, fault, try: "wait for that\(cure)")
+    }
+
+    private func obstacle(to task: StoredTask) -> Obstacle? {
         // The tasks of a node that is down or drained are being replaced already.
         guard let spec = service.spec?.task, let own = store.node(task.nodeID), own.status?.state == .ready,
             !own.isDrained, !own.isShuttingDown
@@ -56,10 +85,14 @@ package struct RestartCheck {
         func suits(_ node: Node) -> Bool { node.takesTasks && spec.allows(node) && lack(of: node) == nil }
         guard !suits(home ?? own), home != nil || !store.nodes.contains(where: { suits($1) }) else { return nil }
         let name = (home ?? own).name
-        if let path = lack(of: home ?? own) {
+        if let path = lack(of: home ?? own),
+            let target = spec.program?.mounts.first(where: { $0.hostPath == path })?.target
+        {
             return Obstacle(
-                fault: Fault(text: "it mounts \(path.printable), which no longer exists on node \(name)"),
-                advice: "create it again, or take the mount away with conclave service update --mount-rm")
+                fault: Fault(text: "it mounts \(path.printable), which does not exist on node \(name)"),
+                advice:
+                    "create it there, and then: conclave service update --force \(service.name); or: conclave service update "
+                    + "--mount-rm \(target.printable.shellWord) \(service.name)")
         }
         // A global service leaves a paused node alone, and an update says by itself that no node suits its constraints.
         guard task.slot > 0, own.spec?.availability == .pause else { return nil }
@@ -68,5 +101,5 @@ package struct RestartCheck {
             advice: "conclave node update --availability active \(name)")
     }
 
-    private static let dataAdvice = "do that while the task still runs; conclave volume ls shows where its data is"
+    private static let dataAdvice = "conclave volume ls shows where its data is"
 }

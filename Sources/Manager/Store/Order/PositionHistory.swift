@@ -81,14 +81,18 @@ package struct PositionHistory {
         }
     }
 
-    private var lastServed: Int? { tasks.lastIndex(where: Self.hasServed) }
+    private var lastServed: Int? {
+        // A task that is stopped while it still prepares has not ended the outage that it found.
+        tasks.lastIndex { Self.hasServed($0) && observed.tasks[$0.id].map { $0.state >= .starting } != false }
+    }
 
     /// Whether a task that has left, or is leaving, had been serving.
     package static func hasServed(_ task: StoredTask) -> Bool {
         guard !task.isActive, task.nodeID != .none else { return false }
         guard task.hasEnded, let status = task.status, status.state != .orphaned else { return true }
         // A task that was replaced on request has served, however briefly.
-        return status.state == .shutdown && status.error.isEmpty && task.failures == 0
+        let hasRun = status.started != .zero || status.exitCode != nil
+        return status.state == .shutdown && status.error.isEmpty && task.failures == 0 && hasRun
             || status.started != .zero && status.started.adding(milliseconds: steadyMilliseconds) <= status.since
     }
 

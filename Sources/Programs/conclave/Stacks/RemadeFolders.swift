@@ -42,6 +42,17 @@ struct RemadeFolders {
         }
     }
 
+    /// Says which of the deployed services could not restart, as when a mounted folder is gone.
+    static func warnOfRestarts(of services: [Service], _ session: Session) {
+        let request = ListObjects {
+            $0.references = services.filter { $0.spec?.task?.program?.mounts.isEmpty == false }.map(\.name)
+        }
+        guard !request.references.isEmpty else { return }
+        for shown in (try? ServiceCommands.listServices(request, session)) ?? [] {
+            session.printNotes(session.causes.news(ofRestart: shown))
+        }
+    }
+
     /// Has `spec` replace the tasks of `service` if they see a deleted folder, or says why it does not.
     func renewTasks(of service: Service, in spec: inout ServiceSpec) {
         let paths = (spec.task?.program?.mounts ?? []).compactMap(\.hostPath)
@@ -49,24 +60,30 @@ struct RemadeFolders {
         guard let first = found.first else { return }
         var deployed = service
         deployed.spec = spec
-        if let data = found.first(where: { $0.mount.place.map { deployed.volumePolicy(for: $0) != .move } == true }) {
-            return session.printWarning(warning(about: data, of: deployed))
+        let data = found.filter { $0.mount.place.map { deployed.volumePolicy(for: $0) != .move } == true }
+        if let mount = data.first?.mount {
+            let nodes = Set(data.filter { $0.mount.target == mount.target }.map(\.node)).sorted()
+            return session.printWarning(warning(about: mount, on: nodes, of: deployed))
         }
         session.printNote(
             "\(source(of: first.mount)) was made anew, so the tasks of service \(spec.name) get replaced to see it")
         spec.task?.forceUpdate = (service.spec?.task?.forceUpdate ?? 0) &+ 1
     }
 
-    private func warning(about stale: StaleMount, of service: Service) -> String {
-        let place = stale.mount.place ?? ""
-        let isConfirmed = service.hasOneReplica && service.volumePolicy(for: place) == .wait
+    private func warning(about mount: Mount, on nodes: [String], of service: Service) -> String {
+        let place = mount.place ?? ""
+        let names = nodes.joined(separator: ", ").printable
+        // Editors replace a file, so the cluster records no identity for one, and the next task takes the new file.
+        let isFile = (try? NodeCommands.allNodes(session))?.contains { $0.facts(of: place)?.isFile == true } == true
+        let needsMove = service.hasOneReplica && service.volumePolicy(for: place) == .wait && !isFile
         let command =
-            isConfirmed
-            ? "conclave volume move \(isDryRun ? "PATH" : place.printable.shellWord) \(stale.node.printable)"
+            needsMove
+            ? "conclave volume move \(isDryRun ? "PATH" : place.printable.shellWord) \(names)"
             : "conclave service update --force \(service.name)"
-        return "\(source(of: stale.mount)) on node \(stale.node.printable) was made anew, and service \(service.name) "
-            + "still has the old folder, which may hold its data; if the new one is complete: \(command). "
-            + "A deploy switches by itself to a folder that is mounted read-only"
+        let caution = needsMove ? "" : ", and any new task would lose that"
+        return
+            "\(source(of: mount)) was made anew on \(names), and service \(service.name) still has the old one, which may "
+            + "hold its data\(caution); if the new one is complete: \(command)"
     }
 
     /// A dry run shows no variable's value.

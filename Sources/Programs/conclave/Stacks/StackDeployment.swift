@@ -115,6 +115,9 @@ struct StackDeployment {
         let (lines, updated) = (after.changes(since: before), after.changedServices(since: before))
         (lines.isEmpty ? ["Nothing has changed in stack \(stack.printable)"] : lines).forEach(session.printNote)
         folders.announceCreatedFolders(of: updated)
+        // A changed service's reply has the same warning.
+        RemadeFolders.warnOfRestarts(
+            of: after.services.filter { service in !updated.contains { $0.id == service.id } }, session)
         // Notes are about this deploy: in the log of every run, nobody would read them.
         let changed = Set(updated.map(\.name))
         let specs = definition.services.filter { changed.contains($0.name) }

@@ -13,8 +13,8 @@ package enum QuickExits {
         let update = "conclave service update --restart-condition"
         let isInStack = service.meta?.stack.isEmpty == false
         let file = isInStack ? "; in its stack file, that is restart: \"no\", or restart: always" : ""
-        return "to run it once: \(update) none \(service.name); if it is meant to repeat: \(update) any \(service.name)"
-            + file
+        return "to run it once: \(update) none \(service.name); if it is meant to repeat: "
+            + "\(update) any --detach \(service.name)" + file
     }
 
     /// How many of a position's latest ends were quick exits of the service's present spec.

@@ -44,6 +44,7 @@ final class ContainerChecks {
             daemon.after(1) { [self] in task.require(reported != .nothing, "E7: a recorded program is not adopted") }
         case .stop(let grace): allowKill(after: reported == .started ? grace.milliseconds : 0)
         case .kill: allowKill(after: 0)
+        case .abandonPull: break
         case .cleanUp:
             allowKill(after: 0)
             isCleaning = true

@@ -43,8 +43,8 @@ package final class SimulatedRunner: Runner {
     private let process: SimulatedProcess
     /// The builds of the prepared tasks.
     private var images: [TaskID: String] = [:]
-    /// A cleanup ends a pull that is still going on.
-    private var preparing: Set<TaskID> = []
+    /// The preparations that wait for a slow pull.
+    private var pulling: [TaskID: (Result<PreparedTask, SystemError>) -> Void] = [:]
     private var host: SimulatedHost { process.host }
     private var world: SimulatedWorld { process.world }
     private var changed: () -> Void = {}
@@ -106,9 +106,10 @@ package final class SimulatedRunner: Runner {
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         keeper?.admitTask(launch)
-        preparing.insert(launch.task)
+        let isSlow = pullTime(of: launch) > 0
+        if isSlow { pulling[launch.task] = done }
         world.plan(after: 100 + world.below(1000) + pullTime(of: launch), in: process) { [self] in
-            guard preparing.remove(launch.task) != nil || flaw(of: launch) != .slow else { return }
+            guard !isSlow || pulling.removeValue(forKey: launch.task) != nil else { return }
             guard !needsDeadEngine else {
                 return done(
                     .failure(SystemError("prepare", launch.name, reason: .engineFailed, detail: Self.deadEngine.text)))
@@ -223,6 +224,10 @@ package final class SimulatedRunner: Runner {
         }
     }
 
+    package func abandonPreparation(of task: TaskID) {
+        pulling.removeValue(forKey: task)?(.failure(SystemError("pull", "an image", detail: "it was given up")))
+    }
+
     package func stopTask(_ task: TaskID, grace: Duration) {
         guard let program = host.programs[task], program.isAlive else { return }
         program.isStopping = true
@@ -270,7 +275,7 @@ package final class SimulatedRunner: Runner {
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         killTask(task)
-        preparing.remove(task)
+        pulling[task] = nil
         world.plan(after: 1000 + world.below(2000), in: process) { [self] in
             host.programs[task] = nil
             guard let keeper else { return done(.success(())) }
