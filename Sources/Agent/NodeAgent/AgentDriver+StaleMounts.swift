@@ -19,8 +19,8 @@ extension AgentDriver {
             mounts.filter { Self.isStale($0, in: pid, files) }
         } done: { [weak self] stale in
             guard let self, !isShut else { return }
-            // The leader should know of it when the deploy that has asked arrives.
-            examineForTask(stale.compactMap(\.place)) { _, _ in done(stale.map(\.target)) }
+            // The leader should know the present folders when the deploy that has asked arrives.
+            examineForTask(mounts.compactMap(\.lastingPath)) { _, _ in done(stale.map(\.target)) }
         }
     }
 

@@ -18,7 +18,10 @@ extension AgentDriver {
             task.createdSources.lazy.compactMap { Self.createFolder($0, isGuarded: task.bindGuard != nil, files) }.first
         } done: { [weak self] failure in
             guard let self, !isShut else { return }
-            guard let failure else { return comparePlaces(of: task, done: done) }
+            guard let failure else {
+                // The leader must not take the new folders for missing ones.
+                return examineForTask(task.createdSources) { _, _ in self.comparePlaces(of: task, done: done) }
+            }
             stepAgent(.runner(task.id, .program(.failed(reason: failure.fault))))
         }
     }

@@ -246,7 +246,7 @@ extension RequestPlanner {
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             shown.addProgress(ofJob: service, in: store, zones: zones)
-            if !list.references.isEmpty {
+            if !list.references.isEmpty, shown.running > 0 {
                 let check = RestartCheck(of: service, in: store)
                 shown.restartProblem = check.problem() ?? check.waitOfUpdate(observed)
             }

@@ -69,8 +69,9 @@ extension Orchestrator {
 
     /// The ended tasks by which `returnToEarlierSpec` decides, however short the history is.
     func tasksForReturn(_ occupied: Occupied, _ supervisor: UpdateSupervisor) -> [TaskID] {
-        guard let earlier = earlierTask(at: occupied, supervisor),
-            !occupied.active.contains(where: { supervisor.isCurrent($0) && view.runs($0) })
+        guard occupied.tasks.count - occupied.active.count > history,
+            !occupied.active.contains(where: { supervisor.isCurrent($0) && view.runs($0) }),
+            let earlier = earlierTask(at: occupied, supervisor)
         else { return [] }
         return [earlier.id] + [supervisor.failedStart(at: occupied)?.id].compactMap(\.self)
     }
