@@ -18,6 +18,8 @@ final class RealRegistry {
         let line = engine.line(script, [port, log.path])
         process.executableURL = URL(filePath: line.program)
         process.arguments = line.arguments
+        // A daemon that inherited the pipe would keep it open, and the registry would never stop.
+        _ = fcntl(input.fileHandleForWriting.fileDescriptor, F_SETFD, FD_CLOEXEC)
         process.standardInput = input
         process.standardOutput = output
         try process.run()
