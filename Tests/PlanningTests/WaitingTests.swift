@@ -102,6 +102,16 @@ struct WaitingTests {
         world.settle()
         #expect(world.problems.map(\.knownCode) == [.changeStalled])
         #expect(world.problems.first?.advice.hasSuffix("conclave service scale shop_migrate=0") == true)
+        var scaled = UpdateService()
+        scaled.id = world.service("migrate").id
+        scaled.spec = world.service("migrate").spec
+        scaled.spec?.replicated?.replicas = 0
+        #expect(world.run(.updateService(scaled)).failure == nil)
+        world.settle()
+        #expect(world.running("migrate").isEmpty && world.problems.isEmpty && world.releases("app") == [1])
+        world.deploy(stack(3, migration: .ends))
+        world.pass(milliseconds: 10_000)
+        #expect(world.releases("app") == [3])
     }
 
     @Test func `a rollout whose task never takes its version is a problem`() throws {

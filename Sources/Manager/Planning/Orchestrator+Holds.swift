@@ -26,9 +26,10 @@ extension Orchestrator {
         return planWithoutNewTasks(running)
     }
 
-    /// The last run may finish, and no other begins.
+    /// The last run may finish, unless the service is scaled to 0, and no other begins.
     mutating func planWithoutNewTasks(_ service: Service) -> Bool {
-        service.spec?.task.map { occupiedPositions(service, $0) != nil } ?? true
+        let isUnwanted = service.spec?.replicated?.replicas == 0
+        return service.spec?.task.map { occupiedPositions(service, $0) { _ in isUnwanted } != nil } ?? true
     }
 }
 

@@ -65,12 +65,15 @@ extension ProblemFinder {
         guard task.isBegunStep, task.isActive, case let since = observed.status(of: task).since,
             hasStalled(since: since)
         else { return nil }
-        // `--force` would start the same migration again, even one that was rolled back.
-        let stop = service.spec?.replicated == nil ? "update --force \(service.name)" : "scale \(service.name)=0"
+        // `--force` would start a migration that was rolled back again. Scaling any other would let a deploy go on without it.
+        let cure =
+            service.isWithdrawn && service.spec?.replicated != nil
+            ? "to stop it until the next deploy: conclave service scale \(service.name)=0"
+            : "to stop this run and begin another: conclave service update --force \(service.name)"
         return Problem(
             .changeStalled, ProblemObject(service), since: since,
             "migration \(task.name) has been running on node \(nodeName(of: task)) for more than 15 minutes",
-            try: "conclave logs \(service.name); to stop it until the next deploy: conclave service \(stop)")
+            try: "conclave logs \(service.name); \(cure)")
     }
 
     // MARK: Updates

@@ -69,6 +69,9 @@ package struct PositionHistory {
         let failed = tasks[(lastServed ?? 0)...].reversed().drop { $0.id != present.id }.prefix(
             while: present.sharesSpec)
         if let fault = failed.lazy.compactMap(\.status?.fault).first { return fault }
+        if observed.tasks[present.id]?.state == .preparing, present.spec?.container != nil {
+            return "the node of \(present.name) is still pulling its image, or setting up its mounts"
+        }
         guard let status = observed.tasks[present.id], status.state == .starting, status.health != nil else {
             return nil
         }

@@ -161,6 +161,10 @@ struct ServiceProgress {
         {
             reason = "waiting for the health check to pass"
         }
+        let slow = described.status?.since.adding(milliseconds: 15_000).rawValue ?? .max
+        if reason.isEmpty, described.state == .preparing, described.spec?.container != nil, slow <= now {
+            reason = "its node is still pulling the image, or setting up its mounts"
+        }
         var line = Line(
             head: head, state: described.state, reason: reason, nextTry: TaskListing.nextTry(of: task, now: now),
             task: task.id)
