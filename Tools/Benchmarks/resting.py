@@ -77,7 +77,8 @@ def measure(programs: Path, count: int, seconds: int) -> float:
         time.sleep(20)
         before = cpu_ms(leader)
         time.sleep(seconds)
-        return cpu_ms(leader) - before
+        used = cpu_ms(leader) - before
+    return used
 
 
 def main() -> None:
