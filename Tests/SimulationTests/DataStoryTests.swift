@@ -17,6 +17,7 @@ struct DataStoryTests {
         ("rotation,removal,rebuilt-tag,rollback,scaling,drain,scaling,restore", 59),
         ("new-files,backup,new-image,redeploy,drain", 112), ("new-leader,removal,restore,redeploy,late-disk,move", 248),
         ("new-leader,new-variable,rollback,new-image,removal,missing-share,partition,drain", 103),
+        ("backup,taken-port,new-leader,redeploy,taken-port,crash", 2397),
     ]
 
     @Test(arguments: onceFailed)

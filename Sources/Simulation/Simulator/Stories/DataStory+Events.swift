@@ -95,7 +95,7 @@ extension DataStory {
 
     /// Each stack has every failure action with and without a ratio that tolerates the failure.
     private func deployBadly(_ flaw: ImageFlaw) throws(Failure) {
-        hasDeployedBadly = true
+        badDeploys += 1
         let pace = 1 + Int(world.below(6))
         try deployChange { release in
             release.image += 1

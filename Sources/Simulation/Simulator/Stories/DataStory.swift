@@ -26,12 +26,13 @@ package final class DataStory {
     private(set) var shares: [String: SimulatedFolder] = [:]
     /// The disks that are not mounted yet, by host.
     var lateDisks: [String: HostDisks] = [:]
-    var hasDeployedBadly = false
+    var badDeploys = 0
     /// Whether a service may have no task that ran before a bad deploy, so that only a good deploy brings it up.
     var mayLackGoodSpec = false
     /// Whether the latest event has created the services anew.
     var isNewlyCreated = false
 
+    var hasDeployedBadly: Bool { badDeploys > 0 }
     var world: SimulatedWorld { cluster.world }
     var desk: SimulatedNode { cluster.managers[0] }
     /// The nodes that run tasks.
@@ -51,10 +52,12 @@ package final class DataStory {
             let endEarlier = endTrouble.take()
             isTroubled = endEarlier != nil
             if !event.isOrdinary || isTroubled { judge.excuseUnstarted() }
-            let mayBeStarting = exchange(&isNewlyCreated, with: false) || !stoppedServices.isEmpty
-            let wasGood = !hasDeployedBadly
+            // After an earlier bad deploy, a stopped service is no excuse: its good spec must be on its way back.
+            let isStopped = !hasDeployedBadly && !stoppedServices.isEmpty
+            let mayBeStarting = exchange(&isNewlyCreated, with: false) || isStopped
+            let badDeploysBefore = badDeploys
             try perform(event)
-            if mayBeStarting, wasGood, hasDeployedBadly { mayLackGoodSpec = true }
+            if mayBeStarting, badDeploys > badDeploysBefore { mayLackGoodSpec = true }
             // Without a pause, the next event comes before the reports on this one.
             try cluster.advanceSeconds(world.pick([0, 2, 12, 30]))
             try endEarlier?()
