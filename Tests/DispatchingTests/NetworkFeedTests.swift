@@ -37,6 +37,12 @@ import Wire
         }
     }
 
+    private static func stages(_ effects: [Dispatcher.Effect]) -> [WithdrawalStage] {
+        effects.assignments.flatMap(\.changes).compactMap {
+            if case .withdrawal(let news) = $0.thing { news.stage } else { nil }
+        }
+    }
+
     @Test mutating func `a node sees the tasks of its own networks, and no verdict on a node that is yet to register`()
     {
         let rows = registerOne()
@@ -57,11 +63,6 @@ import Wire
 
     @Test(arguments: [false, true])
     mutating func `a task's node hears when all have dropped it, and at once if it was the last`(isLast: Bool) {
-        func stages(_ effects: [Dispatcher.Effect]) -> [WithdrawalStage] {
-            effects.assignments.flatMap(\.changes).compactMap {
-                if case .withdrawal(let news) = $0.thing { news.stage } else { nil }
-            }
-        }
         var register = Register { $0.sealKey = Bytes([UInt8](repeating: 1, count: 32)) }
         register.description = NodeDescription { $0.network = NodeNetwork() }
         let nodes: [(id: NodeID, channel: ChannelID)] = [(bench.one, 1), (bench.two, 2)]
@@ -74,12 +75,42 @@ import Wire
             _ = bench.step(.reported(nodes[place].id, nodes[place].channel, report))
         }
         bench.change(tasks[1]) { $0.desired = .shutdown }
-        #expect(stages(bench.step(.objectsChanged([.task(tasks[1])]))) == (isLast ? [.last] : [.asked, .asked]))
+        #expect(Self.stages(bench.step(.objectsChanged([.task(tasks[1])]))) == (isLast ? [.last] : [.asked, .asked]))
         let answers = [1, 1, 0].map { place in
             let report = ReportTasks { ($0.session, $0.withdrawals) = (sessions[place], [Withdrawal(tasks[1], .done)]) }
-            return stages(bench.step(.reported(nodes[place].id, nodes[place].channel, report)))
+            return Self.stages(bench.step(.reported(nodes[place].id, nodes[place].channel, report)))
         }
         #expect(answers == [[], [], isLast ? [] : [.done]])
+    }
+
+    @Test mutating func `a hold comes with the row that takes the last task out, whose stop waits for the nodes`() {
+        var service = Service { $0.id = ServiceID(high: 8, low: 8) }
+        service.ports = [PortConfig { $0.published = 80 }]
+        bench.store.putSilently(service)
+        let task = bench.addTask(4, on: bench.one, of: service.id, uses: false)
+        let networks = bench.store.task(tasks[0])?.networks ?? []
+        bench.change(task) { $0.networks = networks }
+        bench.dispatcher = bench.another()
+        _ = registerOne()
+        let session = bench.dispatcher.sessions[bench.one]?.id ?? .none
+        _ = bench.step(.reported(bench.one, 1, Bench.report(task, .running, session: session)))
+
+        bench.change(task) {
+            ($0.desired, $0.handover) = (.shutdown, Handover(.leaving, until: Timestamp(seconds: 61)))
+        }
+        let stop = bench.step(.objectsChanged([.task(task)]))
+        #expect(Self.rows(stop).compactMap(\.service?.hold) == [ConnectionHold { $0.milliseconds = 60_000 }])
+        #expect(Self.rows(stop).compactMap(\.task?.state) == [.unready] && Self.stages(stop) == [.asked])
+        let report = ReportTasks { ($0.session, $0.withdrawals) = (session, [Withdrawal(task, .done)]) }
+        #expect(Self.stages(bench.step(.reported(bench.one, 1, report))) == [.last])
+
+        // A new leader sends what is left of the time, also while the position has no task.
+        bench.end(task, .shutdown)
+        bench.time = Timestamp(seconds: 21)
+        bench.dispatcher = bench.another()
+        #expect(registerOne().compactMap(\.service?.hold?.milliseconds) == [40_000])
+        bench.change(task) { $0.desired = .remove }
+        #expect(Self.rows(bench.step(.objectsChanged([.task(task)]))).map { $0.service?.hold } == [nil])
     }
 
     @Test mutating func `a node of an earlier version gets no rows`() {

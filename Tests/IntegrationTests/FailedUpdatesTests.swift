@@ -11,6 +11,10 @@ struct FailedUpdatesTests {
         try expectHostScenarios("spread")
     }
 
+    @Test func `connections wait while a service's only task is replaced`() throws {
+        try expectHostScenarios("hold")
+    }
+
     @Test(arguments: ["docker", "podman"])
     func `a deploy follows a folder that was made anew, unless it may hold data`(engine: String) throws {
         let rig = try Rig("remade-\(engine)", ["m1": engine])

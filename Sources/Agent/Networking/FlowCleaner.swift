@@ -19,8 +19,18 @@ struct FlowCleaner: Sendable {
 
     mutating func finishPass(hasFailed: Bool) { pending = hasFailed ? pending.suffix(Self.mostPending) : [] }
 
+    /// The tasks that have left and may still run. No repeated SYN may reach them: conntrack lists the unanswered entries
+    /// first and deletes them afterwards, so it would cut a connection that is answered in between.
+    func leaving(in plan: NetworkPlan) -> Set<IPv4Address> {
+        served.intersection(plan.addresses).subtracting(Self.serving(in: plan))
+    }
+
+    private static func serving(in plan: NetworkPlan) -> Set<IPv4Address> {
+        Set(plan.virtuals.values.joined()).union(plan.ports.flatMap(\.backends).map(\.address))
+    }
+
     mutating func steps(for plan: NetworkPlan) -> [HostStep] {
-        let now = Set(plan.virtuals.values.joined()).union(plan.ports.flatMap(\.backends).map(\.address))
+        let now = Self.serving(in: plan)
         let ended = served.subtracting(plan.addresses)
         let left = serving.subtracting(now).subtracting(ended)
         let ports = Set(plan.ports.filter { $0.port.isUDP && !$0.backends.isEmpty }.map(\.port.port))

@@ -30,6 +30,9 @@ package struct HostReconciler: Sendable {
         self.port = port
     }
 
+    /// The tasks to which the table must not let a translated connection begin.
+    package func leavingTasks(in plan: NetworkPlan) -> Set<IPv4Address> { flows.leaving(in: plan) }
+
     /// The table comes first, so that no link exists without its rules.
     package mutating func table(_ text: String, zoning: String = "", _ host: ObservedHost) -> [HostStep] {
         guard text != table || !host.hasTable else { return [] }

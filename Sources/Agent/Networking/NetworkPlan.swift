@@ -41,6 +41,8 @@ package struct NetworkPlan: Equatable, Sendable {
         package var earlierTasks: Set<TaskID> = []
         /// The nodes that a check of the paths has named, with this one; `nil`: there was no check of late.
         package var checked: [NetworkPeer]?
+        /// By this node's clock, for the ends of holds.
+        package var time = Timestamp.zero
 
         package init() {}
     }
@@ -71,6 +73,8 @@ package struct NetworkPlan: Equatable, Sendable {
         package var port: HeldPort
         package var service: String
         package var backends: [Backend]
+        /// Whether new connections wait for a task, instead of being refused.
+        package var isHeld = false
     }
 
     let node: NodeID
@@ -91,6 +95,10 @@ package struct NetworkPlan: Equatable, Sendable {
     package private(set) var peers: [Peer] = []
     /// The tasks behind each virtual address of the attached networks.
     package private(set) var virtuals: [IPv4Address: [IPv4Address]] = [:]
+    /// The virtual addresses without a task whose new TCP connections wait, instead of being refused.
+    package private(set) var heldVirtuals: Set<IPv4Address> = []
+    /// When the first hold ends, and the plan must be made again even if no leader says so.
+    package private(set) var expiry: Timestamp?
     package private(set) var ports: [Published] = []
     package private(set) var names = NameTable()
     /// The addresses of all tasks that may still run.
@@ -132,6 +140,12 @@ package struct NetworkPlan: Equatable, Sendable {
         for endpoint in endpoints { zones.addTask(endpoint) }
         for service in view.services {
             let serving = Self.serving(byService[service.serviceID] ?? [])
+            var service = service
+            if let until = service.hold?.until, circumstances.time < until {
+                expiry = min(expiry ?? until, until)
+            } else {
+                service.hold = nil
+            }
             addVirtualAddresses(of: service, serving, &zones)
             publishPorts(of: service, serving, reachable)
         }
@@ -260,9 +274,9 @@ extension NetworkPlan {
         for joined in service.networks where zones.has(joined.networkID) {
             let behind = serving.flatMap(\.addresses).filter { $0.networkID == joined.networkID }.map(\.address)
             zones.addService(service, on: joined, tasks: behind)
-            if joined.virtualAddress != 0 {
-                virtuals[IPv4Address(joined.virtualAddress)] = behind.map { IPv4Address($0) }
-            }
+            guard joined.virtualAddress != 0 else { continue }
+            virtuals[IPv4Address(joined.virtualAddress)] = behind.map { IPv4Address($0) }
+            if behind.isEmpty, service.hold != nil { heldVirtuals.insert(IPv4Address(joined.virtualAddress)) }
         }
     }
 
@@ -282,8 +296,10 @@ extension NetworkPlan {
         }
         for port in service.ports.map({ HeldPort($0) }) {
             let near = backends[port, default: []].filter { $0.node == nil }
-            ports.append(
-                Published(port: port, service: service.name, backends: near.isEmpty ? backends[port] ?? [] : near))
+            var published = Published(
+                port: port, service: service.name, backends: near.isEmpty ? backends[port] ?? [] : near)
+            published.isHeld = published.backends.isEmpty && !port.isUDP && service.hold != nil
+            ports.append(published)
         }
     }
 

@@ -15,7 +15,8 @@ package struct NetworkView: Equatable, Sendable {
 
     package init() {}
 
-    package mutating func takeRows(_ taken: [NetworkRow], beginsSession: Bool) {
+    /// - Parameter time: by this node's clock, from which the rows' holds count.
+    package mutating func takeRows(_ taken: [NetworkRow], beginsSession: Bool, at time: Timestamp = .zero) {
         if beginsSession { unconfirmed = Set(rows.keys) }
         for var row in taken {
             guard let key = row.key else {
@@ -25,6 +26,7 @@ package struct NetworkView: Equatable, Sendable {
             }
             unconfirmed.remove(key)
             if let state = row.task?.state { row.task?.state = Self.state(state, after: rows[key]?.task?.state) }
+            if let left = row.service?.hold?.milliseconds { row.service?.hold?.until = time.adding(milliseconds: left) }
             rows[key] = row.isRemoved ? nil : row
         }
     }

@@ -31,6 +31,12 @@ extension RuleSet {
          set bridged { type ifname . ifname; }
          # The tasks that this host reaches only for its drivers.
          set servers { type ipv4_addr; }
+         # What has no task while one is replaced; and the ports that a new task does not listen on yet.
+         set held_virtuals { type ipv4_addr; }
+         set held_ports { type ipv4_addr . inet_service; flags interval; }
+         set awaited { type ipv4_addr . inet_service; }
+         # The tasks that take no new connections, and may still run.
+         set leaving { type ipv4_addr; }
          map gateways { type ipv4_addr : ipv4_addr; flags interval; }
          map services { typeof ip daddr . numgen random mod \(shares) : ip daddr; flags interval; }
          map ports { typeof ip daddr . ip protocol . th dport . numgen random mod \(shares) : ip daddr . th dport; flags interval; }
@@ -60,6 +66,12 @@ extension RuleSet {
               iifname @links ip saddr @guests ip daddr @upstreams \(query)
               iifname @links \(virtual)
               \(port)
+              goto hold
+             }
+             # A dropped SYN leaves no entry in connection tracking, so the client's next try is translated afresh.
+             chain hold {
+              meta l4proto tcp ip daddr @held_virtuals drop
+              ip daddr . tcp dport @held_ports fib daddr type local drop
              }
              chain probes {
               ip daddr \(own) \(query)
@@ -73,6 +85,7 @@ extension RuleSet {
               \(virtual)
               ip daddr \(own) th dport \(HostNames.responderPort) return
               \(port)
+              goto hold
              }
              # A task must answer through this host, and can't answer the host's loopback or another network.
              chain postrouting { type nat hook postrouting priority 90;
@@ -136,6 +149,11 @@ extension RuleSet {
          chain drivers { type filter hook output priority -10;
           ct status dnat return
           ct state new ip daddr @servers meta skuid != { \(Set([0, driverUser]).sorted().map { "\($0)" }.joined(separator: ", ")) } reject
+         }
+         # A task would refuse a connection to a port that it is about to open. The client's next try finds it open.
+         chain await { type filter hook postrouting priority -10;
+          tcp flags & (syn | ack) == syn ip daddr . tcp dport @awaited drop
+          tcp flags & (syn | ack) == syn ct status dnat ip daddr @leaving drop
          }
          chain segments { type filter hook postrouting priority 0;
           tcp flags & (syn | rst) == syn oifname { \(tunnel), \(ingress) } tcp option maxseg size set rt mtu

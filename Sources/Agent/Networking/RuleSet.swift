@@ -9,6 +9,7 @@ package struct RuleSet {
     private let ports: [NetworkPlan.Published]
     private let upstreams: Set<IPv4Address>
     private let hosting: Set<NetworkID>
+    private let leaving: Set<IPv4Address>
     let driverUser: UInt32
     let forwarding: Forwarding
     var tunnel: String { "\"\(HostNames.tunnel(of: plan.node))\"" }
@@ -26,16 +27,18 @@ package struct RuleSet {
     ///   - held: the ports that no host program has.
     ///   - upstreams: the host's resolvers, which an engine gives to containers that are not tasks.
     ///   - hosting: as for `GuestQueries`.
+    ///   - leaving: as `HostReconciler.leavingTasks` gives them.
     ///   - driverUser: the user as which drivers and hooks run.
     package init(
         _ plan: NetworkPlan, held: Set<HeldPort>, upstreams: Set<IPv4Address> = [], hosting: Set<NetworkID> = [],
-        driverUser: UInt32 = 0,
+        leaving: Set<IPv4Address> = [], driverUser: UInt32 = 0,
         forwarding: Forwarding = Forwarding()
     ) {
         self.forwarding = forwarding
         self.driverUser = driverUser
         self.upstreams = upstreams
         self.hosting = hosting
+        self.leaving = leaving
         self.plan = plan
         ports = plan.ports.filter { held.contains($0.port) }
     }
@@ -100,7 +103,9 @@ package struct RuleSet {
             ("virtuals", plan.virtuals.keys.sorted().map { "\($0)" }),
             ("gateways", plan.attached.map { "\($0.subnet) : \($0.subnet.gateway)" }),
             ("hosts", hosts), ("upstreams", upstreams.sorted().map { "\($0)" }), ("services", services),
-            ("ports", published), ("servers", servers),
+            ("ports", published), ("servers", servers), ("held_ports", heldPorts),
+            ("held_virtuals", plan.heldVirtuals.sorted().map { "\($0)" }), ("awaited", awaitedPorts),
+            ("leaving", leaving.sorted().map { "\($0)" }),
             (
                 "exits",
                 Dictionary(far) { first, _ in first }.map { "\($0) : \(Mark.text(Mark.steering(toNode: $1)))" }.sorted()
@@ -136,12 +141,25 @@ package struct RuleSet {
     private var published: [String] {
         ports.flatMap { published -> [String] in
             let port = published.port
-            // A port of one IPv6 address is reached only through the relay.
-            let address = port.address.isEmpty ? "0.0.0.0/0" : "\(IPv4Address(port.address) ?? own)"
+            let address = addresses(of: port)
             return Self.shared(among: published.backends).map {
                 "\(address) . \(port.isUDP ? "udp" : "tcp") . \(port.port) . \($0) : \($1.address) . \($1.port)"
             }
         }
+    }
+
+    private var heldPorts: [String] { ports.filter(\.isHeld).map { "\(addresses(of: $0.port)) . \($0.port.port)" } }
+
+    private var awaitedPorts: [String] {
+        let all = plan.tasks.flatMap { own in
+            own.members.flatMap { member in own.task.awaitedPorts.map { "\(member.address) . \($0)" } }
+        }
+        return Set(all).sorted()
+    }
+
+    /// A port of one IPv6 address is reached only through the relay.
+    private func addresses(of port: HeldPort) -> String {
+        port.address.isEmpty ? "0.0.0.0/0" : "\(IPv4Address(port.address) ?? own)"
     }
 
     private static func shared<Element>(among elements: [Element]) -> [(range: String, element: Element)] {

@@ -18,12 +18,14 @@ struct Zones {
             for name in names where !ServiceDomain.contains(name) { zone.records[name, default: []].append(address) }
         }
 
-        mutating func addService(_ service: String, as names: Set<String>, at virtual: UInt32, tasks: [UInt32]) {
+        mutating func addService(_ service: ServiceEndpoint, as names: Set<String>, at virtual: UInt32, tasks: [UInt32])
+        {
+            let answers = !tasks.isEmpty || virtual != 0 && service.hold?.hasHealthCheck == false
             // It has no form with `tasks.`, which is the name of another service.
-            zone.records[ServiceDomain.name(of: service)] = virtual == 0 ? tasks : [virtual]
+            zone.records[ServiceDomain.name(of: service.name)] = virtual == 0 ? tasks : [virtual]
             for name in names where !ServiceDomain.contains(name) {
                 zone.records["tasks.\(name)", default: []] += tasks
-                if tasks.isEmpty, !ofServices.contains(name), zone.records[name] != nil { continue }
+                if !answers, !ofServices.contains(name), zone.records[name] != nil { continue }
                 // Several services may share an alias.
                 if ofServices.insert(name).inserted { zone.records[name] = [] }
                 zone.records[name, default: []] += virtual == 0 ? tasks : [virtual]
@@ -80,13 +82,14 @@ struct Zones {
     }
 
     /// Tasks must be added first: a service's name replaces a host name that equals it, once a task is ready. Until then
-    /// the virtual address would refuse the peers without which the task can't get ready.
+    /// the virtual address would refuse the peers without which the task can't get ready. A task without a health check
+    /// needs no peer, so during a hold the name keeps leading to the virtual address.
     mutating func addService(_ service: ServiceEndpoint, on joined: ServiceNames, tasks: [UInt32]) {
         guard let place = places[joined.networkID] else { return }
         let names = Set(joined.names.map { $0.lowercased() })
         shared[place].addService(
-            service.name, as: names.subtracting(service.privateNames), at: joined.virtualAddress, tasks: tasks)
-        own[service.stack]?[place]?.addService(service.name, as: names, at: joined.virtualAddress, tasks: tasks)
+            service, as: names.subtracting(service.privateNames), at: joined.virtualAddress, tasks: tasks)
+        own[service.stack]?[place]?.addService(service, as: names, at: joined.virtualAddress, tasks: tasks)
     }
 
     func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached]) -> NameTable {

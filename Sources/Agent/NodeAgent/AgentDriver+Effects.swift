@@ -60,6 +60,7 @@ extension AgentDriver {
         case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
         case .awaitWithdrawal(let id): networks?.awaitRows { [weak self] in self?.stepAgent(.withdrawn(id)) }
         case .awaitIdle(let id, let quiet): awaitIdle(id, for: quiet)
+        case .readListeners(let id, let pause): readListeners(of: id, after: pause)
         case .prove(let question, let credentials): proveSuccessor(question, credentials)
         case .watchPlaces(let list): watchPlaces(list)
         case .noteVolumeRules(let id): noteVolumeRules(of: id)

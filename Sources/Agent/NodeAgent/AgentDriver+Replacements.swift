@@ -1,5 +1,4 @@
 import Bytes
-import Glibc
 import Model
 import Platform
 import Worker
@@ -14,9 +13,9 @@ extension AgentDriver {
         guard !isShut, agent.isLeaving(id), let held = agent.task(id), runner(of: id).showsOpeners,
             let address = held.task.addresses.first.map({ IPv4Address($0.address) })
         else { return }
-        let (files, pid) = (environment.files, held.status.pid)
+        let tables = SocketTables(of: held.status.pid, at: address, environment.files)
         environment.work.job {
-            Self.readClients(of: pid, at: address, files)
+            tables.readClients()
         } done: { [weak self] clients in
             guard let self, let clients else { return }
             let now = environment.time.now
@@ -28,19 +27,19 @@ extension AgentDriver {
         }
     }
 
-    /// `nil`: the process is gone, has too many sockets, or is not in the network namespace that has the task's address.
-    private static func readClients(of pid: UInt32, at address: IPv4Address, _ files: any Files) -> TaskClients? {
-        func text(_ name: String) throws(SystemError) -> String {
-            do {
-                return String(decoding: try files.read("/proc/\(pid)/net/\(name)", limit: 1 << 20), as: UTF8.self)
-            } catch {
-                // A kernel may lack IPv6.
-                guard name.hasSuffix("6"), error.code == ENOENT else { throw error }
-                return ""
-            }
+    func readListeners(of id: TaskID, after pause: Duration) {
+        guard pause == .zero else {
+            environment.time.after(pause) { [weak self] in self?.readListeners(of: id, after: .zero) }
+            return
         }
-        guard (try? text("fib_trie"))?.contains("-- \(address)\n") == true else { return nil }
-        return try? TaskClients(
-            tcp: text("tcp") + text("tcp6"), udp: text("udp") + text("udp6"), counters: text("snmp"))
+        guard !isShut, let held = agent.task(id), held.isLive else { return }
+        guard runner(of: id).showsOpeners, let address = held.task.addresses.first.map({ IPv4Address($0.address) })
+        else { return stepAgent(.runner(id, .listeners(nil))) }
+        let tables = SocketTables(of: held.status.pid, at: address, environment.files)
+        environment.work.job {
+            tables.readListeningPorts()
+        } done: { [weak self] ports in
+            self?.stepAgent(.runner(id, .listeners(ports)))
+        }
     }
 }

@@ -23,9 +23,10 @@ extension Agent {
     }
 
     /// Records that a task's program runs. A task with a health check counts as running only once a check has passed.
-    mutating func programStarted(_ id: TaskID, isHealthy: Bool, at now: Moment) {
+    mutating func programStarted(_ id: TaskID, isHealthy: Bool, at now: Moment, _ effects: inout [Effect]) {
         guard let check = tasks[id]?.task.spec?.program?.health, check.isOn else {
-            return setTaskState(id, .running, "started")
+            if !awaitListening(of: id, at: now, &effects) { setTaskState(id, .running, "started") }
+            return
         }
         let isEarly = tasks[id]?.isCheckedEarly == true
         tasks[id]?.health = HealthWatch(check, started: now, isHealthy: isHealthy, isCheckedEarly: isEarly)

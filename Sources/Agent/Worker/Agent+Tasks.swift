@@ -36,7 +36,7 @@ extension Agent {
             held.phase = .running
             held.status.pid = UInt32(clamping: pid)
             tasks[id] = held
-            programStarted(id, isHealthy: adopted.isHealthy, at: now)
+            programStarted(id, isHealthy: adopted.isHealthy, at: now, &effects)
         case .program(.ended(let code, let message)):
             held.phase = .running
             tasks[id] = held
@@ -75,6 +75,7 @@ extension Agent {
             }
             tasks[task.id]?.isRemoved = false
             changeFolder(to: task)
+            followHandover(of: task, &effects)
         }
         if task.desired >= .shutdown {
             endTask(task.id, drain: .milliseconds(min(task.drainMilliseconds, 3_600_000)), at: now, &effects)
@@ -175,7 +176,7 @@ extension Agent {
             guard held.phase == .starting else { return }
             tasks[id]?.phase = .running
             tasks[id]?.status.pid = UInt32(clamping: pid)
-            programStarted(id, isHealthy: held.wasHealthy, at: now)
+            programStarted(id, isHealthy: held.wasHealthy, at: now, &effects)
             advanceTask(id, at: now, &effects)
         case .program(.ended(let code, let message)): programExited(id, code: code, message: message, &effects)
         case .program(.failed(let why)):
@@ -189,6 +190,7 @@ extension Agent {
             if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .retry: advanceTask(id, at: now, &effects)
         case .idle: stopIdleTask(id, at: now, &effects)
+        case .listeners(let ports): listenersRead(of: id, ports, at: now, &effects)
         case .proved: break
         case .attached:
             tasks[id]?.isAttached = true

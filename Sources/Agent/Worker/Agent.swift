@@ -74,6 +74,8 @@ package struct Agent {
         case opensMissed(isLasting: Bool)
         /// The result of `awaitIdle`.
         case idle
+        /// The result of `readListeners`; `nil`: this node can't see the task's sockets.
+        case listeners([UInt32]?)
         /// The result of `prove`, with the digest at which the image's tag was found, if it was looked up.
         case proved(Revision, digest: String?, fault: Fault? = nil, isNoPull: Bool = false)
         /// A client has the streams of a task that waits for one.
@@ -120,6 +122,8 @@ package struct Agent {
         case awaitWithdrawal(TaskID)
         /// Waits until a task has no client, and has had no new one for a while. If that can't be seen, there is no answer.
         case awaitIdle(TaskID, for: Duration)
+        /// Finds the TCP ports on which a task listens, but for those on loopback.
+        case readListeners(TaskID, after: Duration)
         /// Tries what a task's successor needs. The registry's credentials are used for this effect alone.
         case prove(NextImage, credentials: SecretBox?)
         /// The places that the node's description is to report on.

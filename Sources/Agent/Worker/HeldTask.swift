@@ -53,6 +53,8 @@ package struct HeldTask: Sendable {
     var isAttached = false
     /// `nil`: the task has no health check.
     var health: HealthWatch?
+    /// `nil`: no port of a predecessor is awaited.
+    var listenWatch: ListenWatch?
     /// Whether its health may be checked before the interval is over.
     var isCheckedEarly = false
     /// The reason why the task is being stopped although it should run: it is unhealthy.
@@ -94,15 +96,24 @@ package struct HeldTask: Sendable {
     /// At most a day: a longer grace period is surely a mistake.
     var graceMilliseconds: UInt64 { min(task.graceMilliseconds, 86_400_000) }
 
-    /// Whether the task's program runs, and has passed its health check if it has one.
-    var isReady: Bool { phase == .running && health?.isHealthy != false && folder?.knowsConsumers != false }
+    /// Whether the task's program runs, and has passed its health check or listens, if that is awaited.
+    var isReady: Bool {
+        phase == .running && health?.isHealthy != false && status.reason != .awaitsListening
+            && folder?.knowsConsumers != false
+    }
 
     /// The task as the node's networks need to know it; `nil`: it has ended.
     package var networked: NetworkedTask? {
         guard mayHoldValues else { return nil }
+        var networked = NetworkedTask(task, networkStage)
+        networked.awaitedPorts = listenWatch?.ports ?? []
+        return networked
+    }
+
+    private var networkStage: NetworkedTask.Stage {
         // A task that is adopted while its engine is away is reported as running, and is taken to be.
-        guard status.state == .running else { return NetworkedTask(task, phase == .running ? .unready : .starting) }
-        return NetworkedTask(task, isStopping || complaint != nil ? .unready : .ready)
+        guard status.state == .running else { return phase == .running ? .unready : .starting }
+        return isStopping || complaint != nil ? .unready : .ready
     }
 
     /// Whether the task has not ended: nothing would wipe a value that arrived later.

@@ -2,12 +2,14 @@ import Text
 
 /// The clients of one network namespace's programs, according to the kernel's tables. Loopback does not count.
 package struct TaskClients: Equatable, Sendable {
-    /// Whether a program accepts TCP connections.
-    package private(set) var listens = false
+    /// The ports on which a program accepts TCP connections.
+    package let ports: Set<UInt16>
     /// Whether it has one, or takes datagrams, whose senders can't be seen.
     package private(set) var isBusy = false
     /// The TCP connections accepted so far.
     package private(set) var accepted: UInt64 = 0
+
+    package var listens: Bool { !ports.isEmpty }
 
     /// - Parameters:
     ///   - tcp: the texts of `tcp` and `tcp6` in `/proc/PID/net`; `udp` likewise.
@@ -15,7 +17,7 @@ package struct TaskClients: Equatable, Sendable {
     package init(tcp: String, udp: String, counters: String) {
         let streams = SocketLine.all(in: tcp).filter { !$0.isLoopback }
         let ports = Set(streams.filter { $0.state == SocketLine.listening }.map(\.port))
-        listens = !ports.isEmpty
+        self.ports = ports
         let idle = [SocketLine.listening, SocketLine.timeWait]
         isBusy =
             streams.contains { !idle.contains($0.state) && ports.contains($0.port) }

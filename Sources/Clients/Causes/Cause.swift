@@ -53,6 +53,8 @@ extension Cause {
         let (name, place) = ("task \(task.name)", node.isEmpty ? "" : " on \(node)")
         switch kind {
         case .pending: return "\(name) waits: \(fault?.text ?? "")"
+        case .starting where task.status?.reason == .awaitsListening:
+            return "\(name)\(place) does not listen yet on a port that its predecessor had"
         case .starting: return "\(name)\(place) has not passed its health check yet"
         case .running: return "\(name)\(place) has not completed yet"
         case .ended: return "\(name) \(ending(place))"

@@ -14,12 +14,15 @@ package final class LinuxFiles: Files {
     }
 
     package func read(_ path: String, limit: Int) throws(SystemError) -> Bytes {
-        // Opened non-blocking: the path may be a pipe without a writer, which must fail to read instead of hanging.
-        let file = try LinuxFile(path, O_RDONLY | O_NONBLOCK)
         // Reads one byte more than allowed, to detect a longer file; kernel files don't report a size.
-        let content = try file.read(at: 0, count: limit + 1)
+        let content = try readStart(of: path, count: limit + 1)
         guard content.count <= limit else { throw SystemError("read", path, code: EFBIG) }
         return content
+    }
+
+    package func readStart(of path: String, count: Int) throws(SystemError) -> Bytes {
+        // Opened non-blocking: the path may be a pipe without a writer, which must fail to read instead of hanging.
+        try LinuxFile(path, O_RDONLY | O_NONBLOCK).read(at: 0, count: count)
     }
 
     package func replace(_ path: String, with content: Bytes, mode: UInt32) throws(SystemError) {

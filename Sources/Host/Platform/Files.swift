@@ -19,10 +19,12 @@ package struct FileStatus: Hashable, Sendable {
     }
 }
 
-/// Files by path, synchronously, from any thread. Only `read` and `examinePlace` follow a link in the last component of a path.
+/// Files by path, synchronously, from any thread. Only reading and `examinePlace` follow a link in the last component of a path.
 package protocol Files: AnyObject, Sendable {
     /// - Throws: `EFBIG` when the file is longer than `limit` bytes.
     func read(_ path: String, limit: Int) throws(SystemError) -> Bytes
+    /// At most the first `count` bytes.
+    func readStart(of path: String, count: Int) throws(SystemError) -> Bytes
     /// Replaces `path` as a whole: temporary file, sync, rename, sync of the directory. A crash leaves old or new.
     func replace(_ path: String, with content: Bytes, mode: UInt32) throws(SystemError)
     /// Creates `path`, which must not exist, owned by `uid` and `gid`, with a secret in it. Not synced: meant for

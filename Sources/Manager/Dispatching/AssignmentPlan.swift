@@ -173,7 +173,9 @@ struct AssignmentPlan {
         // A replica that is scaled away was one of several, however few stay.
         let traits = keepsPlaces && task.desired != .remove ? store.volumeTraits(of: task) : sentTraits
         if traits != ReplicatedStore.VolumeTraits() { content.volumeTraits[task.id] = traits }
-        guard withSpec || sent.tasks[task.id] != task.desired || traits != sentTraits else { return }
+        if task.owesListeners { content.askedListeners.insert(task.id) }
+        let isAskedNow = task.owesListeners && !sent.askedListeners.contains(task.id)
+        guard withSpec || isAskedNow || sent.tasks[task.id] != task.desired || traits != sentTraits else { return }
         var given = withSpec ? task : task.withoutSpec
         given.hasPeers = traits.hasPeers
         if keepsPlaces { given.volumeRules = store.volumeRules(of: task, traits) }

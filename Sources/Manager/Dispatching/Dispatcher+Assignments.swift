@@ -92,7 +92,7 @@ extension Dispatcher {
     ) {
         let tasks = session.isDirty ? planTasks(&session, node, store, time, &effects) : []
         // The rows go first, so that a new task finds its names.
-        let steps = takeNetworkRows(&session, of: node) + tasks + takeWithdrawals(&session)
+        let steps = takeNetworkRows(&session, of: node, at: time) + tasks + takeWithdrawals(&session)
         guard session.number == 0 || !steps.isEmpty else { return }
         session.number += 1
         session.outgoing = steps[...]
@@ -191,6 +191,7 @@ extension Dispatcher {
                 precondition(current.nodeID == node, "D1: node \(node) is sent task \(task.id) of another node")
                 task.desired = current.desired
                 task.drainMilliseconds = current.drainMilliseconds
+                task.handover = current.handover
                 change = AssignmentChange(.task(task))
             }
             let size = change?.fieldBytes ?? 0

@@ -32,9 +32,13 @@ extension Dispatcher {
         for node in order where sessions[node]?.feed != nil { markDirty(node) }
     }
 
-    mutating func takeNetworkRows(_ session: inout WorkerSession, of node: NodeID) -> [AssignmentPlan.Step] {
+    mutating func takeNetworkRows(_ session: inout WorkerSession, of node: NodeID, at time: Timestamp)
+        -> [AssignmentPlan.Step]
+    {
         if session.feed?.isViewing == true { viewers.insert(node) } else { viewers.remove(node) }
-        return (session.feed?.takeRows(from: directory) ?? []).map { .ready(AssignmentChange(.networkRow($0))) }
+        return (session.feed?.takeRows(from: directory, at: time) ?? []).map {
+            .ready(AssignmentChange(.networkRow($0)))
+        }
     }
 
     /// Whether a task takes traffic; `nil`: it is gone for sure.

@@ -54,7 +54,7 @@ extension Dispatcher {
             } else {
                 setObserved(status, of: task)
                 if known?.state != status.state || known?.folder != status.folder
-                    || known?.nextRevision != status.nextRevision
+                    || known?.nextRevision != status.nextRevision || known?.listeners != status.listeners
                 {
                     changedTasks.insert(task.id)
                 }

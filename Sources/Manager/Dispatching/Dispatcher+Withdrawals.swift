@@ -21,11 +21,14 @@ extension Dispatcher {
             }
             // The task's node must hear of the stop in the same assignment, or before.
             markDirty(old.nodeID)
-            if hasReadyTask[old.serviceID] == false {
+            let isLast = hasReadyTask[old.serviceID] == false
+            // A node that has yet to hold connections would send them to a stopped program, which refuses them.
+            let isHeld = directory.rows[.service(old.serviceID)]?.service?.hold != nil
+            if isLast, !isHeld {
                 sendWithdrawal(old.nodeID, Withdrawal(old.taskID, .last))
             } else if withdrawals.count < Self.maxWithdrawals {
                 let asked = viewers.filter { sessions[$0]?.feed?.sees(change.old) == true }
-                withdrawals[old.taskID] = (old.nodeID, asked)
+                withdrawals[old.taskID] = (old.nodeID, asked, isLast)
                 for node in asked { sendWithdrawal(node, Withdrawal(old.taskID, .asked)) }
             }
         }
@@ -35,7 +38,7 @@ extension Dispatcher {
         for task in answers.map(\.taskID) where withdrawals[task]?.asked.remove(node) != nil {
             guard let open = withdrawals[task], open.asked.isEmpty else { continue }
             withdrawals[task] = nil
-            sendWithdrawal(open.node, Withdrawal(task, .done))
+            sendWithdrawal(open.node, Withdrawal(task, open.isLast ? .last : .done))
         }
     }
 

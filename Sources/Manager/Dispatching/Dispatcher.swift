@@ -131,7 +131,7 @@ package struct Dispatcher {
     /// The nodes whose view of the networks is not empty.
     var viewers: Set<NodeID> = []
     /// The tasks that are leaving names and ports: each one's node, and the nodes that have yet to drop it.
-    var withdrawals: [TaskID: (node: NodeID, asked: Set<NodeID>)] = [:]
+    var withdrawals: [TaskID: (node: NodeID, asked: Set<NodeID>, isLast: Bool)] = [:]
     var successors: SuccessorTable
     var places: PlaceList
     /// Values that each node was sent: for tests and the simulator; bounded.

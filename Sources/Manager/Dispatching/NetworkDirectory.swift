@@ -22,6 +22,7 @@ struct NetworkDirectory {
     /// The services with names that may be private, and the store's `sharingState` by which that was decided.
     private var withDeployersNames: Set<ServiceID> = []
     private(set) var sharingState: [Int]
+    private var holds = HoldTable()
 
     init(_ store: ReplicatedStore) {
         (nodePool, sharingState) = (store.nodePool, store.sharingState)
@@ -32,7 +33,9 @@ struct NetworkDirectory {
         for (_, task) in store.tasks { noticeTask(task) }
     }
 
-    mutating func noticeTask(_ task: StoredTask) { if !task.networks.isEmpty { stale.insert(.task(task.id)) } }
+    mutating func noticeTask(_ task: StoredTask) {
+        if !task.networks.isEmpty || task.handover != nil { stale.insert(.task(task.id)) }
+    }
 
     mutating func noticeChanges(_ objects: [Change.Object], _ store: ReplicatedStore) {
         if !bindings.isEmpty || !store.boundServices.isEmpty {
@@ -69,8 +72,9 @@ struct NetworkDirectory {
         guard !stale.isEmpty else { return [] }
         if !listsPeers { stale.formUnion(store.nodes.map { .peer($0.key) }) }
         listsPeers = true
+        refreshHolds(store, state)
         return exchange(&stale, with: []).sorted().compactMap { key in
-            let (old, new) = (rows[key], Self.row(key, store, state))
+            let (old, new) = (rows[key], row(key, store, state))
             if case .service(let id) = key {
                 let hasNames = store.service(id)?.deployersNames.isEmpty == false
                 if hasNames { withDeployersNames.insert(id) } else { withDeployersNames.remove(id) }
@@ -83,21 +87,40 @@ struct NetworkDirectory {
         }
     }
 
+    /// A hold must reach the nodes together with the row that takes its task out, and end with the one that brings the next.
+    private mutating func refreshHolds(_ store: ReplicatedStore, _ state: (StoredTask) -> EndpointState?) {
+        for case .task(let id) in stale where holds.lists(id) || store.sharedTask(id)?.value.handover != nil {
+            let waiting = store.task(id).flatMap { state($0) == .ready ? nil : $0 }
+            if let service = holds.update(id, waiting) { stale.insert(.service(service)) }
+        }
+    }
+
     // MARK: - Rows
 
-    private static func row(
+    private func row(
         _ key: NetworkRow.Key, _ store: ReplicatedStore, _ state: (StoredTask) -> EndpointState?
     ) -> NetworkRow? {
         var row = NetworkRow()
         switch key {
         case .peer(let id): row.peer = store.node(id).flatMap(store.networkPeer)
         case .network(let id): row.network = store.networks[id].flatMap { $0.isLocal ? nil : $0.forNodes }
-        case .service(let id): row.service = store.service(id).flatMap { endpoint(of: $0, store) }
+        case .service(let id):
+            guard let service = store.service(id) else { return nil }
+            row.service = Self.endpoint(of: service, store)
+            row.service?.hold = hold(of: service)
         case .task(let id):
             guard let task = store.task(id), !task.addresses.isEmpty, let state = state(task) else { return nil }
-            row.task = endpoint(of: task, state, store)
+            row.task = Self.endpoint(of: task, state, store)
         }
         return row.key == nil ? nil : row
+    }
+
+    private func hold(of service: Service) -> ConnectionHold? {
+        guard let until = holds.end(of: service.id) else { return nil }
+        var hold = ConnectionHold()
+        hold.until = until
+        hold.hasHealthCheck = service.spec?.task?.program?.health?.isOn == true
+        return hold
     }
 
     private static func endpoint(of service: Service, _ store: ReplicatedStore) -> ServiceEndpoint? {

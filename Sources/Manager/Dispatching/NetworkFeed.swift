@@ -36,12 +36,17 @@ struct NetworkFeed: Sendable {
     }
 
     /// The next rows to send; the last of a session's first rows says that the view is whole.
-    mutating func takeRows(from directory: NetworkDirectory) -> [NetworkRow] {
+    mutating func takeRows(from directory: NetworkDirectory, at time: Timestamp) -> [NetworkRow] {
         let keys = owed.sorted().prefix(Self.rowsAtOnce)
         owed.subtract(keys)
         var rows = keys.map { key in directory.rows[key].flatMap { sees($0) ? $0 : nil } ?? NetworkRow(removing: key) }
         for place in rows.indices where !reached.isEmpty && !rows[place].isRemoved {
             if let id = rows[place].service?.serviceID { rows[place].service?.isReached = reached.contains(id) }
+        }
+        for place in rows.indices {
+            guard var hold = rows[place].service?.hold else { continue }
+            hold.milliseconds = time.milliseconds(until: exchange(&hold.until, with: .zero))
+            rows[place].service?.hold = hold.milliseconds > 0 ? hold : nil
         }
         if !isWhole, owed.isEmpty {
             isWhole = true

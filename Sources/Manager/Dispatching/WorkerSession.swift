@@ -26,6 +26,8 @@ struct WorkerSession: Sendable {
         /// The revisions of the successors that the node proves.
         var successors: [TaskID: Revision] = [:]
         var volumeTraits: [TaskID: ReplicatedStore.VolumeTraits] = [:]
+        /// The tasks whose `Listeners` the node is asked for.
+        var askedListeners: Set<TaskID> = []
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }

@@ -76,7 +76,7 @@ struct JobSupervisor {
         var run = JobRun()
         (run.serviceID, run.after, run.scheduled) = (service.id, status.scheduled, status.scheduled)
         let isGoing = isBusy || service.openRun != nil && awaitsNodes
-        let lasted = (view.time.rawValue - min(status.started, view.time).rawValue) / 1_000_000
+        let lasted = status.started.milliseconds(until: view.time)
         if !isGoing, let open = service.openRun {
             run.endedIteration = open
             record.noteEnd(succeededAfter: hasSucceeded() ? lasted : nil, at: view.time)

@@ -37,7 +37,7 @@ extension Orchestrator {
         }
         // No update order allows a third task at one position.
         guard occupied.hasRoomBeside else { return isWithinBound(since: occupied.stopping.first?.meta?.updated) }
-        createTask(service, &occupied)
+        if knowsListeners(at: occupied, of: service) { createTask(service, &occupied) }
         return true
     }
 

@@ -73,7 +73,10 @@ struct Orchestrator {
 
     mutating func planReplicas(of service: Service, _ supervisor: UpdateSupervisor) -> Bool {
         let firstChange = plan.changes.count
-        defer { drainStoppedTasks(of: service, from: firstChange) }
+        defer {
+            drainStoppedTasks(of: service, from: firstChange)
+            handOverStoppedTasks(of: service, from: firstChange)
+        }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
         for occupied in positions.values.filter(\.hasPast).sorted(by: { $0.position < $1.position }) {
             let needed = [supervisor.firstAttempt(occupied)].compactMap(\.self) + tasksForReturn(occupied, supervisor)
@@ -349,7 +352,7 @@ extension Orchestrator {
         for var occupied in positions where replaced.contains(occupied.position) {
             guard !plan.isFull else { return false }
             if supervisor.startsFirst {
-                createTask(service, &occupied)
+                if knowsListeners(at: occupied, of: service) { createTask(service, &occupied) }
             } else {
                 for task in occupied.active where !supervisor.isCurrent(task) { stopTask(task) }
             }
@@ -405,6 +408,7 @@ extension Orchestrator {
         task.startAfter = start
         addTraits(to: &task, of: service, after: occupied.tasks)
         if let model { copySpec(of: model, to: &task, service) }
+        passHandover(to: &task, of: service, at: occupied)
         plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
         task.spec = task.spec ?? service.spec?.task

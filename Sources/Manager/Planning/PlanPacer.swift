@@ -89,7 +89,7 @@ package struct PlanPacer {
 
     /// At most a minute, so that a jump of the wall clock is noticed.
     private static func delay(until wake: Timestamp, from time: Timestamp) -> Duration {
-        .milliseconds(min((wake.rawValue - min(wake, time).rawValue) / 1_000_000 + 1, 60_000))
+        .milliseconds(min(time.milliseconds(until: wake) + 1, 60_000))
     }
 
     private mutating func hasClockJumped(to wall: Timestamp, at now: Moment) -> Bool {

@@ -124,7 +124,7 @@ struct TaskEnds {
     /// The milliseconds for which a task ran; for one that still does, until the batch began.
     private func life(of task: StoredTask) -> UInt64 {
         let end = task.hasEnded ? task.status?.since ?? .zero : batch.begun
-        return (end.rawValue - min(start(of: task), end).rawValue) / 1_000_000
+        return start(of: task).milliseconds(until: end)
     }
 
     private func isReplaced(_ task: StoredTask) -> Bool {

@@ -19,6 +19,7 @@ enum TimeLimits {
         if status.reason == .awaitsPredecessor || status.reason == .awaitsVolume {
             limit = PlanLimits.preparingMilliseconds + min(task.graceMilliseconds, 86_400_000)
         }
+        if status.reason == .awaitsListening { limit += min(task.handover?.listenMilliseconds ?? 0, 86_400_000) }
         // The running state is not stored: a new leader must wait for the node to report, or to count as lost.
         let end = max(status.since, view.begun).adding(milliseconds: limit)
         guard end <= view.time else { return .inTime(until: end) }

@@ -11,6 +11,7 @@ extension TaskStatus {
         status.recordedFault = recordedFault?.bounded
         status.folder = folder?.bounded
         status.health = health?.outline
+        status.listeners = listeners.map { Listeners(among: $0.ports) }
         if !nextDigest.isEmpty, !ImageName.isDigest(nextDigest) { status.nextDigest = "" }
         status.nextError = state.hasEnded ? "" : nextError.abridged(to: Limits.sentenceBytes / 2)
         status.volumeNotice = state.hasEnded ? "" : volumeNotice.abridged(to: Limits.sentenceBytes / 2)

@@ -88,4 +88,7 @@ extension Timestamp {
         let (sum, carry) = rawValue.addingReportingOverflow(nanoseconds)
         return Timestamp(rawValue: overflow || carry ? .max : sum)
     }
+
+    /// 0 if `end` has passed.
+    package func milliseconds(until end: Timestamp) -> UInt64 { (end.rawValue - min(self, end).rawValue) / 1_000_000 }
 }

@@ -47,6 +47,7 @@ package final class LinuxNetworks: TaskNetworks {
     /// `nil`: the view or the tasks have changed since it was made.
     private var plan: NetworkPlan?
     private var changes = 0
+    private var expiryTimer: (any Platform.Timer)?
     /// The tasks that drivers can connect to, by the last pass.
     package private(set) var reached: Set<IPv4Address> = []
     private var changed: () -> Void = {}
@@ -163,7 +164,7 @@ package final class LinuxNetworks: TaskNetworks {
     }
 
     package func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {
-        view.takeRows(rows, beginsSession: beginsSession)
+        view.takeRows(rows, beginsSession: beginsSession, at: host.time.wallClock)
         noteChange()
     }
 
@@ -334,12 +335,22 @@ package final class LinuxNetworks: TaskNetworks {
         var circumstances = NetworkPlan.Circumstances()
         circumstances.earlierTasks = reconciler.record.earlierTasks
         circumstances.checked = checked?.peers.values.sorted { $0.number < $1.number }
+        circumstances.time = host.time.wallClock
         host.work.job { [circumstances] in
             if view.rows.isEmpty { _ = unsafe unlink(path) } else { try? SmallFile.replace(path, view.encoded.array) }
             return NetworkPlan(view, tasks, node: node, own: own, circumstances)
         } done: { [self] made in
             if changes == self.changes { plan = made }
+            awaitExpiry(of: made)
             done(made)
+        }
+    }
+
+    private func awaitExpiry(of plan: NetworkPlan) {
+        expiryTimer?.cancel()
+        expiryTimer = plan.expiry.map { expiry in
+            let left = host.time.wallClock.milliseconds(until: expiry) + 1
+            return host.time.after(.milliseconds(left)) { [weak self] in self?.noteChange() }
         }
     }
 

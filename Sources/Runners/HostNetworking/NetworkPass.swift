@@ -51,9 +51,10 @@ final class NetworkPass {
         let (plan, held, user) = (plan, networks.heldPorts, networks.driverUser)
         let forwarding = Forwarding(plan, state, &networks.reconciler.record, isPodman: isPodman)
         networks.saveRecord()
+        let leaving = networks.reconciler.leavingTasks(in: plan)
         host.work.job { [hosting = networks.guests.hosting] in
             let rules = RuleSet(
-                plan, held: held, upstreams: Self.hostResolvers, hosting: hosting, driverUser: user,
+                plan, held: held, upstreams: Self.hostResolvers, hosting: hosting, leaving: leaving, driverUser: user,
                 forwarding: forwarding)
             return (rules.text, rules.zoning)
         } done: { [self] text, zoning in

@@ -33,7 +33,8 @@ enum SettingLabels {
             - A label takes effect when you add or change it, and removing it clears its setting. An unchanged label does not \
             undo a later `conclave service update`.
             - Any other new label that starts with `\(prefix)` is refused. So is one of these labels on a container.
-            - With the `conclave` command, only `\(DockerAPILevel.label)`, `conclave.drain`, `\(VolumePolicy.label)` and \
+            - With the `conclave` command, only `\(DockerAPILevel.label)`, `conclave.drain`, `\(Handover.label)`, \
+            `\(VolumePolicy.label)` and \
             `\(DisposablePaths.label)` have an effect. Use its options and the extension keys for the rest.
             - On a secret or config, the label `\(ContentSpec.rotationLabel)=true` lets Docker's clients store changed content \
             as a new version.

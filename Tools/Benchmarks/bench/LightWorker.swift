@@ -121,7 +121,8 @@ final class LightWorker {
             answerAsRunner(id, .published(generation: generation))
         case .stop(let id, _): answerAsRunner(id, .program(.ended(code: 0, reason: "")))
         case .cleanUp(let id): answerAsRunner(id, .cleaned)
-        case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .prove, .watchPlaces, .noteVolumeRules,
+        case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .readListeners, .prove, .watchPlaces,
+            .noteVolumeRules,
             .abandonPreparation:
             break
         case .verify, .discard, .notify, .check:

@@ -172,6 +172,7 @@ extension GoldenVectors {
             Reply { $0.result = .report(SecretReport()) }, Cluster { $0.absentNodes = [Node { $0.name = "m2" }] },
             StoredTask { $0.volumeRules = VolumeRules { $0.keepsNone = true } },
             StoredTask { $0.successorAsked = Index(9) }, StoredTask { $0.pinnedNames = ["10.0.0.2 db"] },
+            StoredTask { $0.handover = Handover { $0.ports = [80] } },
         ]
     }
 

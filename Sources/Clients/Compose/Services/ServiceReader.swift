@@ -66,6 +66,7 @@ struct ServiceReader {
     private func warnOfGatewayLabels(_ labels: StringMap) {
         let known = [
             StackLabel.namespace, DockerAPILevel.label, "conclave.drain", VolumePolicy.label, DisposablePaths.label,
+            Handover.label,
         ]
         for pair in labels.pairs where pair.key.hasPrefix("conclave.") && !known.contains(pair.key) {
             report.warning(

@@ -84,8 +84,9 @@ extension ProblemFinder {
             let status = observed.status(of: task)
             let health = status.state == .starting ? status.health ?? task.spec?.program?.health : nil
             let stopping = task.isAlive && !task.isActive ? task.graceMilliseconds : 0
+            let listening = status.reason == .awaitsListening ? task.handover?.listenMilliseconds : nil
             return max(
-                latest, status.since.adding(milliseconds: health?.startPeriodMilliseconds ?? 0),
+                latest, status.since.adding(milliseconds: listening ?? health?.startPeriodMilliseconds ?? 0),
                 (task.meta?.updated ?? .zero).adding(milliseconds: stopping))
         }
     }

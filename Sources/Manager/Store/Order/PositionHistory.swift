@@ -72,6 +72,7 @@ package struct PositionHistory {
         if observed.tasks[present.id]?.state == .preparing, present.spec?.container != nil {
             return "the node of \(present.name) is still pulling its image, or setting up its mounts"
         }
+        if observed.tasks[present.id]?.reason == .awaitsListening { return "\(present.name) does not listen yet" }
         guard let status = observed.tasks[present.id], status.state == .starting, status.health != nil else {
             return nil
         }

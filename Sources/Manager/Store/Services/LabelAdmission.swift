@@ -2,8 +2,8 @@ import Model
 import Text
 import Wire
 
-/// Checks the service labels `conclave.docker-api`, `conclave.drain`, `conclave.volume-policy` and
-/// `conclave.disposable-volumes`, and sets the spec's level from the first.
+/// Checks the service labels `conclave.docker-api`, `conclave.drain`, `conclave.hold-connections`,
+/// `conclave.volume-policy` and `conclave.disposable-volumes`, and sets the spec's level from the first.
 ///
 /// The leader does this before it proposes a spec, so the labels mean the same from every client.
 package struct LabelAdmission {
@@ -23,10 +23,12 @@ package struct LabelAdmission {
         let level = spec.labels[DockerAPILevel.label].flatMap(DockerAPILevel.init(word:))
         let policy = spec.labels[VolumePolicy.label].flatMap(VolumePolicy.init)
         let hasDrain = spec.statedDrainMilliseconds != nil
+        let hasHold = spec.milliseconds(inLabel: Handover.label) != nil
         let hasPaths = DisposablePaths.paths(in: spec.labels[DisposablePaths.label]).allSatisfy(DisposablePaths.isValid)
         let labels = [
             (DockerAPILevel.label, level != nil, "discover, engine or default", FeatureLevel.gateway),
             (ServiceSpec.drainLabel, hasDrain, "a duration from 0s to 1h, such as 20s", FeatureLevel.gateway),
+            (Handover.label, hasHold, "a duration from 0s to 1h, such as 20s", FeatureLevel.handovers),
             (VolumePolicy.label, policy != nil, "wait or move", FeatureLevel.volumes),
             (DisposablePaths.label, hasPaths, DisposablePaths.example, FeatureLevel.keptData),
         ]
@@ -61,8 +63,13 @@ extension ServiceSpec {
     fileprivate static let drainLabel = "conclave.drain"
 
     /// The drain time that the service's label states; `nil`: none, or no valid one.
-    package var statedDrainMilliseconds: UInt64? {
-        guard let text = labels[Self.drainLabel], let nanoseconds = try? Moments.read(duration: text),
+    package var statedDrainMilliseconds: UInt64? { milliseconds(inLabel: Self.drainLabel) }
+
+    /// How long connections are held while a task is replaced.
+    package var holdMilliseconds: UInt64 { milliseconds(inLabel: Handover.label) ?? Handover.usualMilliseconds }
+
+    fileprivate func milliseconds(inLabel key: String) -> UInt64? {
+        guard let text = labels[key], let nanoseconds = try? Moments.read(duration: text),
             (0...3_600_000_000_000).contains(nanoseconds)
         else { return nil }
         return UInt64(nanoseconds / 1_000_000)

@@ -13,6 +13,9 @@ extension ReplicatedStore {
             if at.level >= FeatureLevel.gateway, task.desired <= .running, change.desired > .running {
                 task.drainMilliseconds = change.drainMilliseconds
             }
+            if at.level >= FeatureLevel.handovers, let handover = change.handover {
+                task.handover = handover.stage == .unspecified ? nil : handover
+            }
             if task.desired < change.desired { task.desired = change.desired }
             if task.kind == .grant { task.renewed = max(task.renewed, change.renewed) }
             if change.successorNode != .none { assignSuccessor(of: &task, to: change.successorNode, at) }

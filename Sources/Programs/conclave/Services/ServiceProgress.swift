@@ -161,6 +161,7 @@ struct ServiceProgress {
         {
             reason = "waiting for the health check to pass"
         }
+        if reason.isEmpty, let status = described.status, status.reason == .awaitsListening { reason = status.message }
         let slow = described.status?.since.adding(milliseconds: 15_000).rawValue ?? .max
         if reason.isEmpty, described.state == .preparing, described.spec?.container != nil, slow <= now {
             reason = "its node is still pulling the image, or setting up its mounts"

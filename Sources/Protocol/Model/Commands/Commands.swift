@@ -123,6 +123,8 @@ public struct TaskChange: Message {
     public var recordsHomes = false
     /// Sets `StoredTask.successorNode`. Level 12.
     public var successorNode = NodeID.none
+    /// Sets `StoredTask.handover`; one without a stage removes it. Level 13.
+    @Boxed public var handover: Handover?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -139,6 +141,7 @@ public struct TaskChange: Message {
         try coder.uint64(8, "drain_ms", &drainMilliseconds)
         try coder.bool(9, "records_homes", &recordsHomes)
         try coder.bytes(10, "successor_node", &successorNode)
+        try coder.message(11, "handover", &_handover)
         try coder.unknown(&unknown)
     }
 }

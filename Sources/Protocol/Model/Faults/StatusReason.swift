@@ -20,6 +20,8 @@ public struct StatusReason: WireEnum {
     public static let awaitsPredecessor = StatusReason(rawValue: 6)
     /// The task needs the kept volume of the slot's running task, which must be stopped first.
     public static let awaitsVolume = StatusReason(rawValue: 7)
+    /// The task's program has started, and does not listen yet on any port that its predecessor had.
+    public static let awaitsListening = StatusReason(rawValue: 8)
     public static let names: [(Int32, String)] = [
         (0, "STATUS_REASON_UNSPECIFIED"),
         (1, "STATUS_REASON_LEAVING"),
@@ -29,6 +31,7 @@ public struct StatusReason: WireEnum {
         (5, "STATUS_REASON_ENDED_WITH_ENGINE"),
         (6, "STATUS_REASON_AWAITS_PREDECESSOR"),
         (7, "STATUS_REASON_AWAITS_VOLUME"),
+        (8, "STATUS_REASON_AWAITS_LISTENING"),
     ]
 }
 
@@ -43,6 +46,7 @@ extension StatusReason {
         case .endedWithEngine: "ended while the container engine did not answer"
         case .awaitsPredecessor: "waiting for an earlier task to stop"
         case .awaitsVolume: "waiting for the unnamed volume of an earlier task"
+        case .awaitsListening: "waiting for the program to listen"
         default: ""
         }
     }

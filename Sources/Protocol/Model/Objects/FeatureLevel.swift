@@ -74,6 +74,8 @@ package enum FeatureLevel {
     package static let outdatedSteps: UInt32 = 13
     /// A task records the names that are pinned in its `/etc/hosts`, and is replaced when one gets another address.
     package static let pinnedNames: UInt32 = 13
+    /// Connections are held while a task is replaced on purpose.
+    package static let handovers: UInt32 = 13
     /// The cluster remembers the moves from Docker Swarm that have not ended, and tasks can leave an engine's network.
     package static let moves: UInt32 = 13
     /// The cluster remembers kept volumes and shares, and waits for the nodes that have not reported their data.

@@ -21,6 +21,8 @@ package struct NetworkedTask: Equatable, Sendable {
     /// The servers for names that are not the cluster's; empty: the host's.
     package var nameServers: [String]
     package var stage: Stage
+    /// The TCP ports on which its predecessor listened, and it does not yet. Connections to them are held.
+    package var awaitedPorts: [UInt32] = []
 
     package init(_ task: StoredTask, _ stage: Stage) {
         id = task.id

@@ -41,6 +41,8 @@ public struct TaskStatus: Message {
     public var volumeNotice = ""
     /// `nextError` is about a mount, a device, a port, a network or the image's processor, not about the pull.
     public var nextIsNoPull = false
+    /// Given once the task's `Handover` asks for them. Level 13.
+    @Boxed public var listeners: Listeners?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -68,6 +70,7 @@ public struct TaskStatus: Message {
         try coder.string(18, "next_error", &nextError)
         try coder.string(19, "volume_notice", &volumeNotice)
         try coder.bool(20, "next_is_no_pull", &nextIsNoPull)
+        try coder.message(21, "listeners", &_listeners)
         try coder.unknown(&unknown)
     }
 }
@@ -88,6 +91,8 @@ public struct StoredTask: Message {
     /// Spec revision of the service that the task was made from.
     public var serviceRevision = Index.zero
     public var desired = TaskState.unspecified
+    /// Copied from the service.
+    public var userBase: UInt32 = 0
     /// Committed when the task ends or fails to start; the states in between are only observed by the leader.
     @Boxed public var status: TaskStatus?
     public var userOrdinal: UInt32 = 0
@@ -101,8 +106,6 @@ public struct StoredTask: Message {
     public var imageDigest = ""
     /// The versions that the task keeps for life, because a change of them restarts it.
     public var frozen: [SourceVersion] = []
-    /// Copied from the service.
-    public var userBase: UInt32 = 0
     /// The job's run that the task belongs to.
     public var jobIteration: UInt64 = 0
     /// Given with its node. Published ports lead to the first address.
@@ -147,6 +150,8 @@ public struct StoredTask: Message {
     @Boxed public var volumeRules: VolumeRules?
     /// The entry that put the question about the successor to another node. Earlier answers don't count. Level 13.
     public var successorAsked = Index.zero
+    /// Level 13.
+    @Boxed public var handover: Handover?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -192,6 +197,7 @@ public struct StoredTask: Message {
         try coder.message(36, "volume_rules", &_volumeRules)
         try coder.uint64(37, "successor_asked", &successorAsked)
         try coder.strings(39, "pinned_names", &pinnedNames)
+        try coder.message(40, "handover", &_handover)
         try coder.unknown(&unknown)
     }
 }

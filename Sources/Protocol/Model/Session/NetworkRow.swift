@@ -77,6 +77,8 @@ public struct ServiceEndpoint: Message {
     public var hostname = ""
     /// Those of its names that only tasks of its stack resolve, in small letters.
     public var privateNames: [String] = []
+    /// Absent: no task of the service is being replaced on purpose.
+    @Boxed public var hold: ConnectionHold?
 
     @inlinable
     public init() {}
@@ -91,6 +93,29 @@ public struct ServiceEndpoint: Message {
         try coder.string(7, "stack", &stack)
         try coder.string(8, "hostname", &hostname)
         try coder.strings(9, "private_names", &privateNames)
+        try coder.message(10, "hold", &_hold)
+        coder.dropUnknown()
+    }
+}
+
+/// While no task of a service takes traffic, new TCP connections to it are neither refused nor accepted.
+/// `ConnectionHold` in `proto/session.proto`.
+@frozen
+public struct ConnectionHold: Message {
+    /// The end, by the clock of the node that keeps the row. Not sent, since clocks differ.
+    public var until = Timestamp.zero
+    /// The time that was left when the row was sent.
+    public var milliseconds: UInt64 = 0
+    /// Whether the service has a health check, which may pass only once other tasks can reach the new one.
+    public var hasHealthCheck = false
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "until", &until)
+        try coder.uint64(2, "left_ms", &milliseconds)
+        try coder.bool(3, "has_health_check", &hasHealthCheck)
         coder.dropUnknown()
     }
 }

@@ -143,6 +143,9 @@ extension ClusterSimulation {
         }
         let planned = Dictionary(plan.ports.map { ($0.port, Set($0.backends.map(\.address.rawValue))) }) { $1 }
         guard planned == ports else { return "its ports are \(planned), not \(ports)" }
+        guard plan.heldVirtuals.isEmpty, !plan.ports.contains(where: \.isHeld) else {
+            return "it still holds connections"
+        }
         for task in running where task.nodeID != node {
             let peer = plan.peers.first { $0.number == store.node(task.nodeID)?.networkNumber }
             for each in task.addresses

@@ -48,6 +48,13 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         }
     }
 
+    package func readStart(of path: String, count: Int) throws(SystemError) -> Bytes {
+        try at("read", path) { () throws(FileError) in
+            let file = try disk.file(path)
+            return try disk.read(file, at: 0, count: min(file.count, count))
+        }
+    }
+
     /// A file's content for a check; no fault applies, and it counts as no operation. Empty: there is no such file.
     func peek(_ path: String) -> Bytes { disk.content(path).map { Bytes($0) } ?? Bytes() }
 

@@ -23,14 +23,21 @@ final class SimulatedNetworks: TaskNetworks {
         }
     }
 
-    var plan: NetworkPlan { NetworkPlan(view, tasks, node: node, own: description) }
+    var plan: NetworkPlan {
+        var circumstances = NetworkPlan.Circumstances()
+        circumstances.time = process.time.wallClock
+        return NetworkPlan(view, tasks, node: node, own: description, circumstances)
+    }
 
     func startNetworks(of node: NodeID, tasks: [NetworkedTask], changed: @escaping () -> Void) {
         self.node = node
         self.tasks = tasks
     }
 
-    func takeRows(_ rows: [NetworkRow], beginsSession: Bool) { view.takeRows(rows, beginsSession: beginsSession) }
+    func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {
+        view.takeRows(rows, beginsSession: beginsSession, at: process.time.wallClock)
+    }
+
     func awaitRows(done: @escaping () -> Void) { process.time.after(.milliseconds(20), done) }
     func followTasks(_ tasks: [NetworkedTask]) { self.tasks = tasks }
 

@@ -1,0 +1,106 @@
+import Model
+import Store
+import Wire
+
+// A task that is replaced on purpose comes back in a moment, so its clients had better wait than fail. The nodes hold
+// new connections while a task has an open `Handover`. Without a health check, nothing says when the successor is ready;
+// but with an unchanged spec, it will listen where its predecessor did.
+
+extension Orchestrator {
+    /// Opens a handover for each task that the changes from `firstChange` on ask to stop, and that gets a successor.
+    mutating func handOverStoppedTasks(of service: Service, from firstChange: Int) {
+        let stopped = plan.changes[firstChange...].filter { $0.desired == .shutdown }.map(\.id)
+        guard !stopped.isEmpty, let time = holdMilliseconds(of: service) else { return }
+        let isStopped = Set(stopped)
+        let staying = view.store.tasks(of: service.id).filter { $0.isActive && !isStopped.contains($0.id) }
+        let successors = Dictionary(staying.map { (Position($0), $0) }) { _, later in later }
+        for task in stopped.compactMap(view.store.task) where getsSuccessor(task) {
+            guard let until = endOfHold(for: task, lasting: time) else { continue }
+            guard let successor = successors[Position(task)] else {
+                var handover = Handover(.leaving, until: until)
+                // A task that never got ready has nothing to report, and passes on what it was to listen on.
+                if !view.mayServe(task) { handover.ports = task.handover?.ports ?? [] }
+                plan.editChange(task.id) { $0.handover = handover }
+                continue
+            }
+            guard !view.runs(successor) else { continue }
+            var handover = successor.handover ?? Handover()
+            handover.stage = .arriving
+            handover.until = until
+            plan.editChange(successor.id) { $0.handover = handover }
+        }
+    }
+
+    /// Gives a new task the handover of its position, if there is one.
+    mutating func passHandover(to task: inout StoredTask, of service: Service, at occupied: Occupied) {
+        let spec = task.spec ?? service.spec?.task
+        if let beside = occupied.active.first {
+            let ports = expectedPorts(after: beside, for: spec)
+            guard !ports.isEmpty, let time = holdMilliseconds(of: service) else { return }
+            task.handover = Handover(.arriving, until: .zero)
+            task.handover?.ports = ports
+            task.handover?.listenMilliseconds = time
+            return
+        }
+        guard let last = occupied.tasks.last(where: { $0.heldUntil ?? .zero > view.time }), let until = last.heldUntil
+        else { return }
+        task.handover = Handover(.arriving, until: until)
+        task.handover?.ports = expectedPorts(after: last, for: spec)
+        task.handover?.listenMilliseconds = view.time.milliseconds(until: until)
+        plan.editChange(last.id) { $0.handover = Handover() }
+    }
+
+    /// Whether a successor may be created beside a position's task. First that task's node is asked where it listens.
+    mutating func knowsListeners(at occupied: Occupied, of service: Service) -> Bool {
+        guard let task = occupied.active.first, holdMilliseconds(of: service) != nil,
+            canReportListeners(task), isUnchanged(service.spec?.task, since: task)
+        else { return true }
+        guard view.status(task).listeners == nil else { return true }
+        var until = view.time.adding(milliseconds: PlanLimits.listenersMilliseconds)
+        if let asked = task.handover, asked.stage == .asked {
+            // A later end was set by a clock that ran ahead.
+            guard view.time < asked.until, asked.until <= until else { return true }
+            until = asked.until
+        } else {
+            plan.editChange(task.id) { $0.handover = Handover(.asked, until: until) }
+        }
+        awaitsTasks = true
+        plan.wake(at: until)
+        return false
+    }
+
+    /// `nil`: the service's connections are never held.
+    private func holdMilliseconds(of service: Service) -> UInt64? {
+        guard view.store.level >= FeatureLevel.handovers, let time = service.spec?.holdMilliseconds else { return nil }
+        return time > 0 ? time : nil
+    }
+
+    /// A global service's task is not replaced on a node that takes no tasks.
+    private func getsSuccessor(_ task: StoredTask) -> Bool {
+        task.isActive && (task.slot > 0 || view.store.sharedNode(task.boundNode)?.value.takesTasks == true)
+    }
+
+    /// Only a task that takes traffic begins a hold. One that is stopped on its way up does not make a hold longer.
+    private func endOfHold(for task: StoredTask, lasting milliseconds: UInt64) -> Timestamp? {
+        guard view.mayServe(task) else { return task.heldUntil.flatMap { view.time < $0 ? $0 : nil } }
+        return task.addresses.isEmpty || task.isStep ? nil : view.time.adding(milliseconds: milliseconds)
+    }
+
+    private func canReportListeners(_ task: StoredTask) -> Bool {
+        let level = view.store.sharedNode(task.nodeID)?.value.description?.level ?? 0
+        return level >= FeatureLevel.handovers && !task.addresses.isEmpty && view.runs(task)
+            && view.status(task).health == nil && !view.isSilent(task.nodeID)
+    }
+
+    private func expectedPorts(after task: StoredTask, for spec: TaskSpec?) -> [UInt32] {
+        guard isUnchanged(spec, since: task) else { return [] }
+        let reported = view.status(task).listeners?.ports ?? []
+        return reported.isEmpty && !task.isActive ? task.handover?.ports ?? [] : reported
+    }
+
+    private func isUnchanged(_ spec: TaskSpec?, since task: StoredTask) -> Bool {
+        var spec = spec
+        spec?.keepOneOffRequests(of: task.spec)
+        return spec == task.spec
+    }
+}
