@@ -18,6 +18,8 @@ FILES = Path(__file__).resolve().parent / "WordPress"
 ROTATIONS = 10
 # Only the database has the title, so a page that shows it was made with a login that works.
 TITLE = "Notes from the allotment"
+# The list of links is such a page. Twenty front pages a second would need more than a whole core.
+PAGE = "/wp-links-opml.php"
 # What the entry points and the packages' own scripts take for granted.
 ESSENTIALS = ["bash", "dash", "coreutils", "grep", "sed", "tar", "hostname"]
 IMAGES = {"mariadb:10.11": ["mariadb-server"], "wordpress:6.1": ["wordpress", "wordpress-theme-twentytwentythree"]}
@@ -45,6 +47,8 @@ def hosts_with_images():
         for image, root in roots.items():
             gather(image, root)
         with booted(m1="docker", w1="docker") as cluster:
+            # WordPress looks for updates. Without a resolver, that request would hang, and delay Apache's exit.
+            cluster.must("outside", "dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --pid-file --local=/#/")
             for host in cluster.hosts:
                 docker = f"DOCKER_BUILDKIT=0 docker -H unix://{cluster.folder}/{host}/engine/engine.sock"
                 for image, root in roots.items():
@@ -110,7 +114,7 @@ def current_user(cluster):
 
 def wordpress():
     """Ten rotations of WordPress's login fail no request, and lose no upload"""
-    need("apt-get", "docker", "dockerd", "mariadb")
+    need("apt-get", "docker", "dockerd", "dnsmasq", "mariadb")
     with hosts_with_images() as cluster:
         cluster.must("m1", f"mkdir blog; cp {FILES}/compose.yml blog")
         report = cluster.must("m1", "cd blog; conclave stack secure --yes --rotate 30d blog")
@@ -120,7 +124,7 @@ def wordpress():
         site.install()
 
         users = [current_user(cluster)]
-        with knocking(cluster, "outside", TITLE, *(f"{url}/?feed=rss2" for url in site.urls)) as knocks:
+        with knocking(cluster, "outside", TITLE, *(url + PAGE for url in site.urls)) as knocks:
             for number in range(1, ROTATIONS + 1):
                 site.upload(f"week-{number}")
                 cluster.must("m1", "conclave secret rotate --wait blog_login")
