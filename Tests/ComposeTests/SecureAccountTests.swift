@@ -86,19 +86,19 @@ struct SecureAccountTests {
 
     @Test(arguments: [
         (mariadb, "{DB_PASS: $PW}", "none is written beside DB_PASS"),
-        (mariadb, "{DB_USER: root, DB_PASS: $PW}", "logs in as root"),
+        (mariadb, "{DB_USER: root, DB_PASS: $PW}", "logs in as root, and none of its variables names a database"),
         (mariadb, "{A: b}", "no other service was found"),
         (
             "db: {image: mysql, environment: {MYSQL_USER: a, MYSQL_PASSWORD: $PW}}", "{}",
             "MYSQL_ROOT_PASSWORD is not set"
         ),
-        (mariadb, "{DB_HOST: other.example.org, DB_USER: ann, DB_PASS: $PW}", "no other service was found"),
+        (mariadb, "{DB_HOST: other.example.org, DB_USER: ann, DB_PASS: $PW}", "connects to another host"),
         (mariadb, "{DB_HOST: pooler, DB_USER: ann, DB_PASS: $PW}", "connects to another host"),
         ("db: {image: bitnami/mariadb}", "{}", "no service runs the usual image"),
     ])
     func `what can't be decided is said, and stays`(database: String, variables: String, cause: String) throws {
         let result = try secured(database, app: "environment: \(variables)")
-        #expect(result.undecided.count == 1 && result.undecided[0].contains(cause), "\(result.undecided)")
+        #expect(result.undecided.count == 1 && result.undecided[0].reason.contains(cause), "\(result.undecided)")
         #expect(try result.stack.logins.isEmpty && result.keepsVariables())
     }
 

@@ -9,7 +9,7 @@ import Text
 struct Secured {
     let found: StackCredentials
     let stack: SecuredStack
-    private(set) var undecided: [String] = []
+    private(set) var undecided: [LoginRefusal] = []
     private let reader: StackReader
 
     init(

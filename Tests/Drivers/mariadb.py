@@ -8,6 +8,7 @@ from support import (
     ADMIN_PASSWORD,
     AWAY,
     AWKWARD,
+    REFUSED,
     Case,
     Rotator,
     authority,
@@ -97,6 +98,30 @@ class MariaDB(Rotator, Case):
         version = self.rotate(privileges="select, show view", host="/run/my.sock", tls=None)
         scripts = ["USE my_shop", "USE myxshop", "CREATE TABLE my_shop.t (i int)"]
         self.assertEqual([accepts(version, script) for script in scripts], [True, False, False])
+
+    def test_a_user_gets_its_privileges_on_each_listed_database(self):
+        sql("CREATE DATABASE my_queue; CREATE DATABASE myxqueue; CREATE DATABASE `my cache`")
+        self.refused("sees no database absent", admin="mighty", other_databases="my_queue,absent")
+        self.refused("not a list of names", other_databases="my_queue, ,a")
+        self.refused("GRANT ALL ON `my_queue`.*", "prepare", self.must(), other_databases="my_queue")
+        version = self.rotate(admin="mighty", other_databases="my_queue, my cache")
+        names = ["my_shop", "my_queue", "`my cache`", "myxqueue"]
+        self.assertEqual([accepts(version, f"CREATE TABLE {name}.jobs (i int)") for name in names], [1, 1, 1, 0])
+
+    def test_the_application_may_create_its_databases(self):
+        self.options |= {"admin": "mighty", "database": "blog", "other_databases": "blog_cache"}
+        self.refused("require-databases=false")
+        self.options["require_databases"] = "false"
+        old = self.rotate()
+        self.must("check", old)
+        self.assertNotIn("blog", sql("SHOW DATABASES"))
+        sql("CREATE DATABASE blog; CREATE DATABASE blog_cache; CREATE TABLE blog.posts AS SELECT 7", old)
+        self.assertFalse(accepts(old, "CREATE DATABASE blog_other"))
+        new = self.rotate()
+        self.must("retire", old)
+        self.assertEqual(sql("SELECT * FROM blog.posts", new), "7")
+        sql(f"REVOKE ALL ON blog.* FROM {new.username}")
+        self.refused("Access denied", "check", new, code=REFUSED)
 
     def test_names_stay_text(self):
         name = "`" + AWKWARD.replace("`", "``") + "`"

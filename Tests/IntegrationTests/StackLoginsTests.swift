@@ -36,13 +36,7 @@ struct StackLoginsTests {
     {
         let rig = try Rig("maria", ["m1": "docker"])
         defer { rig.tearDown() }
-        let image = rig.cluster.base.appending(path: "image").path
-        try rig.cluster.shell(
-            """
-            cp -R \(Repository.root.path)/Tests/IntegrationTests/Stacks/mariadb \(image) && mariadb-install-db --no-defaults \
-                --datadir=\(image)/seed --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
-            """)
-        try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb", "/usr/bin/mariadb-dump"])
+        try makeMariaDB(rig)
         let file = """
             services:
               app: {image: mariadb, command: sleep 1d, init: true, environment: {DB_USER: ann, DB_PASSWORD: $PW, OTHER_PASS: $PW}}
@@ -111,7 +105,17 @@ struct StackLoginsTests {
         #expect(try rig.must(1, "\(psql) 'SELECT n FROM orders' && \(mariadb) 'SELECT n FROM recent'") == "41\n42\n")
     }
 
-    private func makePostgres(_ rig: Rig) throws {
+    func makeMariaDB(_ rig: Rig) throws {
+        let image = rig.cluster.base.appending(path: "image").path
+        try rig.cluster.shell(
+            """
+            cp -R \(Repository.root.path)/Tests/IntegrationTests/Stacks/mariadb \(image) && mariadb-install-db --no-defaults \
+                --datadir=\(image)/seed --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
+            """)
+        try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb", "/usr/bin/mariadb-dump"])
+    }
+
+    func makePostgres(_ rig: Rig) throws {
         let programs = try #require(DatabaseHosts.programs)
         let parts =
             ["postgres", "initdb", "psql", "pg_isready", "pg_dump", "pg_restore"].map { "bin/\($0)" }

@@ -17,6 +17,15 @@ package struct DatabaseServer {
             guard !isOther, let kind = parts.last.flatMap({ Self.images[$0] }) else { return nil }
             self = kind
         }
+
+        /// How the names of the image's variables begin; an earlier one wins.
+        package var variablePrefixes: [String] {
+            switch self {
+            case .postgres: ["POSTGRES_"]
+            case .mariadb: ["MARIADB_", "MYSQL_"]
+            case .mysql: ["MYSQL_"]
+            }
+        }
     }
 
     package struct Account: Equatable {
@@ -39,9 +48,8 @@ package struct DatabaseServer {
 
     /// - Parameter variables: those of the server's service.
     package init(_ kind: Kind, variables: [String: String]) {
-        let prefixes = kind == .postgres ? ["POSTGRES_"] : kind == .mariadb ? ["MARIADB_", "MYSQL_"] : ["MYSQL_"]
         func name(_ ending: String) -> String? {
-            prefixes.map { $0 + ending }.first { variables[$0]?.isEmpty == false }
+            kind.variablePrefixes.map { $0 + ending }.first { variables[$0]?.isEmpty == false }
         }
         func value(_ ending: String) -> String? { name(ending).flatMap { variables[$0] } }
         let user = value("USER") ?? (kind == .postgres ? "postgres" : nil)

@@ -49,8 +49,8 @@ struct CredentialUse {
             return
         }
         let bytes = Array(text.utf8)
-        var range = Self.assignedValue(["user", "username", "user id", "userid", "uid"], in: bytes)
-        host = Self.assignedValue(["host", "server", "data source"], in: bytes).map(text.text) ?? Self.host(in: text)
+        var range = Self.assignedValue(["user", "username", "user id", "userid", "uid", "u"], in: bytes)
+        host = Self.host(inAddress: text)
         if bytes[..<span.range.lowerBound].last == UInt8(ascii: ":"), bytes[span.range.upperBound...].first == 0x40 {
             let end = span.range.lowerBound - 1
             range = (bytes[..<end].lastIndex(where: "/:=@ \"'".utf8.contains).map { $0 + 1 } ?? 0)..<end
@@ -66,26 +66,44 @@ struct CredentialUse {
     private static func variable(_ endings: [String], beside password: String, in variables: [String: String])
         -> (key: String, value: String)?
     {
-        func letters(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
-        let own = letters(password)
-        guard let ending = ["password", "passwd", "pass", "pwd", "pw"].first(where: own.hasSuffix) else { return nil }
-        let stem = String(own.dropLast(ending.count))
+        guard let stem = stem(ofPassword: password) else { return nil }
         let named = variables.filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }
         return endings.lazy.filter { !$0.isEmpty || stem.hasSuffix("user") }.compactMap { ending in
-            named.first { letters($0.key) == stem + ending }
+            named.first { letters(of: $0.key) == stem + ending }
         }.first
     }
 
+    static func letters(of name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
+
+    private static func passwordEnding(of name: String) -> String? {
+        ["password", "passwd", "pass", "pwd", "pw"].first(where: letters(of: name).hasSuffix)
+    }
+
+    /// `db` for `DB_PASSWORD`; `nil`: the name does not end as a password's does.
+    static func stem(ofPassword name: String) -> String? {
+        passwordEnding(of: name).map { String(letters(of: name).dropLast($0.count)) }
+    }
+
+    /// The likely name of another variable of the same login: `DB_USER` for `DB_PASSWORD`.
+    static func sibling(_ ending: String, of password: String) -> String {
+        passwordEnding(of: password).map { password.dropLast($0.count) + ending } ?? "DB_\(ending)"
+    }
+
     /// The value after a key such as `user=`, in a connection string or a query.
-    private static func assignedValue(_ keys: [String], in bytes: [UInt8]) -> Range<Int>? {
+    static func assignedValue(_ keys: [String], in bytes: [UInt8]) -> Range<Int>? {
         let small = bytes.map { (0x41...0x5a).contains($0) ? $0 | 0x20 : $0 }
         for word in keys {
-            guard let key = small.firstRange(of: Array("\(word)=".utf8)),
-                small[..<key.lowerBound].last.map(" ;&?".utf8.contains) ?? true
+            let places = small.ranges(of: Array("\(word)=".utf8))
+            guard let key = places.first(where: { small[..<$0.lowerBound].last.map(" ;&?:".utf8.contains) ?? true })
             else { continue }
             return key.upperBound..<bytes[key.upperBound...].prefix { !" ;&\"'\n".utf8.contains($0) }.endIndex
         }
         return nil
+    }
+
+    /// The host in a URL or a connection string.
+    static func host(inAddress text: String) -> String? {
+        assignedValue(["host", "server", "data source"], in: Array(text.utf8)).map(text.text) ?? host(in: text)
     }
 
     /// The host in `db`, `db:5432/shop`, `jdbc:mysql://db/shop` or `tcp(db:3306)/shop`.
@@ -96,7 +114,11 @@ struct CredentialUse {
     }
 
     /// Whether the host beside the password has one of these names.
-    func leads(to names: Set<String>) -> Bool { names.contains(String((host ?? "").prefix { !":,)".contains($0) })) }
+    func leads(to names: Set<String>) -> Bool { Self.isHost(host ?? "", among: names) }
+
+    static func isHost(_ host: String, among names: Set<String>) -> Bool {
+        names.contains(String(host.prefix { !":,)".contains($0) }))
+    }
 
     // MARK: - The account
 
@@ -112,6 +134,9 @@ struct CredentialUse {
         return families.lastIndex { family in family.contains { start in words.contains { $0.hasPrefix(start) } } }
     }
 
+    /// Whether a variable's name says that it is about an SQL database.
+    static func isOfDatabase(_ name: String) -> Bool { family(of: name) == 0 }
+
     /// Whether a variable's name allows that its value is a database's password.
     static func mayBeForDatabase(_ name: String) -> Bool {
         let words = CredentialWords.words(of: name)
@@ -121,6 +146,7 @@ struct CredentialUse {
 
     private var words: [String] { CredentialWords.words(of: span.variable) }
     private var isOfAdministrator: Bool { words.contains("admin") }
+    var isNamedForAdministrator: Bool { isOfAdministrator || words.contains("root") }
     var isOfRoot: Bool { user.map { $0.name == "root" } ?? words.contains("root") }
 
     private var family: Int? {
@@ -129,12 +155,13 @@ struct CredentialUse {
     }
 
     /// Whether it looks like the login of a database's account, whose password it equals.
-    func fits(_ account: DatabaseServer.Account, of server: DatabaseServer, named hosts: Set<String>) -> Bool {
+    ///
+    /// - Parameter isOnly: whether no other account of the server has that password.
+    func fits(_ account: DatabaseServer.Account, isOnly: Bool, named hosts: Set<String>) -> Bool {
         // A name without a dot may be a pooler in front of the server.
         let isElsewhere = host?.contains(".") == true && !leads(to: ["127.0.0.1"])
         guard leads(to: hosts) || family == 0 && !isElsewhere else { return false }
-        return user.map { $0.name == account.user }
-            ?? (server.kind == .postgres || isOfRoot == (account.user == "root"))
+        return user.map { $0.name == account.user } ?? (isOnly || isOfRoot == (account.user == "root"))
     }
 
     /// Whether an equal value is certain to be another account's.

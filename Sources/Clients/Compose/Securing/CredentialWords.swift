@@ -125,8 +125,12 @@ enum CredentialWords {
         let isOption =
             name.starts(with: "--".utf8) && bytes[name.endIndex] == 0x20
             && bytes[name.endIndex + 1] != UInt8(ascii: "-")
+        // As in `pg://db?u=shop&p=hunter2`.
+        let followsUser =
+            name.elementsEqual("p".utf8) && bytes[..<place].last == UInt8(ascii: "&")
+            && bytes[..<place].suffix(100).firstRange(of: "?u=".utf8) != nil
         guard isOption || bytes[name.endIndex] == UInt8(ascii: "="),
-            isCredential(name: String(decoding: name, as: UTF8.self))
+            followsUser || isCredential(name: String(decoding: name, as: UTF8.self))
         else { return nil }
         let start = name.endIndex + 1
         let isQuoted = "\"'".utf8.contains(bytes[start])

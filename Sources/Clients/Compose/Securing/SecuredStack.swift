@@ -53,11 +53,14 @@ package struct SecuredStack {
     private func rewrittenFiles(_ given: StackEdits) -> [StackReader.File]? {
         var edits = given
         guard !edits.declarations.isEmpty else { return found.files }
-        guard edits.isValid, let replaced = replacingScalars(edits) else { return nil }
+        guard edits.isValid else { return nil }
+        let texts = VariableTexts(found, edits)
+        guard let replaced = replacingScalars(texts.scalars) else { return nil }
+        for service in texts.overrides.keys where edits.needs[service] == nil { edits.needs[service] = [] }
         // A service that inherits its keys from another would inherit that one's new secrets, unless it has a list of
         // its own.
         for _ in 0..<2 {
-            guard let files = addingEntries(to: replaced, edits), var reader = try? found.reader.renewed(),
+            guard let files = addingEntries(to: replaced, texts, edits), var reader = try? found.reader.renewed(),
                 let after = try? reader.readStack(files), after.services.count == found.definition.services.count
             else { return nil }
             let wrong = zip(found.definition.services, after.services).filter { !isSame($0, $1, edits) }
@@ -69,28 +72,7 @@ package struct SecuredStack {
 
     // MARK: - Changing the text
 
-    /// The variables of a service that get actions, each with its origin and its new text.
-    private func newTexts(of spec: ServiceSpec, _ edits: StackEdits) -> [(
-        name: String, origin: VariableOrigin, text: String
-    )] {
-        let service = found.key(of: spec)
-        return (spec.task?.program?.environment ?? []).compactMap { line in
-            guard let parts = edits.actions[service]?[line.variableName],
-                let origin = found.reader.origins[service]?[line.variableName]
-            else { return nil }
-            let (text, prefix) = found.writtenText(of: line, at: origin)
-            return (
-                line.variableName, origin,
-                text.replacing(parts.map { ($0.range.lowerBound + prefix..<$0.range.upperBound + prefix, $0.text) })
-            )
-        }
-    }
-
-    private func replacingScalars(_ edits: StackEdits) -> [StackReader.File]? {
-        var texts: [Mark: String] = [:]
-        for case (_, .stackFile(let mark), let text) in found.definition.services.flatMap({ newTexts(of: $0, edits) }) {
-            texts[mark] = text
-        }
+    private func replacingScalars(_ texts: [Mark: String]) -> [StackReader.File]? {
         var files = found.files
         for (place, file) in files.enumerated() {
             guard var editor = YAMLEditor(file.text) else { return nil }
@@ -102,9 +84,9 @@ package struct SecuredStack {
         return files
     }
 
-    /// Gives the services their secrets, overrides the variables of an `env_file`, and declares the secrets.
+    /// Gives the services their secrets, overrides variables, and declares the secrets.
     private func addingEntries(
-        to files: [StackReader.File], _ edits: StackEdits
+        to files: [StackReader.File], _ texts: VariableTexts, _ edits: StackEdits
     ) -> [StackReader.File]? {
         let roots = files.compactMap { try? YAMLNode.read($0.text, file: $0.name) }
         var editors = files.compactMap { YAMLEditor($0.text) }
@@ -114,14 +96,23 @@ package struct SecuredStack {
             guard let secrets = edits.needs[key], let place = roots.lastIndex(where: { $0["services"]?[key] != nil }),
                 let service = roots[place]["services"]?.pair(key), !service.value.mark.precedes(service.mark)
             else { continue }
-            let overrides = newTexts(of: spec, edits).filter { if case .envFile = $0.origin { true } else { false } }
+            var overrides: [VariableTexts.Override] = []
+            for override in texts.overrides[key] ?? [] {
+                // A mapping can't have a key twice, so a variable that is the service's own alias is replaced.
+                let pair = service.value["environment"]?.pair(override.name)
+                let own = pair.flatMap { $0.mark.precedes(service.mark) ? nil : $0 }
+                if let own, editors[place].replaceAlias(of: own, with: override.text) { continue }
+                overrides.append(override)
+            }
             var additions: [Addition] = [Addition(key: "secrets", inList: true, entries: secrets)]
             if !overrides.isEmpty {
                 let inList = if case .sequence? = service.value["environment"]?.content { true } else { false }
                 let entries = overrides.map {
                     inList ? YAMLEditor.quoted("\($0.name)=\($0.text)") : "\($0.name): \(YAMLEditor.quoted($0.text))"
                 }
-                additions.insert(Addition(key: "environment", inList: inList, entries: entries), at: 0)
+                additions.insert(
+                    Addition(key: "environment", inList: inList, entries: entries, replaced: overrides.map(\.name)),
+                    at: 0)
             }
             if edits.startingFirst.contains(key) {
                 if let config = service.value["deploy"]?.pair("update_config") {
@@ -146,6 +137,8 @@ package struct SecuredStack {
         var key: String
         var inList: Bool
         var entries: [String]
+        /// The names of the inherited entries that give way to these.
+        var replaced: [String] = []
     }
 
     private static func add(
@@ -162,9 +155,12 @@ package struct SecuredStack {
         for addition in additions where ownPair(addition.key) == nil {
             let inherited: [String] =
                 switch service.value[addition.key]?.content {
-                case .sequence(let items)?: items.map(YAMLEditor.flowText)
+                case .sequence(let items)?:
+                    items.filter { !addition.replaced.contains($0.text?.variableName ?? "") }.map(YAMLEditor.flowText)
                 case .mapping(let mapping)?:
-                    mapping.pairs.map { "\(YAMLEditor.quoted($0.key)): \(YAMLEditor.flowText($0.value))" }
+                    mapping.pairs.filter { !addition.replaced.contains($0.key) }.map {
+                        "\(YAMLEditor.quoted($0.key)): \(YAMLEditor.flowText($0.value))"
+                    }
                 case .scalar?, nil: []
                 }
             editor.addKey(addition.key, inherited + addition.entries, inList: addition.inList, to: service, in: root)
@@ -194,6 +190,10 @@ package struct SecuredStack {
             wanted.update = wanted.update ?? UpdateConfig()
             wanted.update?.order = .startFirst
         }
+        wanted.task?.program?.environment += edits.added[service] ?? []
+        // An override takes another place among the variables than the one that it replaces.
+        wanted.task?.program?.environment.sort()
+        got.task?.program?.environment.sort()
         // Swift calls strings equal that differ in their bytes.
         return wanted.encoded() == got.encoded()
     }

@@ -96,13 +96,17 @@ package struct StackCredentials {
         ).sorted()
     }
 
-    /// The variables of a service that have a secret, and whose names allow that it is a database's password.
-    package static func possibleLogins(using secret: String, in spec: ServiceSpec) -> [String] {
+    /// The variables of a service that have a secret.
+    package static func variables(using secret: String, in spec: ServiceSpec) -> [String] {
         let program = spec.task?.program ?? ProgramSpec()
         let targets = program.secrets.filter { $0.secretName == secret }.compactMap(\.target?.name)
-        return program.variables.filter { name, value in
-            CredentialUse.mayBeForDatabase(name) && targets.contains { value.contains("{{secret \"\($0)\"") }
-        }.keys.sorted()
+        return program.variables.filter { _, value in targets.contains { value.contains("{{secret \"\($0)\"") } }
+            .keys.sorted()
+    }
+
+    /// The variables of a service that have a secret, and whose names allow that it is a database's password.
+    package static func possibleLogins(using secret: String, in spec: ServiceSpec) -> [String] {
+        variables(using: secret, in: spec).filter(CredentialUse.mayBeForDatabase)
     }
 
     /// The key of a service under which a password is written out, if the service would need it there to work.
@@ -281,7 +285,7 @@ extension VariableOrigin {
     }
 
     /// Whether the stack file has only the variable's name.
-    fileprivate func isPassedOn(_ scalars: [Mark: YAMLNode], _ name: String) -> Bool {
+    func isPassedOn(_ scalars: [Mark: YAMLNode], _ name: String) -> Bool {
         guard case .stackFile(let mark) = self, case .scalar(let scalar)? = scalars[mark]?.content else { return false }
         return scalar.isNull || scalar.text == name
     }

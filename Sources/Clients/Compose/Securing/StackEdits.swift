@@ -9,6 +9,10 @@ struct StackEdits {
     /// The new entries of the top-level `secrets`.
     private(set) var declarations: [String] = []
     private(set) var startingFirst: Set<String> = []
+    /// The variables of each service that get a rotating login.
+    private(set) var rotating: [String: Set<String>] = [:]
+    /// The variables that each service gets in addition, as `NAME=value`.
+    private(set) var added: [String: [String]] = [:]
 
     init(moving credentials: [StackCredentials.Credential], _ logins: [RotatingLogin], in stack: String) {
         let rotated = logins.flatMap(\.uses)
@@ -29,9 +33,18 @@ struct StackEdits {
                 let isInURL = use.scheme?.contains("://") == true
                 addSecret(login.key, at: use.span, of: use.service, isEncoded: isInURL)
             }
+            for client in login.clients { addVariables(of: client, login) }
             declarations += login.declarations
             startingFirst.formUnion(login.clients.filter { $0.whyStopFirst == nil && !$0.runsOnce }.map(\.service))
         }
+    }
+
+    private mutating func addVariables(of client: RotatingLogin.Client, _ login: RotatingLogin) {
+        rotating[client.service, default: []].formUnion(client.variables)
+        guard let names = client.added else { return }
+        added[client.service, default: []] += [
+            "\(names.user)={{secret \"\(login.nameKey)\"}}", "\(names.password)={{secret \"\(login.key)\"}}",
+        ]
     }
 
     private mutating func addSecret(_ key: String, at span: CredentialUse.Span, of service: String, isEncoded: Bool) {

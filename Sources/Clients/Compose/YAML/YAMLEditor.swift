@@ -77,6 +77,15 @@ struct YAMLEditor {
         edits.append(Edit(range: start..<end, text: gap + Self.quoted(text)))
     }
 
+    /// Writes a text in place of the alias under a key.
+    ///
+    /// - Returns: whether the value there is an alias.
+    mutating func replaceAlias(of pair: YAMLMapping.Pair, with text: String) -> Bool {
+        guard let name = alias(at: valueStart(of: pair)) else { return false }
+        edits.append(Edit(range: name.indices, text: Self.quoted(text)))
+        return true
+    }
+
     /// Adds entries to the list or mapping under a key.
     ///
     /// - Parameters:
@@ -84,9 +93,8 @@ struct YAMLEditor {
     ///   - inList: whether they are items.
     mutating func append(_ entries: [String], inList: Bool, to pair: YAMLMapping.Pair) {
         let start = valueStart(of: pair)
-        guard scalars[start...].first != "*" else {
+        if let name = alias(at: start) {
             // An alias is replaced by a copy, so that its other users stay as they are.
-            let name = scalars[start...].prefix { !Self.isBreak($0) && !" \t,]}".unicodeScalars.contains($0) }
             let copy = Self.flowText(pair.value).dropFirst().dropLast()
             let all =
                 ((copy.isEmpty ? [] : [inList ? String(copy) : "<<: " + String(String.UnicodeScalarView(name))])
@@ -170,6 +178,12 @@ struct YAMLEditor {
             guard let next = scalars[place...].first, next == "#" || Self.isBreak(next) else { return place }
             place = scalars[place...].firstIndex(where: Self.isBreak) ?? scalars.count
         }
+    }
+
+    /// The alias that begins at a place, with its star.
+    private func alias(at start: Int) -> ArraySlice<Unicode.Scalar>? {
+        guard scalars[start...].first == "*" else { return nil }
+        return scalars[start...].prefix { !Self.isBreak($0) && !" \t,]}".unicodeScalars.contains($0) }
     }
 
     private func skippingProperties(from start: Int) -> Int {

@@ -10,7 +10,13 @@ extension ProblemFinder {
 
     var loginProblems: [Problem] {
         store.secretsWithCheck.flatMap(checkProblems) + store.secretsWithUserName.flatMap(incompleteSets)
-            + store.secretsWithUserName.compactMap(oldPassword) + missingDrivers
+            + oldPasswords + missingDrivers
+    }
+
+    /// One problem for each server, which may have several rotating logins.
+    private var oldPasswords: [Problem] {
+        var servers: Set<String?> = []
+        return store.secretsWithUserName.compactMap(oldPassword).filter { servers.insert($0.object?.id).inserted }
     }
 
     /// A rotating login protects nothing while the passwords from the stack's files work too.

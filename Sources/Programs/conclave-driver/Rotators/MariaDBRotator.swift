@@ -2,7 +2,7 @@ import Bytes
 import Cryptography
 import DriverContract
 
-/// A user of MariaDB or MySQL for each version, with privileges on one database.
+/// A user of MariaDB or MySQL for each version, with privileges on the named databases.
 ///
 /// MySQL's second password would not do: a repeated `prepare` would push out the password that is in use.
 struct MariaDBRotator: UserRotator {
@@ -15,9 +15,12 @@ struct MariaDBRotator: UserRotator {
     static let settings =
         [
             Setting("database", "the application's database").explained(
-                "Each user gets privileges on this database only."),
+                "Each user gets privileges only on this one, and on those in other-databases."),
+            Setting("other-databases", "further databases of the application, as NAME,…", defaultValue: ""),
+            .boolean("require-databases", "whether each of those databases must exist").explained(
+                "Set it to false if the application creates one with its own login."),
             Setting(
-                "privileges", "each user's privileges on that database, such as SELECT,INSERT", defaultValue: "ALL"),
+                "privileges", "each user's privileges on those databases, such as SELECT,INSERT", defaultValue: "ALL"),
             Setting("user-host", "the hosts from which each user may log in, such as 10.0.%", defaultValue: "%"),
         ]
         + DatabaseAccess.settings(
@@ -31,6 +34,8 @@ struct MariaDBRotator: UserRotator {
         "REFERENCES", "SELECT", "SHOW CREATE ROUTINE", "SHOW VIEW", "TRIGGER", "UPDATE",
     ]
     private static let unknownThreadError = 1094
+    /// Only a user with privileges on a database learns that it does not exist.
+    private static let unknownDatabaseError = 1049
     /// MySQL's answer to `CREATE USER IF NOT EXISTS` for a user that exists, and has defined a view.
     private static let definerError = 4006
 
@@ -38,6 +43,7 @@ struct MariaDBRotator: UserRotator {
     let access: DatabaseAccess
     private let client: MariaDBClient
     private let privileges: String
+    private let databases: [String]
 
     var product: String { client.product }
 
@@ -50,6 +56,12 @@ struct MariaDBRotator: UserRotator {
             throw Failure("\(word) is not a privilege on a database", try: "--driver-opt privileges=SELECT,INSERT")
         }
         privileges = listed.joined(separator: ", ")
+        // The server allows no space at a name's end.
+        let others = run["other-databases"].unicodeScalars.split(separator: ",").map { String($0.drop { $0 == " " }) }
+        guard !others.contains(where: { $0.isEmpty || $0.hasSuffix(" ") }) else {
+            throw Failure("other-databases is not a list of names", try: "--driver-opt other-databases=queue,cache")
+        }
+        databases = [run["database"]] + others
         access = try DatabaseAccess(run)
         client = try MariaDBClient(access, prefersMySQL: run.driver == "mysql")
     }
@@ -66,7 +78,7 @@ struct MariaDBRotator: UserRotator {
         let rows = try client.runScript(
             """
             SELECT version();
-            SELECT 'found' FROM information_schema.schemata WHERE hex(schema_name) = upper('\(Hex.text(run["database"].utf8))');
+            SELECT concat('found ', lower(hex(schema_name))) FROM information_schema.schemata;
             SHOW GRANTS;
             \(Self.readOnlyQuery)
             """)
@@ -89,9 +101,13 @@ struct MariaDBRotator: UserRotator {
                 try: "GRANT \(missing.joined(separator: ", ")) ON *.* TO \(MariaDBClient.identifier(run["admin"]))"
                     + (mayCreate ? "; or leave old connections open with --driver-opt end-connections=false" : ""))
         }
-        guard rows.contains("found") else {
-            throw Failure("the administrator sees no database \(run["database"])", try: "create it, or \(grantAdvice)")
-        }
+        guard run.isOn("require-databases"),
+            let absent = databases.first(where: { !rows.contains("found \(Hex.text($0.utf8))") })
+        else { return }
+        throw Failure(
+            "the administrator sees no database \(absent)",
+            try: "create it, or \(grantAdvice(for: absent)); if the application creates it, set require-databases=false"
+        )
     }
 
     private static let readOnlyQuery = "SHOW GLOBAL VARIABLES LIKE 'read_only';"
@@ -104,8 +120,8 @@ struct MariaDBRotator: UserRotator {
             try: "name the primary as host, and replicas in try-hosts")
     }
 
-    private var grantAdvice: String {
-        let (database, admin) = (MariaDBClient.identifier(run["database"]), MariaDBClient.identifier(run["admin"]))
+    private func grantAdvice(for name: String) -> String {
+        let (database, admin) = (MariaDBClient.identifier(name), MariaDBClient.identifier(run["admin"]))
         return "GRANT ALL ON \(database).* TO \(admin) WITH GRANT OPTION"
     }
 
@@ -127,12 +143,16 @@ struct MariaDBRotator: UserRotator {
         try client.runScript(
             "CREATE USER IF NOT EXISTS \(user) \(method);\nALTER USER \(user) \(method) ACCOUNT UNLOCK;",
             ignoring: Self.definerError)
-        // In a grant, `a_b` also means the database `axb`, unless MySQL has partial revokes.
-        let pattern = server.contains("partial_revokes\tON") ? run["database"] : run["database"].escaping("_", "%")
-        do { try client.runScript("GRANT \(privileges) ON \(MariaDBClient.identifier(pattern)).* TO \(user);") } catch {
-            throw Failure(
-                "the new user did not get its privileges", why: error.why,
-                try: "\(grantAdvice); or list those that it holds in --driver-opt privileges")
+        for database in databases {
+            // In a grant, `a_b` also means the database `axb`, unless MySQL has partial revokes.
+            let pattern = server.contains("partial_revokes\tON") ? database : database.escaping("_", "%")
+            do {
+                try client.runScript("GRANT \(privileges) ON \(MariaDBClient.identifier(pattern)).* TO \(user);")
+            } catch {
+                throw Failure(
+                    "the new user did not get its privileges", why: error.why,
+                    try: "\(grantAdvice(for: database)); or list those that it holds in --driver-opt privileges")
+            }
         }
     }
 
@@ -141,7 +161,9 @@ struct MariaDBRotator: UserRotator {
             server.host == access.host && server.port == access.port
             ? client : try MariaDBClient(server, prefersMySQL: run.driver == "mysql")
         // A replica may have the user, and not yet its privileges.
-        do { try other.runScript("USE \(MariaDBClient.identifier(run["database"]));", as: login) } catch {
+        let script = databases.map { "USE \(MariaDBClient.identifier($0));" }.joined(separator: "\n")
+        let harmless = run.isOn("require-databases") ? nil : Self.unknownDatabaseError
+        do { try other.runScript(script, as: login, ignoring: harmless) } catch {
             throw error.exit == .away ? error : Failure(error.what, why: error.why, try: DatabaseAccess.tryLoginAdvice)
         }
     }

@@ -18,7 +18,8 @@ struct PasswordRetirement {
             After "stack secure --rotate" and a deploy, applications have a rotating login, but PostgreSQL, MariaDB or \
             MySQL still accepts the passwords of its administrator and of the application's first user. This command \
             gives those accounts random passwords, on the server and in their secrets. The database restarts once, and \
-            so does any service that still uses such a secret. If the command is interrupted, run it again.
+            so does any service that still uses such a secret. The command then lists the passwords from the stack's \
+            files that it did not replace. If it is interrupted, run it again.
             """,
         examples: [Example("conclave stack retire-passwords shop", "End the passwords that were in shop's .env file")],
         flags: [
@@ -66,6 +67,7 @@ struct PasswordRetirement {
             let code = try retirePasswords(of: service, kind)
             guard code == 0 else { return code }
         }
+        RemainingPasswords(try StackObjects(of: stack, StackNetworks(session), session)).show(session)
         return 0
     }
 

@@ -39,30 +39,56 @@ struct SecureReport {
         }
     }
 
-    func showLogins(planned: [RotatingLogin], undecided: [String]) {
+    func showLogins(planned: [RotatingLogin], undecided: [LoginRefusal]) {
         let schedule = (session.parsed.text("rotate") ?? "").printable
         for login in secured.logins {
             session.print(
                 "\nRotating: \(secretName(login.key)) and \(secretName(login.nameKey)), by the driver \(login.driver) "
                     + "at \(login.server), on the schedule \(schedule)")
-            for client in login.clients {
-                let order =
-                    client.whyStopFirst.map { "it pauses at each rotation, since \($0)" }
-                    ?? "it now updates start-first"
-                session.print(
-                    "    \(client.service) gets that login in \(client.variables.joined(separator: " and ").printable)"
-                        + (client.runsOnce ? "" : "; \(order)"))
-                guard let database = client.impliedDatabase else { continue }
-                session.printWarning(
-                    "no variable of \(client.service) names its database, and the default is its user's name, which "
-                        + "now changes; name \(database) in its address, or set PGDATABASE")
+            login.clients.forEach(showClient)
+            session.print("    " + Self.words(for: login.rights).printable)
+        }
+        if secured.logins.flatMap(\.clients).contains(where: { !$0.runsOnce && !$0.staysUp }) {
+            session.print(
+                "While a service's only task restarts, new connections to its published ports and virtual address wait "
+                    + "for up to a minute; in host mode and on local networks they are refused.")
+        }
+        let unwritten = planned.filter { !secured.logins.map(\.key).contains($0.key) }
+        for refusal in undecided + unwritten.map(LoginRefusal.init(unwritten:)) {
+            session.print("Not rotating: \(refusal.reason.printable)\n    try: \(refusal.advice.printable)")
+        }
+    }
+
+    private func showClient(_ client: RotatingLogin.Client) {
+        let order =
+            switch client.whyStopFirst {
+            case _ where client.runsOnce: ""
+            case nil: "; it now updates start-first, unless its image has a volume that the next task takes over"
+            case _ where client.staysUp: "; its tasks are replaced in turn"
+            case let reason?: "; it pauses at each rotation, since \(reason)"
             }
+        session.print(
+            "    \(client.service) gets that login in \(client.variables.joined(separator: " and ").printable)\(order)")
+        guard let database = client.impliedDatabase?.printable else { return }
+        session.printWarning(
+            "no variable of \(client.service) names its database, and the default is its user's name, which "
+                + "now changes; name \(database) in its address, or set PGDATABASE")
+    }
+
+    private static func words(for rights: RotatingLogin.Rights) -> String {
+        let danger = "so whoever steals it can create a login that outlives every rotation"
+        switch rights {
+        case .role(let role, isSuperuser: true):
+            return "The login is a superuser, as \(role) is, \(danger). To prevent that, let the application "
+                + "log in as a plain role that an init script creates."
+        case .role(let role, isSuperuser: false):
+            return "The login acts as the role \(role), and is a superuser only if the init script makes that role one."
+        case .databases(let names):
+            let grant = "The login has all privileges on \(names.joined(separator: " and ")), and on no other database."
+            guard rights.isSuperuser else { return grant }
+            return "\(grant) The database mysql makes it a superuser, \(danger). To prevent that, give the "
+                + "application a database of its own."
         }
-        let failed = planned.map(\.server).filter { !secured.logins.map(\.server).contains($0) }
-        let reasons = failed.map {
-            "\($0): its clients' variables can't be changed alone, as when an anchor shares them with it"
-        }
-        for reason in undecided + reasons { session.print("Not rotating: \(reason.printable)") }
     }
 
     /// - Parameter changed: the names of the files that have a new copy.
