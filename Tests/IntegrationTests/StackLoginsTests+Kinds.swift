@@ -8,7 +8,7 @@ extension StackLoginsTests {
     /// `blog` is root, and creates its database. `shop` has two databases, and shares its variables with the server.
     /// `wiki` and `flow` have users from init scripts. `cloud` has the name of an image that saves its login.
     private static let kindsFile = """
-        x-client: &client {image: mariadb, command: sleep 1d, init: true}
+        x-client: &client {image: client, command: sleep 1d, init: true}
         x-maria: &maria {MYSQL_USER: shop, MYSQL_PASSWORD: $SHOP_PW, MYSQL_DATABASE: shop}
         x-pg: &pg {POSTGRES_USER: boss, POSTGRES_PASSWORD: $BOSS_PW}
         services:
@@ -53,7 +53,8 @@ extension StackLoginsTests {
         defer { rig.tearDown() }
         try makeMariaDB(rig)
         try makePostgres(rig)
-        try rig.must(1, "\(rig.docker("m1")) tag postgres nextcloud\n" + Self.kindsScripts, input: Self.kindsFile)
+        try rig.must(1, "\(rig.docker("m1")) tag mariadb client && \(rig.docker("m1")) tag postgres nextcloud")
+        try rig.must(1, Self.kindsScripts, input: Self.kindsFile)
         let report = try rig.must(1, "conclave stack secure --yes --rotate 30d k")
         #expect(!report.contains("Not rotating") && report.contains("on shop and shop_queue, and on no"), "\(report)")
         #expect(report.ranges(of: "The login is a superuser, as boss is").count == 1, "\(report)")
@@ -75,7 +76,7 @@ extension StackLoginsTests {
             try clients.map { try rig.must(1, "conclave exec k_\($0).1 sh -c '\($1) \"\(statement)\"'") }
         }
         _ = try askAll("CREATE TABLE notes AS SELECT 7 AS n")
-        let names = "conclave exec k_blog.1 printenv DB_USER && conclave exec k_flow.1 printenv PGUSER"
+        let names = "conclave exec k_blog.1 sh -c 'echo $DB_USER' && conclave exec k_flow.1 sh -c 'echo $PGUSER'"
         let before = try rig.must(1, names).split(separator: "\n")
         try rig.must(
             1,
