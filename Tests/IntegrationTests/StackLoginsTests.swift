@@ -107,10 +107,11 @@ struct StackLoginsTests {
 
     func makeMariaDB(_ rig: Rig) throws {
         let image = rig.cluster.base.appending(path: "image").path
+        // A server that starts deletes the temporary tables of any other in the same folder.
         try rig.cluster.shell(
             """
             cp -R \(Repository.root.path)/Tests/IntegrationTests/Stacks/mariadb \(image) && mariadb-install-db --no-defaults \
-                --datadir=\(image)/seed --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
+                --datadir=\(image)/seed --tmpdir=\(image) --innodb-log-file-size=4M --skip-test-db --skip-name-resolve >/dev/null
             """)
         try rig.control("image", ["mariadb", image, "/usr/sbin/mariadbd", "/usr/bin/mariadb", "/usr/bin/mariadb-dump"])
     }
