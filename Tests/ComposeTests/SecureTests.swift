@@ -77,6 +77,18 @@ struct SecureTests {
         #expect(try secured.keepsVariables() && secured.values.count == 1)
     }
 
+    @Test(arguments: [
+        #"PASSWORD: "hunter2\n""#, #"PASSWORD: "hunter2\r\n\n""#, #"OPTS: "password='hunter2\n' b\n""#,
+        #"OPTS: "-k ${API_KEY}""#, #"JSON: "{${TOKEN}}""#, #"URL: "x://u:hunter2@h/\n""#,
+    ])
+    func `newlines and braces beside a password reach the task`(variable: String) throws {
+        let secured = try Secured(
+            "services: {a: {image: a, environment: {\(variable)}}}",
+            variables: ["API_KEY": "hunter2\n", "TOKEN": "hunter2"])
+        #expect(try secured.keepsVariables() && !secured.text.contains("hunter2"), "\(secured.text)")
+        #expect(secured.values.count == 1)
+    }
+
     @Test func `a password that a deploy would read as a template is named`() throws {
         let secured = try Secured(
             #"services: {a: {image: a, environment: {A_PASS: 'ab{{cd', B_PASS: '{{ .Task.Name }}'}}}"#)

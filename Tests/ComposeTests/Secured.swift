@@ -57,9 +57,10 @@ struct Secured {
             guard stack.moved.contains(where: { line.contains("{{secret \"\($0.key)\"") }) else { return line }
             var left = PayloadTemplate.Limits.workBytes
             // A task's own placeholders are filled in alike before and after, and stay as they are here.
-            let text = line.replacing(/\{\{(?!secret )/, with: #"{{"{{"}}"#)
+            let text = line.replacing(/\{\{(?!secret |"\{"\}\})/, with: #"{{"{{"}}"#)
             let filled = try PayloadTemplate.fill(Self.box(text), isSecret: false, from: inputs, within: &left)
-            return unsafe filled.text.borrow { unsafe String(decoding: $0, as: UTF8.self) }
+            // The helper drops a variable's last newline.
+            return unsafe filled.text.withoutFinalNewline.borrow { unsafe String(decoding: $0, as: UTF8.self) }
         }
     }
 

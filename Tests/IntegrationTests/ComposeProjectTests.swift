@@ -25,6 +25,7 @@ struct ComposeProjectTests {
         #expect(
             first.contains("Creating folder /srv/shop/data/db on node w1") && first.contains("privileged is ignored"),
             "\(first)")
+        #expect(first.contains("Unlike in Compose, container_name"), "\(first)")
         try rig.must(on: "w1", "test $(stat -c %a shop/data/db) = 755")
         for (task, name) in [("web", "store"), ("web", "database"), ("near", "store"), ("near", "base")] {
             try rig.waitFor(1, "conclave exec shop_\(task).1 ping -c 1 -W 1 \(name) | grep '^PING \(name) ('")
@@ -39,6 +40,7 @@ struct ComposeProjectTests {
         let again = try rig.must(
             1, "mkdir other && mv compose.yaml other && cd other && PW=1 \(Self.deploy) --prune shop")
         #expect(again.hasPrefix("Nothing has changed") && !again.contains("privileged"), "\(again)")
+        #expect(!again.contains("Unlike in Compose"), "\(again)")
         #expect(try rig.must(1, "cd other && PW=1 \(Self.deploy) --notes shop").contains("privileged is ignored"))
         try rig.must(1, "cd other && PW=1 NAME=renamed \(Self.deploy) shop")
         try rig.waitFor(1, "conclave exec shop_web.1 ping -c 1 -W 1 renamed | grep '^PING'")

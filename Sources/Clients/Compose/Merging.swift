@@ -160,9 +160,10 @@ enum Merging {
         var mapping = YAMLMapping()
         for item in items {
             guard case .scalar(let scalar) = item.content else { continue }
-            let parts = scalar.text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let value = parts.count == 2 ? Scalar(String(parts[1]), isPlain: false) : .null
-            mapping.set(String(parts[0]), YAMLNode(.scalar(value), item.mark), at: item.mark)
+            // As characters, the sign would form one with a combining mark after it.
+            let hasValue = scalar.text.utf8.contains(UInt8(ascii: "="))
+            let value = hasValue ? Scalar(scalar.text.variableValue, isPlain: false) : .null
+            mapping.set(scalar.text.variableName, YAMLNode(.scalar(value), item.mark), at: item.mark)
         }
         return mapping
     }

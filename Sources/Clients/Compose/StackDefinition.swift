@@ -51,6 +51,8 @@ package struct StackDefinition: Equatable, Sendable {
     package var variablesByKey: [String: [String: [String]]] = [:]
     /// Warnings about input that was accepted but may have surprising results.
     package var warnings: [Problem] = []
+    /// A line for each way in which Compose would run these files differently, and of which no warning tells.
+    package var composeDifferences: [String] = []
 }
 
 /// The problems for which a stack was refused.
@@ -86,6 +88,8 @@ package struct StackContext {
     var variablesByFile: [String: [String: String]] = [:]
     /// Variables that count as not set, in the environment and in every variable file.
     var omitted: Set<String> = []
+    /// The values that a service with an `env_file` gets where that has none, by the service's key.
+    var envFileDefaults: [String: [String: String]] = [:]
     /// Returns the contents of a file that a stack file names, or the reason why it can't be read.
     package var text: (String) -> Result<[UInt8], ComposeError.Reason>
 

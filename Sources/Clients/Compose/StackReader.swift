@@ -26,6 +26,7 @@ package struct StackReader {
     private(set) var variables: ProjectVariables
     /// The variables that each scalar of the files asks for.
     private(set) var uses: [Mark: [String]] = [:]
+    private(set) var literalDefaults: [String] = []
     /// Where each variable of each service is written, by the service's key.
     private(set) var origins: [String: [String: VariableOrigin]] = [:]
     /// The keys of the services whose profiles are not active.
@@ -65,6 +66,7 @@ package struct StackReader {
         let merged: YAMLNode
         do { merged = try loader.mergeFiles(files) } catch { throw StackProblems(error) }
         report.warn(of: loader.interpolation)
+        literalDefaults = loader.interpolation.literalDefaults
         (uses, context.variablesByFile) = (loader.interpolation.uses, loader.variablesByFile)
         return merged
     }
@@ -106,6 +108,7 @@ package struct StackReader {
         }
         guard refused.isEmpty else { throw StackProblems(problems: ordered(refused, files)) }
         definition.warnings = ordered(report.problems, files)
+        definition.composeDifferences = ComposeDifferences(definition, merged, self).lines
         return definition
     }
 

@@ -1,6 +1,7 @@
 import Bytes
 import Compose
 import Model
+import Wire
 
 extension FuzzTarget {
     /// Two stack files and a file of variables, separated by a byte that no text contains. The merged stack can be
@@ -127,6 +128,27 @@ private struct StackInput {
         let added = (try? reader.readStack(secured.files)).map { $0.secrets.count - found.definition.secrets.count }
         try Broken.unless(
             added == secured.moved.count + 2 * secured.logins.count, "the secured stack lacks its secrets")
+        try secureAgain(files, after: secured)
+    }
+
+    /// Checks that a second run, for which the variable file is gone, stores no stand-in and writes none.
+    private func secureAgain(_ files: [StackReader.File], after first: SecuredStack) throws(Broken) {
+        let secrets = first.moved.map { credential in
+            var spec = SecretSpec { $0.name = SecuredStack.secretName(credential.key, in: "s") }
+            spec.labels[StackLabel.namespace] = "s"
+            spec.labels[KeptSecret.label] = KeptSecret.external.rawValue
+            return Secret { $0.spec = spec }
+        }
+        let reader = StackReader(context(folder: "/srv"))
+        let earlier = EarlierSecrets(secrets: secrets, running: [], lastFiles: first.files, files: files, reader)
+        guard var found = try? StackCredentials.find(in: files, reader, also: [], after: earlier),
+            let reuse = try? SecretReuse(found.credentials, in: &found, isStored: { _, _ in false })
+        else { return }
+        let second = SecuredStack(found, moving: reuse.credentials)
+        _ = second.difference(from: first.files)
+        let stored = second.moved.filter { !reuse.reused.contains($0.key) }.map(\.value)
+        let texts = stored + second.files.map { String(decoding: $0.text, as: UTF8.self) }
+        try Broken.unless(!texts.contains { $0.contains("conclave.stored.") }, "a stand-in has left the command")
     }
 
     /// Checks that a written tree parses back to an equivalent tree.

@@ -19,7 +19,9 @@ enum StackFilePage {
             page.addTable(["Key", "Status", "Notes"], described + unsupportedRows(of: group, uses))
         }
         page.addHeading("Differences from Compose")
-        page.addParagraph("Besides the keys that are ignored or refused above, these are all that we know of.")
+        page.addParagraph(
+            "Besides the keys that are ignored or refused above, these are all that we know of. A stack's first deploy "
+                + "prints those that apply to its files, and `--notes` prints them again.")
         page.addTable(["Subject", "Compose", "Conclave"], differences)
         SettingLabels.add(to: &page)
         return page

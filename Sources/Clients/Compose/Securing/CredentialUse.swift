@@ -20,7 +20,7 @@ struct CredentialUse {
     let span: Span
     let value: String
     /// Whether the variable has the value in a URL's encoding.
-    let isEncoded: Bool
+    var isEncoded: Bool
     /// Where the value is written.
     let place: Mark
     /// The variable that is substituted there.

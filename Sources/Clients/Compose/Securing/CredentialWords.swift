@@ -86,10 +86,12 @@ enum CredentialWords {
         return whole(value)
     }
 
-    /// A template drops a value's last newline, so the newlines stay in the text.
-    static func whole(_ value: String) -> [Part] {
-        let count = value.utf8.count - value.utf8.reversed().prefix { $0 == 0x0a }.count
-        return mayBeCredential(value) ? [Part(range: 0..<count)] : []
+    static func whole(_ value: String) -> [Part] { mayBeCredential(value) ? [Part(range: 0..<value.utf8.count)] : [] }
+
+    /// A template drops a secret's last newline, so a credential's newlines stay in the template's text.
+    static func withoutFinalNewlines(_ range: Range<Int>, in value: String) -> Range<Int> {
+        let newlines = Array(value.utf8)[range].reversed().prefix { $0 == 0x0a }
+        return range.lowerBound..<range.upperBound - newlines.count
     }
 
     /// The passwords of URLs, and the values after `password=`, `--password` and similar words, in order.

@@ -60,7 +60,9 @@ package struct RotatingLogin {
             undecided += survey.refusals
             for (place, account) in survey.accounts.enumerated() {
                 let serverPart = found.databases.count > 1 ? "\(database.key)_" : ""
-                let stem = serverPart + (place == 0 ? "login" : "\(account.user.lowercased())_login")
+                let ofUser = "\(serverPart)\(account.user.lowercased())_login"
+                let stems = place == 0 ? [serverPart + "login", ofUser] : [ofUser]
+                let stem = found.earlier.loginKey(for: account.uses, orOneOf: stems, in: found)
                 logins.append(RotatingLogin(of: account, in: survey, named: stem, every: schedule, &found))
             }
         }

@@ -9,6 +9,11 @@ extension SecuredStack {
         package let isUsed: Bool
     }
 
+    /// Where the moved values are written. A stand-in is written nowhere.
+    package var writtenPlaces: [Mark] {
+        moved.flatMap(\.uses).filter { found.standIns[$0.value] == nil }.map(\.place)
+    }
+
     /// The variables in `.env` and `env_file`s that have moved values. Whether one is still used is found by reading the new
     /// files without it.
     package var oldVariables: [OldVariable] {

@@ -40,12 +40,21 @@ package struct SecuredStack {
         findUnusedValues()
     }
 
+    /// How the new files differ from the secure files of an earlier run; `nil`: those can't be read.
+    package func difference(from lastFiles: [StackReader.File]) -> StackDifference? {
+        // Stand-ins would hide a variable that the new files no longer give.
+        guard let reader = try? found.reader.renewed({ $0.envFileDefaults = [:] }) else { return nil }
+        return StackDifference(from: lastFiles, to: files, reader)
+    }
+
     package static func secretName(_ key: String, in stack: String) -> String { "\(stack)_\(key)" }
 
     /// Makes these changes in place of the earlier ones, if they come out right.
     private mutating func tryEdits(moving credentials: [Credential], _ rotating: [RotatingLogin]) -> Bool {
         guard let rewritten = rewrittenFiles(StackEdits(moving: credentials, rotating, in: found.reader.context.stack))
         else { return false }
+        let standIns = found.standIns.keys.map { Array($0.utf8) }
+        guard !rewritten.contains(where: { file in standIns.contains { file.text.contains($0) } }) else { return false }
         (files, moved, logins) = (rewritten, credentials, rotating)
         return true
     }
@@ -174,9 +183,7 @@ package struct SecuredStack {
         var (wanted, got) = (old, new)
         wanted.task?.program?.environment = (old.task?.program?.environment ?? []).map { line in
             guard let parts = edits.actions[service]?[line.variableName] else { return line }
-            var value = Array(line.variableValue.utf8)
-            for (range, text) in parts.reversed() { value.replaceSubrange(range, with: text.utf8) }
-            return line.variableName + "=" + String(decoding: value, as: UTF8.self)
+            return line.variableName + "=" + SecuredValue(line.variableValue, actions: parts).text
         }
         let added = (edits.needs[service] ?? []).map { key in
             SecretReference {

@@ -6,7 +6,7 @@ package struct StackCredentials {
     package struct Credential {
         /// Its secret's key in the new file.
         package var key = ""
-        fileprivate(set) var uses: [CredentialUse]
+        var uses: [CredentialUse]
 
         package var value: String { uses[0].value }
         /// Where the value is written.
@@ -44,14 +44,22 @@ package struct StackCredentials {
     /// The scalars of the files as they are written.
     private(set) var scalars: [Mark: YAMLNode] = [:]
     let databases: [StackDatabase]
+    /// The texts that stand for stored values, each with its secret's key.
+    let standIns: [String: String]
+    var earlier = EarlierSecrets()
     private let also: Set<String>
+    /// The keys that the files have themselves.
+    private var declaredKeys: Set<String> = []
     private var takenKeys: Set<String> = []
 
     /// The longest text of a variable that is a template, with room for its actions.
     private static let templateBytes = 3800
 
     /// - Parameter also: variables that are credentials whatever their names are.
-    package init(_ files: [StackReader.File], _ unused: StackReader, also: Set<String> = []) throws(StackProblems) {
+    package init(
+        _ files: [StackReader.File], _ unused: StackReader, also: Set<String> = [], standIns: [String: String] = [:]
+    ) throws(StackProblems) {
+        self.standIns = standIns
         // A service of an inactive profile shares its passwords with the others, but may be one that can't be deployed.
         var all = try unused.renewed { $0.profiles = ["*"] }
         var reader = try (try? all.readStack(files)) == nil ? unused.renewed() : all.renewed()
@@ -68,6 +76,7 @@ package struct StackCredentials {
         }
         takenKeys.formUnion(
             definition.services.flatMap { $0.task.files }.compactMap(\.target?.label).map { $0.lowercased() })
+        declaredKeys = takenKeys
         for spec in definition.services {
             let variables = spec.task?.program?.variables ?? [:]
             for line in spec.task?.program?.environment ?? [] { examineVariable(line, of: key(of: spec), variables) }
@@ -154,16 +163,25 @@ package struct StackCredentials {
         let substitutions = text.substitutions.filter { $0.range.lowerBound >= prefix && !$0.range.isEmpty }
             .map { (variable: $0.variable, range: $0.range.lowerBound - prefix..<$0.range.upperBound - prefix) }
         var parts = also.contains(name) ? CredentialWords.whole(value) : CredentialWords.parts(ofVariable: name, value)
-        for (variable, range) in substitutions
-        where also.contains(variable) || CredentialWords.isCredential(name: variable) {
-            guard CredentialWords.mayBeCredential(value.text(in: range)), value.text(in: range).utf8.last != 0x0a else {
-                continue
-            }
+        let named = substitutions.filter {
+            also.contains($0.variable) || CredentialWords.isCredential(name: $0.variable)
+        }
+        for range in named.map(\.range) where CredentialWords.mayBeCredential(value.text(in: range)) {
             // The file knows better than a guess where a password with an @ ends.
             if parts.contains(where: { $0.range.clamped(to: range) == range }) { continue }
             parts.removeAll { $0.range.overlaps(range) }
             parts.append(CredentialWords.Part(range: range))
         }
+        // A stand-in must never become part of a stored value, nor stay in the text.
+        for range in standIns.keys.flatMap({ Array(value.utf8).ranges(of: Array($0.utf8)) })
+        where !parts.contains(where: { $0.range == range }) {
+            parts.removeAll { $0.range.overlaps(range) }
+            parts.append(CredentialWords.Part(range: range))
+        }
+        for place in parts.indices {
+            parts[place].range = CredentialWords.withoutFinalNewlines(parts[place].range, in: value)
+        }
+        parts.sort { $0.range.lowerBound < $1.range.lowerBound }
         guard let origin else { return }
         guard !parts.isEmpty else {
             guard also.contains(name) || CredentialWords.isCredential(name: name), CredentialWords.hasStrayBraces(value)
@@ -207,8 +225,16 @@ package struct StackCredentials {
         credentials[place].absorb(new)
     }
 
-    /// The first free one of its variables' names, without the stack's name, which its secret's name begins with anyway.
-    private func preferredKey(of credential: Credential) -> String {
+    // MARK: - Keys
+
+    /// The first free one of its possible keys.
+    func preferredKey(of credential: Credential) -> String {
+        let keys = possibleKeys(of: credential)
+        return keys.first { !takenKeys.contains($0) } ?? keys[0]
+    }
+
+    /// Its variables' names, without the stack's name, which its secret's name begins with anyway.
+    func possibleKeys(of credential: Credential) -> [String] {
         let stem = credential.names[0].lowercased().split(separator: "_").filter {
             !["url", "uri", "dsn"].contains($0)
         }
@@ -218,16 +244,23 @@ package struct StackCredentials {
             ($0.count > stack.count && $0.starts(with: stack) ? $0.dropFirst(stack.count) : $0[...]).joined(
                 separator: "_")
         }
-        return keys.first { !takenKeys.contains($0) } ?? keys[0]
+        return keys.map(validKey)
+    }
+
+    /// Frees the keys that the credentials were given at first, and takes these.
+    mutating func reserveKeys(_ keys: Set<String>) { takenKeys = declaredKeys.union(keys) }
+
+    private func validKey(like requested: String) -> String {
+        let room = max(4, StoreLimits.nameBytes - reader.context.stack.utf8.count - 5)
+        return String(
+            decoding: requested.utf8.filter { $0.isAlphanumeric || $0 == UInt8(ascii: "_") }.prefix(room),
+            as: UTF8.self
+        ).split(separator: "_").joined(separator: "_")
     }
 
     /// A key that the file does not have, and that leaves the secret a valid name.
     package mutating func freeKey(like requested: String) -> String {
-        let room = max(4, StoreLimits.nameBytes - reader.context.stack.utf8.count - 5)
-        let stem = String(
-            decoding: requested.utf8.filter { $0.isAlphanumeric || $0 == UInt8(ascii: "_") }.prefix(room),
-            as: UTF8.self
-        ).split(separator: "_").joined(separator: "_")
+        let stem = validKey(like: requested)
         var (key, number) = (stem, 1)
         while !takenKeys.insert(key).inserted {
             number += 1

@@ -56,8 +56,11 @@ struct VariableTexts {
         guard let origin = found.reader.origins[service]?[name] else { return nil }
         let parts = edits.actions[service]?[name] ?? []
         let (written, prefix) = found.writtenText(of: line, at: origin)
-        let text = written.replacing(
-            parts.map { ($0.range.lowerBound + prefix..<$0.range.upperBound + prefix, $0.text) })
+        let secured = SecuredValue(line.variableValue, actions: parts)
+        let shifted = secured.replacements.map {
+            ($0.range.lowerBound + prefix..<$0.range.upperBound + prefix, $0.text)
+        }
+        let text = written.replacing(shifted) + secured.ending
         // A value that comes from the `.env` file must stay there.
         let isPassedOn = parts.isEmpty && origin.isPassedOn(found.scalars, name)
         let value = isPassedOn ? "${\(name)}" : prefix == 0 ? text : text.variableValue

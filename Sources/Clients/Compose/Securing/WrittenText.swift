@@ -18,13 +18,10 @@ struct WrittenText {
         var whole: [UInt8] = []
         for text in Self.split(written) {
             let expanded = (try? interpolation.expand(text, at: Mark("", line: 1, column: 1))) ?? text
-            let name =
-                text.hasPrefix("$")
-                ? String(text.dropFirst().drop { $0 == "{" }.prefix { $0.isLetter || $0.isNumber || $0 == "_" }) : ""
             pieces.append(
                 Piece(
                     written: text, range: whole.count..<whole.count + expanded.utf8.count,
-                    variable: name.isEmpty ? nil : name))
+                    variable: Self.variable(of: text)))
             whole += expanded.utf8
         }
         if whole != self.value { pieces = [Piece(written: Interpolation.escape(value), range: self.value.indices)] }
@@ -58,6 +55,20 @@ struct WrittenText {
             result += plain(place..<piece.range.upperBound)
         }
         return result
+    }
+
+    /// The variables of the substitutions that yield nothing, or fail.
+    static func emptySubstitutions(in written: String, variables: [String: String]) -> [String] {
+        var interpolation = Interpolation(variables)
+        return split(written).filter { text in
+            ((try? interpolation.expand(text, at: Mark("", line: 1, column: 1))) ?? "").isEmpty
+        }.compactMap(variable)
+    }
+
+    private static func variable(of piece: String) -> String? {
+        guard piece.hasPrefix("$") else { return nil }
+        let name = piece.dropFirst().drop { $0 == "{" }.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+        return name.isEmpty ? nil : String(name)
     }
 
     private func plain(_ range: Range<Int>) -> String {

@@ -23,10 +23,16 @@ extension ServiceReader {
             if values.updateValue(value, forKey: name) == nil { order.append(name) }
             origins[name] = origin
         }
-        for item in section.oneOrMore("env_file") {
+        let files = section.oneOrMore("env_file")
+        for item in files {
             for variable in fileVariables(item, own: known, earlier: values) {
                 guard let value = variable.value ?? context.variables(at: item.mark)[variable.name] else { continue }
                 set(variable.name, value, from: .envFile(variable.mark))
+            }
+        }
+        if let file = files.last, let defaults = context.envFileDefaults[self.name] {
+            for (name, value) in defaults.sorted(by: { $0.key < $1.key }) where values[name, default: ""].isEmpty {
+                set(name, value, from: .envFile(file.mark))
             }
         }
         for (name, value) in own {

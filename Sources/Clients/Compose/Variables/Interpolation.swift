@@ -25,6 +25,8 @@ struct Interpolation {
     var comparesDefaults = false
     /// Whether a word with a `$` that begins no variable, such as a password's hash, is literal, as in Swarm.
     var keepsHashes = false
+    /// The variables whose defaults were used, and were literal because of `keepsHashes`.
+    private(set) var literalDefaults: [String] = []
     /// The defaults that Swarm reads differently.
     private(set) var doubts: [Problem] = []
     /// Whether an unset `$word` without braces may be a part of a password, and so is counted but not named.
@@ -136,6 +138,7 @@ struct Interpolation {
         uses[mark, default: []].append(name)
         let set = variables[name].flatMap { countsEmpty && $0.isEmpty ? nil : $0 }
         guard (operation == "+") == (set != nil) else { return Array((set ?? "").utf8) }
+        if isLiteral, !isLenient { literalDefaults.append(name) }
         let word =
             if isLiteral {
                 Array(written)

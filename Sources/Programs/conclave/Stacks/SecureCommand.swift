@@ -1,7 +1,5 @@
-import Bytes
 import CommandLine
 import Compose
-import Glibc
 import Model
 import Store
 import Text
@@ -24,6 +22,10 @@ struct SecureCommand {
 
             With --rotate, the new file also gives the clients of PostgreSQL, MariaDB and MySQL a login that a driver \
             replaces on that schedule. The command shows these changes, and says where it could not decide.
+
+            Run it again when the project's files change. It reuses the stack's secrets and keeps their stored values, \
+            even where the files have others or none, and logins keep their schedule. It shows what differs from the \
+            last secure file, and then replaces that, keeping a copy that ends with .previous.
             """,
         examples: [
             Example("conclave stack secure -c compose.yml --dry-run shop", "Only list the credentials that it finds"),
@@ -36,7 +38,8 @@ struct SecureCommand {
             StackCommands.ignore,
             .text(
                 "rotate", nil, "schedule", "Give the clients of each database a login that rotates, such as every 30d"),
-            .boolean("yes", "y", "Move every credential that is found, without asking"),
+            .boolean(
+                "yes", "y", "Move every credential that is found, and replace the last secure file, without asking"),
             .list("skip", nil, "list", "Name of a variable to leave as it is"),
             .list("also", nil, "list", "Name of a variable to move even though it does not look like a credential"),
             Flags.dryRun,
@@ -57,7 +60,8 @@ struct SecureCommand {
         if let schedule = session.parsed.text("rotate") {
             try RotationSpec { $0.schedule = schedule }.checkScheduleForm()
         }
-        files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
+        let ignores = session.parsed.has("ignore-unsupported")
+        files = try StackFiles(stack, ignoresUnsupported: ignores, takesSecureCopies: false, session)
         if let other = files.files.first(where: { String(validating: $0.text, as: UTF8.self) == nil }) {
             throw Failure(.invalid, "\(other.name.printable) is not text in UTF-8", try: "save it as UTF-8")
         }
@@ -65,49 +69,53 @@ struct SecureCommand {
 
     private func secureStack() throws(Failure) -> Int32 {
         files.notes.forEach(session.printNote)
+        let copies = try SecureCopies(of: files, session)
+        let stored = try StoredSecrets(of: stack, session)
+        let earlier = EarlierSecrets(
+            secrets: stored.secrets, running: stored.services, lastFiles: copies.lastFiles, files: files.files,
+            files.reader)
         var found: StackCredentials
-        do { found = try StackCredentials(files.files, files.reader, also: Set(session.parsed.list("also"))) } catch {
+        do {
+            let also = Set(session.parsed.list("also"))
+            found = try StackCredentials.find(in: files.files, files.reader, also: also, after: earlier)
+        } catch {
             throw StackFiles.failure(error, "stack \(stack.printable) can't be read")
         }
         try checkNames(in: found)
-        var chosen: [Credential] = []
-        for credential in found.credentials where try isChosen(credential) {
-            if let twin = chosen.firstIndex(where: { isSameAccount($0, credential) }) {
-                chosen[twin].absorb(credential)
-            } else {
-                chosen.append(credential)
-            }
-        }
+        let chosen = try chooseCredentials(in: found, after: earlier)
+        let reuse = try SecretReuse(chosen, in: &found, isStored: stored.hasValue)
+        let schedule = session.parsed.text("rotate") ?? earlier.schedule
+        let plan = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, in: &found) }
+        let secured = SecuredStack(found, moving: reuse.credentials, rotating: plan?.logins ?? [])
+
         let isDry = session.parsed.has("dry-run")
-        var stored: Set<String> = []
-        for place in chosen.indices where !isDry {
-            // A secret of that name may be from an earlier run, or have another value, which must stay.
-            while let isSame = try compareStored(chosen[place]) {
-                if isSame {
-                    stored.insert(chosen[place].key)
-                    break
-                }
-                chosen[place].key = found.freeKey(like: chosen[place].key)
-            }
-        }
-        let plan = session.parsed.text("rotate").map { RotatingLogin.plan(every: $0, for: chosen, in: &found) }
-        let secured = SecuredStack(found, moving: chosen, rotating: plan?.logins ?? [])
-        let outputs = zip(files.files, secured.files).filter { $0.text != $1.text }.map { (old: $0, new: $1) }
-        if !isDry {
-            for output in outputs { try checkWritable(output.new) }
-            for credential in secured.moved where !stored.contains(credential.key) { try store(credential) }
-            for output in outputs { try write(output.new) }
+        if !secured.moved.isEmpty {
+            copies.showDifference(to: secured)
+            if !isDry { try save(secured, reuse, stored, copies) }
         }
         let report = SecureReport(secured: secured, files: files, session: session)
         report.showFindings()
-        if let plan { report.showLogins(planned: plan.logins, undecided: plan.undecided) }
+        report.showReuse(reuse)
+        if let plan, let schedule {
+            report.showLogins(planned: plan.logins, undecided: plan.undecided, schedule: schedule)
+        }
         guard !secured.moved.isEmpty else { return 0 }
         guard !isDry else {
             session.printNote("Nothing was changed (--dry-run)")
             return Session.changesPending
         }
-        report.showNextSteps(changed: Set(outputs.map(\.old.name)))
+        let changed = copies.outputs(of: secured).map(\.name)
+        report.showNextSteps(changed: Set(changed), hasFilesValues: reuse.hasFilesValues)
         return 0
+    }
+
+    /// No secret is stored if a file can't be written, and no file names a secret that is not stored.
+    private func save(_ secured: SecuredStack, _ reuse: SecretReuse, _ stored: StoredSecrets, _ copies: SecureCopies)
+        throws(Failure)
+    {
+        try copies.checkWritable(secured)
+        for credential in secured.moved where !reuse.reused.contains(credential.key) { try stored.store(credential) }
+        try copies.write(secured)
     }
 
     // MARK: - Choosing
@@ -125,8 +133,28 @@ struct SecureCommand {
         }
     }
 
+    /// Nothing is asked about the credentials that an earlier run has moved.
+    private func chooseCredentials(in found: StackCredentials, after earlier: EarlierSecrets) throws(Failure)
+        -> [Credential]
+    {
+        var chosen: [Credential] = []
+        for credential in found.credentials
+        where !credential.names.contains(where: session.parsed.list("skip").contains) {
+            guard !earlier.hasMoved(credential, in: found) else {
+                chosen.append(credential)
+                continue
+            }
+            guard try isChosen(credential) else { continue }
+            if let twin = chosen.firstIndex(where: { isSameAccount($0, credential) }) {
+                chosen[twin].absorb(credential)
+            } else {
+                chosen.append(credential)
+            }
+        }
+        return chosen
+    }
+
     private func isChosen(_ credential: Credential) throws(Failure) -> Bool {
-        guard !credential.names.contains(where: session.parsed.list("skip").contains) else { return false }
         guard !session.parsed.has("yes"), !session.parsed.has("dry-run") else { return true }
         guard
             let answer = session.ask(
@@ -144,75 +172,5 @@ struct SecureCommand {
         guard one.mayBeSame(as: other), !session.parsed.has("yes"), !session.parsed.has("dry-run") else { return false }
         return session.ask("\(other.names[0]) has the same value as \(one.names[0]). Must they always be equal?")
             == true
-    }
-
-    // MARK: - Secrets
-
-    private func secretName(_ credential: Credential) -> String { SecuredStack.secretName(credential.key, in: stack) }
-
-    /// Whether the secret of the credential's name is this stack's, and has its value; `nil`: there is none.
-    private func compareStored(_ credential: Credential) throws(Failure) -> Bool? {
-        let name = secretName(credential)
-        let list = ListObjects { $0.filters = [Filter { ($0.key, $0.values) = ("name", [name]) }] }
-        guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
-        guard let held = answer.secrets.compactMap(\.secret).first(where: { $0.name.lowercased() == name.lowercased() })
-        else { return nil }
-        guard held.spec?.labels[StackLabel.namespace] == stack, !held.isObtained else { return false }
-        return try session.isValue(credential.value, of: held)
-    }
-
-    /// The secret is the stack's, so that its file may later generate or fetch the value; and it outlives the stack.
-    private func store(_ credential: Credential) throws(Failure) {
-        let spec = SecretSpec {
-            $0.name = secretName(credential)
-            $0.labels[StackLabel.namespace] = stack
-            $0.labels[KeptSecret.label] = KeptSecret.external.rawValue
-        }
-        let change = VersionChange { $0.note = Secret.plainTextNote }
-        _ = try session.askDaemon(
-            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, SecretBox(text: credential.value), change) })
-        )
-    }
-
-    // MARK: - Files
-
-    /// `compose.secure.yml` for `compose.yml`.
-    static func newPath(for path: String) -> String {
-        guard let ending = [".yml", ".yaml", ".json"].first(where: path.hasSuffix) else { return path + ".secure" }
-        return path.dropLast(ending.count) + ".secure" + ending
-    }
-
-    private func checkWritable(_ file: StackReader.File) throws(Failure) {
-        let path = Self.newPath(for: file.name)
-        guard unsafe access(path, F_OK) != 0 else {
-            guard (try? ValueInput.text(path, limit: YAMLLimits.bytes)) != file.text else { return }
-            throw Failure(
-                .conflict, "\(path.printable) exists", why: "it may have your changes", try: "remove or rename it")
-        }
-        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
-        guard unsafe access(folder, W_OK) == 0 else { throw Self.unwritable(path) }
-    }
-
-    /// The new file gets the old one's permissions, since it has whatever could not be moved.
-    private func write(_ file: StackReader.File) throws(Failure) {
-        let path = Self.newPath(for: file.name)
-        var facts = stat()
-        let mode = unsafe stat(file.name, &facts) == 0 ? facts.st_mode & 0o666 : 0o600
-        let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
-        guard descriptor >= 0 else {
-            guard errno == EEXIST else { throw Self.unwritable(path) }
-            return
-        }
-        defer { close(descriptor) }
-        guard unsafe Glibc.write(descriptor, file.text, file.text.count) != file.text.count else { return }
-        let failure = Self.unwritable(path)
-        _ = unsafe unlink(path)
-        throw failure
-    }
-
-    private static func unwritable(_ path: String) -> Failure {
-        Failure(
-            .unspecified, "\(path.printable) can't be written",
-            why: unsafe String(cString: strerror(errno == 0 ? ENOSPC : errno)))
     }
 }

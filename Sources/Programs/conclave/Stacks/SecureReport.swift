@@ -39,12 +39,11 @@ struct SecureReport {
         }
     }
 
-    func showLogins(planned: [RotatingLogin], undecided: [LoginRefusal]) {
-        let schedule = (session.parsed.text("rotate") ?? "").printable
+    func showLogins(planned: [RotatingLogin], undecided: [LoginRefusal], schedule: String) {
         for login in secured.logins {
             session.print(
                 "\nRotating: \(secretName(login.key)) and \(secretName(login.nameKey)), by the driver \(login.driver) "
-                    + "at \(login.server), on the schedule \(schedule)")
+                    + "at \(login.server), on the schedule \(schedule.printable)")
             login.clients.forEach(showClient)
             session.print("    " + Self.words(for: login.rights).printable)
         }
@@ -91,30 +90,37 @@ struct SecureReport {
         }
     }
 
-    /// - Parameter changed: the names of the files that have a new copy.
-    func showNextSteps(changed: Set<String>) {
-        let paths = files.files.map { changed.contains($0.name) ? SecureCommand.newPath(for: $0.name) : $0.name }
+    /// - Parameters:
+    ///   - changed: the names of the files that have a new copy.
+    ///   - hasFilesValues: whether every secret has the value that the files have.
+    func showNextSteps(changed: Set<String>, hasFilesValues: Bool) {
+        let paths = files.files.map { changed.contains($0.name) ? SecureCopies.path(for: $0.name) : $0.name }
         let deploy =
             "conclave stack deploy \(secured.logins.isEmpty ? "" : "--wait ")\(files.commandLine(paths: paths, session))"
         if secured.logins.isEmpty {
-            session.print("\nEvery task gets the same variables from: \(deploy)\n")
+            let promise = hasFilesValues ? "Every task gets the same variables from" : "Deploy the new file"
+            session.print("\n\(promise): \(deploy)\n")
         } else {
             session.print("\nDeploy the new file: \(deploy)")
             session.print(
                 "Once the application works, end the old passwords: conclave stack retire-passwords \(stack.printable)\n"
             )
         }
-        var places = Set(secured.moved.flatMap(\.places).map { files.shortName($0.file) }).sorted()
+        var places = Set(secured.writtenPlaces.map { files.shortName($0.file) }).sorted()
         if isInRepository { places.append("the history of git, if they were ever committed") }
         if (try? StackCommands.stackServices(stack, session))?.isEmpty == false {
             places.append("each service's previous spec and earlier tasks, and the cluster's backups")
         }
-        session.print("The old values are still in \(places.joined(separator: "; ")), and in any copies.")
-        showOldVariables(andFiles: files.files.map(\.name).filter(changed.contains))
+        if !places.isEmpty {
+            session.print("The old values are still in \(places.joined(separator: "; ")), and in any copies.")
+        }
+        // A file without a password of its own stays, as the source of the next run.
+        let withValues = Set(secured.writtenPlaces.map(\.file))
+        showOldVariables(andFiles: files.files.map(\.name).filter(withValues.contains))
         session.print(
             "To replace \(secured.logins.isEmpty ? "a" : "any other") value, change it at its server, then run \"conclave secret update NAME\"."
         )
-        if !session.parsed.isGiven("rotate") {
+        if !session.parsed.isGiven("rotate"), secured.logins.isEmpty {
             session.print("With --rotate 30d, this command also lets a database's login rotate by itself.")
         }
     }
@@ -124,8 +130,10 @@ struct SecureReport {
         let unused = Dictionary(grouping: variables.filter { !$0.isUsed }, by: \.file).sorted { $0.key < $1.key }.map {
             "\($0.value.map(\.name).joined(separator: ", ").printable) from \(files.shortName($0.key))"
         }
-        session.print(
-            "After the deploy, remove \((unused + replaced.map(files.shortName)).joined(separator: ", and remove ")).")
+        let removals = unused + replaced.map(files.shortName)
+        if !removals.isEmpty {
+            session.print("After the deploy, remove \(removals.joined(separator: ", and remove ")).")
+        }
         for kept in variables where kept.isUsed {
             session.print("Keep \(kept.name.printable) in \(files.shortName(kept.file)): the new file still uses it.")
         }

@@ -46,13 +46,3 @@ struct StackChanges {
         removals += difference.removedSafeguards.map { "this deploy takes \($0) away from \(object)" }
     }
 }
-
-extension StackDefinition.Item {
-    var secretSpec: SecretSpec {
-        var spec = SecretSpec {
-            ($0.name, $0.templating, $0.driver, $0.rotation) = (name, templating, driver, rotation)
-        }
-        for key in labels.keys.sorted() { spec.labels[key] = labels[key] }
-        return spec
-    }
-}

@@ -30,7 +30,8 @@ enum StackCommands {
         discussion: """
             Deploy a new stack, or update an existing one.
 
-            Without -c, the command reads the current folder's compose file and its override, as Compose does. Several \
+            Without -c, the command reads the current folder's compose file and its override, as Compose does. It \
+            takes the copy from "stack secure" instead if that is the only file, or if the stack runs from it. Several \
             compose files are merged, and later files override earlier ones. Variables come from the \
             environment, then from a .env file beside the first compose file. Secrets and configs whose files changed \
             get new versions, which reach the running tasks together, in one rollout. If any part of the stack is \
@@ -53,7 +54,9 @@ enum StackCommands {
         ],
         flags: StackFiles.flags + [
             StackFiles.folderFlag, ignore, CommandValues.allowFlag,
-            .boolean("notes", nil, "Show the notes about the files, even if the last deploy has shown the same"),
+            .boolean(
+                "notes", nil, "Show the notes about the files, and the differences from Compose, as at the first deploy"
+            ),
             .boolean("prune", nil, "Remove services that are no longer in the compose files"),
             .boolean("wait", nil, "Wait until the tasks run"),
             .boolean("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),

@@ -53,6 +53,9 @@ struct StackDeployment {
         }
         origin.creatableSources = definition.creatableSources.sorted()
         origin.notes = showNotes(unless: held?.notes)
+        if before.services.isEmpty || session.parsed.has("notes") {
+            definition.composeDifferences.forEach(session.printNote)
+        }
         try adaptToLevel(origin)
     }
 

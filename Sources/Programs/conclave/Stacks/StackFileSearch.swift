@@ -3,34 +3,108 @@ import Compose
 import Glibc
 import Model
 import Text
+import Wire
 
-/// Finds the compose files of a command that has no `-c`, as Compose does.
-enum StackFileSearch {
+/// Finds the compose files of a command that has no `-c`, as Compose does, or their copies from `stack secure`.
+struct StackFileSearch {
     private static let names = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
     private static let overrides = ["compose", "docker-compose"].flatMap {
         ["\($0).override.yml", "\($0).override.yaml"]
     }
 
+    /// The project's own files. One of them may be gone, and have left only its copy.
+    private let originals: [String]
+
     /// - Parameter variables: those of the environment and the current folder's `.env`.
-    static func findPaths(variables: [String: String]) throws(Failure) -> [String] {
+    init(variables: [String: String]) throws(Failure) {
         let separator = variables["COMPOSE_PATH_SEPARATOR"]?.first ?? ":"
-        var paths = (variables["COMPOSE_FILE"] ?? "").split(separator: separator).map(String.init)
-        if paths.isEmpty {
-            guard let first = names.first(where: exists) else {
-                throw Failure(
-                    .invalid, "please specify a compose file (with --compose-file)",
-                    why: "this folder has no compose.yaml, compose.yml or docker-compose.yml",
-                    try: names.map(SecureCommand.newPath).first(where: exists).map { "-c \($0)" } ?? "")
-            }
-            paths = [first] + overrides.filter(exists).prefix(1)
+        let listed = (variables["COMPOSE_FILE"] ?? "").split(separator: separator).map(String.init)
+        guard listed.isEmpty else {
+            originals = listed
+            return
         }
-        let secured = paths.map { exists(SecureCommand.newPath(for: $0)) ? SecureCommand.newPath(for: $0) : $0 }
-        guard let (plain, copy) = zip(paths, secured).first(where: { $0 != $1 }) else { return paths }
+        guard let first = Self.firstPresent(of: Self.names) else {
+            throw Failure(
+                .invalid, "please specify a compose file (with --compose-file)",
+                why: "this folder has no compose.yaml, compose.yml or docker-compose.yml")
+        }
+        originals = [first, Self.firstPresent(of: Self.overrides)].compactMap(\.self)
+    }
+
+    /// The files for `stack secure`. An override of which only the copy is left has nothing to secure.
+    func ownPaths() throws(Failure) -> [String] {
+        guard Self.isOnlyCopy(originals[0]) else { return originals.filter { !Self.isOnlyCopy($0) } }
         throw Failure(
-            .invalid, "please choose between \(plain.printable) and \(copy.printable) (with --compose-file)",
-            why: "the first would put the passwords back in plain text",
-            try: secured.map { "-c \($0.printable)" }.joined(separator: " "))
+            .invalid, "this folder has no \(originals[0].printable)",
+            why:
+                "stack secure reads the project's own file, and writes \(SecureCopies.path(for: originals[0]).printable)",
+            try: "put the project's file here, or name it with -c")
+    }
+
+    /// The files for every other command. Where a file and its copy both exist, the running stack decides.
+    func choosePaths(for context: StackContext, _ session: Session) throws(Failure) -> [String] {
+        let paths = originals.map { Self.hasCopy($0) ? SecureCopies.path(for: $0) : $0 }
+        let doubled = originals.filter { Self.exists($0) && Self.hasCopy($0) }
+        guard let original = doubled.first else { return paths }
+        guard try isDeployed(from: paths, context, session) else {
+            throw Failure(
+                .invalid,
+                "please choose between \(original.printable) and \(SecureCopies.path(for: original).printable) "
+                    + "(with --compose-file)",
+                why: "the first would put the passwords back in plain text",
+                try: paths.map { "-c \($0.printable)" }.joined(separator: " "))
+        }
+        for original in doubled where Self.changeTime(original) > Self.changeTime(SecureCopies.path(for: original)) {
+            session.printWarning(
+                "\(original) is newer than \(SecureCopies.path(for: original)), which is read; to take over its changes: "
+                    + "conclave stack secure \(context.stack.isEmpty ? "STACK" : context.stack)")
+        }
+        return paths
+    }
+
+    /// The specs are the record: a stack runs from the copies if a service has a secret that only they declare. That also
+    /// holds after a rollback, and for a deploy from another machine.
+    private func isDeployed(from paths: [String], _ context: StackContext, _ session: Session) throws(Failure) -> Bool {
+        let keys = try Self.secretKeys(in: paths).subtracting(Self.secretKeys(in: originals.filter(Self.exists)))
+        guard !keys.isEmpty else { return false }
+        return try services(for: context, session).compactMap(\.spec).contains { spec in
+            let names = Set(keys.map { SecuredStack.secretName($0, in: spec.labels[StackLabel.namespace] ?? "") })
+            return spec.task?.program?.secrets.contains { names.contains($0.secretName) } == true
+        }
+    }
+
+    /// `stack config` names no stack and needs no cluster, so it goes by the stacks that were deployed from this folder.
+    private func services(for context: StackContext, _ session: Session) throws(Failure) -> [Service] {
+        guard context.stack.isEmpty else { return try StackCommands.stackServices(context.stack, session) }
+        session.awaitsRestart = false
+        let all = (try? StackCommands.stackServices(nil, session)) ?? []
+        return all.filter { service in
+            service.origin?.folder == context.absolute(".")
+                || StackFolders.remembered(by: service.origin, session) != nil
+        }
+    }
+
+    // MARK: - The folder
+
+    private static func secretKeys(in paths: [String]) throws(Failure) -> Set<String> {
+        var files: [StackReader.File] = []
+        for path in paths {
+            files.append(StackReader.File(name: path, text: try ValueInput.text(path, limit: YAMLLimits.bytes)))
+        }
+        return StackReader.declaredSecretKeys(in: files)
+    }
+
+    private static func firstPresent(of names: [String]) -> String? {
+        names.first(where: exists) ?? names.first(where: hasCopy)
     }
 
     private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
+    private static func hasCopy(_ path: String) -> Bool { exists(SecureCopies.path(for: path)) }
+    private static func isOnlyCopy(_ path: String) -> Bool { !exists(path) && hasCopy(path) }
+
+    /// In whole seconds, since a checkout writes its files in any order.
+    private static func changeTime(_ path: String) -> Int {
+        var facts = stat()
+        return unsafe stat(path, &facts) == 0 ? facts.st_mtim.tv_sec : 0
+    }
 }

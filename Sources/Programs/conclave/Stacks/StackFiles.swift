@@ -9,7 +9,7 @@ struct StackFiles {
     static let flags: [Flag] = [
         Flag.list(
             "compose-file", "c", "list",
-            "Compose file, or - for standard input (default the folder's compose.yaml, with its override file)"
+            "Compose file, or - for standard input (default the folder's compose.yaml or its secure copy, with its override file)"
         ).offering([.files]),
         Flag.list("env-file", nil, "list", "File of variables to read in place of .env").offering([.files]),
         .list("profile", nil, "list", "Profile whose services are included, or * for all (default $COMPOSE_PROFILES)"),
@@ -25,15 +25,19 @@ struct StackFiles {
     /// Says which files were read without being named.
     private(set) var notes: [String] = []
 
-    /// - Parameter ignoresUnsupported: whether an unsupported key is a warning instead of a failure.
-    init(_ stack: String, ignoresUnsupported: Bool, _ session: Session) throws(Failure) {
+    /// - Parameters:
+    ///   - ignoresUnsupported: whether an unsupported key is a warning instead of a failure.
+    ///   - takesSecureCopies: whether, without `-c`, the files of `stack secure` may be read in place of the project's own.
+    init(_ stack: String, ignoresUnsupported: Bool, takesSecureCopies: Bool = true, _ session: Session) throws(Failure)
+    {
         var paths = session.parsed.list("compose-file")
         var context = StackContext(
             stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported,
             folder: try Self.folder(of: "-"), text: Self.text)
         if paths.isEmpty {
             let here = try Self.readVariables(context, below: ".", session).reader
-            paths = try StackFileSearch.findPaths(variables: here.context.variables)
+            let search = try StackFileSearch(variables: here.context.variables)
+            paths = try takesSecureCopies ? search.choosePaths(for: here.context, session) : search.ownPaths()
             context.isForCompose = true
             notes = ["Reading \(paths.joined(separator: " and ").printable)"]
         }
@@ -146,9 +150,8 @@ struct StackFiles {
         var variables: [String: String] = [:]
         var index = 0
         while let line = unsafe environ[index] {
-            let parts = unsafe String(cString: line).split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            if parts.count == 2 { variables[String(parts[0])] = String(parts[1]) }
+            let text = unsafe String(cString: line)
+            if text.utf8.contains(UInt8(ascii: "=")) { variables[text.variableName] = text.variableValue }
             index += 1
         }
         return variables

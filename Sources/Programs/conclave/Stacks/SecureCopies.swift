@@ -1,0 +1,115 @@
+import CommandLine
+import Compose
+import Glibc
+import Model
+import Text
+
+/// The files that `stack secure` writes beside a project's own, and those that its last run has left there.
+struct SecureCopies {
+    private let files: StackFiles
+    private let session: Session
+    /// The texts of the existing copies, by the names of the project's files.
+    private var lastTexts: [String: [UInt8]] = [:]
+
+    init(of files: StackFiles, _ session: Session) throws(Failure) {
+        self.files = files
+        self.session = session
+        for file in files.files where unsafe access(Self.path(for: file.name), F_OK) == 0 {
+            lastTexts[file.name] = try ValueInput.text(Self.path(for: file.name), limit: YAMLLimits.bytes)
+        }
+    }
+
+    /// `compose.secure.yml` for `compose.yml`.
+    static func path(for original: String) -> String {
+        guard let ending = [".yml", ".yaml", ".json"].first(where: original.hasSuffix) else {
+            return original + ".secure"
+        }
+        return original.dropLast(ending.count) + ".secure" + ending
+    }
+
+    /// The stack's files with each existing copy in place of its original; none, if there is no copy.
+    var lastFiles: [StackReader.File] {
+        guard !lastTexts.isEmpty else { return [] }
+        return files.files.map { StackReader.File(name: $0.name, text: lastTexts[$0.name] ?? $0.text) }
+    }
+
+    /// The new texts that need a copy, under their originals' names. An existing copy is renewed even if its original has no
+    /// credential any more, since a deploy would take it.
+    func outputs(of secured: SecuredStack) -> [StackReader.File] {
+        zip(files.files, secured.files).filter { $0.text != $1.text || lastTexts[$0.name] != nil }.map(\.1)
+    }
+
+    // MARK: - Replacing
+
+    /// The paths of the existing copies that get another text.
+    private func replacedPaths(_ secured: SecuredStack) -> [String] {
+        secured.files.filter { file in lastTexts[file.name].map { $0 != file.text } == true }
+            .map { Self.path(for: $0.name) }
+    }
+
+    func showDifference(to secured: SecuredStack) {
+        let names = replacedPaths(secured).map(files.shortName).joined(separator: " and ")
+        guard !names.isEmpty else { return }
+        guard let lines = secured.difference(from: lastFiles)?.lines else {
+            return session.print("The last \(names) is not a valid stack file, and can't be compared\n")
+        }
+        guard !lines.isEmpty else {
+            return session.print("The last \(names) describes the same stack, in other text\n")
+        }
+        session.print("Differences from the last \(names):")
+        for line in lines { session.print("    \(line)") }
+        session.print("")
+    }
+
+    /// Asks before a copy is replaced, which may have the user's own changes.
+    func checkWritable(_ secured: SecuredStack) throws(Failure) {
+        for file in outputs(of: secured) where lastTexts[file.name] != file.text {
+            let path = Self.path(for: file.name)
+            let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+            guard unsafe access(folder, W_OK) == 0 else { throw Self.unwritable(path) }
+        }
+        let names = replacedPaths(secured).joined(separator: " and ").printable
+        guard !names.isEmpty, !session.parsed.has("yes"), session.ask("Replace \(names)?") != true else { return }
+        throw Failure(
+            .conflict, "\(names) was not replaced", why: "it may have your changes",
+            try: "move them into the project's own file, and repeat the command with --yes")
+    }
+
+    // MARK: - Writing
+
+    func write(_ secured: SecuredStack) throws(Failure) {
+        for file in outputs(of: secured) where lastTexts[file.name] != file.text {
+            let path = Self.path(for: file.name)
+            if let last = lastTexts[file.name] {
+                try Self.write(last, to: path + ".previous", withModeOf: path)
+                session.printNote("The last \(files.shortName(path)) is kept as \(files.shortName(path)).previous")
+            }
+            // The new file gets its original's permissions, since it has whatever could not be moved.
+            try Self.write(file.text, to: path, withModeOf: file.name)
+        }
+        // A deploy warns of a copy that is older than its original.
+        for file in outputs(of: secured) { _ = unsafe utimensat(AT_FDCWD, Self.path(for: file.name), nil, 0) }
+    }
+
+    /// Replaces a file with one rename, so that a full disk leaves the earlier one.
+    private static func write(_ text: [UInt8], to path: String, withModeOf model: String) throws(Failure) {
+        var facts = stat()
+        let mode = unsafe stat(model, &facts) == 0 ? facts.st_mode & 0o666 : 0o600
+        let draft = "\(path).\(getpid()).new"
+        let descriptor = unsafe open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
+        guard descriptor >= 0 else { throw unwritable(path) }
+        defer { close(descriptor) }
+        errno = 0
+        let isWritten = unsafe Glibc.write(descriptor, text, text.count) == text.count && fsync(descriptor) == 0
+        if isWritten, unsafe rename(draft, path) == 0 { return }
+        let failure = unwritable(path)
+        _ = unsafe unlink(draft)
+        throw failure
+    }
+
+    private static func unwritable(_ path: String) -> Failure {
+        Failure(
+            .unspecified, "\(path.printable) can't be written",
+            why: unsafe String(cString: strerror(errno == 0 ? ENOSPC : errno)))
+    }
+}

@@ -1,0 +1,17 @@
+import Compose
+
+extension SecureReport {
+    /// Names the secrets that were stored already, and those whose values differ from the files'.
+    func showReuse(_ reuse: SecretReuse) {
+        let stack = files.reader.context.stack
+        let reused = secured.moved.filter { reuse.reused.contains($0.key) }
+        guard !reused.isEmpty else { return }
+        let names = reused.map { SecuredStack.secretName($0.key, in: stack) }
+        session.print("Reused: \(names.joined(separator: ", "))")
+        for (credential, name) in zip(reused, names) where reuse.differing.contains(credential.key) {
+            session.print(
+                "Kept: \(name) keeps its stored value, which differs from that at \(files.place(credential.places[0])); "
+                    + "once its server has another, store that with: conclave secret update \(name)")
+        }
+    }
+}

@@ -1,0 +1,52 @@
+import Bytes
+import CommandLine
+import Compose
+import Model
+import Store
+import Wire
+
+/// The cluster's side of `stack secure`: what a stack has already, and the storing of new values.
+struct StoredSecrets {
+    /// Those whose names begin with the stack's, whoever owns them.
+    private(set) var secrets: [Secret] = []
+    private(set) var services: [ServiceSpec] = []
+    private let stack: String
+    private let session: Session
+
+    init(of stack: String, _ session: Session) throws(Failure) {
+        self.stack = stack
+        self.session = session
+        // A dry run is also useful before there is a cluster.
+        let isDry = session.parsed.has("dry-run")
+        if isDry { session.awaitsRestart = false }
+        do throws(Failure) {
+            let filter = Filter { ($0.key, $0.values) = ("name", [SecuredStack.secretName("", in: stack)]) }
+            let reply = try session.askDaemon(.listSecrets(ListObjects { $0.filters = [filter] }))
+            guard case .secrets(let answer)? = reply.result else { throw .unexpected }
+            services = try StackCommands.stackServices(stack, session).compactMap(\.spec)
+            secrets = answer.secrets.compactMap(\.secret)
+        } catch {
+            guard isDry else { throw error }
+            session.printNote("The stack's stored secrets are not considered: \(error.message)")
+        }
+    }
+
+    func hasValue(_ value: String, key: String) throws(Failure) -> Bool {
+        let name = SecuredStack.secretName(key, in: stack)
+        guard let secret = secrets.first(where: { $0.name == name }) else { return false }
+        return try session.isValue(value, of: secret)
+    }
+
+    /// The secret is the stack's, so that its file may later generate or fetch the value; and it outlives the stack.
+    func store(_ credential: StackCredentials.Credential) throws(Failure) {
+        let spec = SecretSpec {
+            $0.name = SecuredStack.secretName(credential.key, in: stack)
+            $0.labels[StackLabel.namespace] = stack
+            $0.labels[KeptSecret.label] = KeptSecret.external.rawValue
+        }
+        let change = VersionChange { $0.note = Secret.plainTextNote }
+        _ = try session.askDaemon(
+            .putSecret(PutSecret { ($0.spec, $0.value, $0.change) = (spec, SecretBox(text: credential.value), change) })
+        )
+    }
+}
