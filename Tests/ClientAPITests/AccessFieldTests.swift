@@ -23,7 +23,8 @@ import Wire
         "PutPiece": "| deployment secret config service set network",
         "DeployStack": "pieces prune rollout origin spared | deployment stack set",
         "StackOrigin": "folder is_folder_given notes creatable_sources |", "RollBackStack": "rollout | stack",
-        "ChangeRollout": "| reference action", "PreviewChange": "| secret config service stack",
+        "SteerStack": "action | stack", "ChangeRollout": "| reference action",
+        "PreviewChange": "| secret config service stack",
         "ChangeVolume": "node accepts_empty | volume",
         "ServiceSpec":
             "replicated global update rollback job dns_round_robin links | aliases name labels task dependencies",

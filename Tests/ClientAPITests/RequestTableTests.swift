@@ -100,7 +100,9 @@ import Wire
         #expect(
             try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest }
                 == ofNetworks.union(
-                    ofUsers + ofVolumes + ["list_grants", "delete_grant", "roll_back_stack", "report_secrets"])
+                    ofUsers + ofVolumes + [
+                        "list_grants", "delete_grant", "roll_back_stack", "steer_stack", "report_secrets",
+                    ])
         )
         let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
         let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }

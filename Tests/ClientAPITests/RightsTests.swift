@@ -24,7 +24,10 @@ import Wire
         try team.must(.secret("shop_timed", in: "shop") { $0.driver = Driver { $0.name = "postgres" } })
         let restart = Operation.replaceService(ReplaceService { ($0.reference, $0.restart) = ("shop_web", true) })
         #expect(users(who: .listServices(ListObjects())) == ["vic", "lou", "olga", "ann"])
-        for operation in [.scale("shop_web"), restart, .rotate("shop_timed")] {
+        let orders = [StackAction.stop, .start, .restart].map { action in
+            Operation.steerStack(SteerStack { ($0.stack, $0.action) = ("shop", action) })
+        }
+        for operation in [.scale("shop_web"), restart, .rotate("shop_timed")] + orders {
             #expect(users(who: operation) == ["olga", "ann"])
         }
         let held = try #require(try team.store.findService("shop_web").spec)
@@ -37,6 +40,14 @@ import Wire
             .deleteService(DeleteObject { $0.reference = "shop_web" }),
         ]
         for operation in deploying { #expect(users(who: operation) == ["ann"], "\(operation)") }
+    }
+
+    @Test func `a stopped stack shows as such to a viewer, and a cluster below level 13 refuses to stop one`() throws {
+        let stop = Operation.steerStack(SteerStack { ($0.stack, $0.action) = ("shop", .stop) })
+        #expect(#expect(throws: Failure.self) { try stop.checkLevel(12) }?.why.contains("level 13") == true)
+        try team.must(stop)
+        let shown = ShownService { $0.service = team.store.service(named: "shop_web") }
+        #expect(shown.viewed(.states).service?.isStopped == true)
     }
 
     @Test func `a refusal names the role and the command, and goes on record`() {
@@ -59,6 +70,7 @@ import Wire
             { stack in .deleteNetwork(DeleteObject { $0.reference = stack + "_net" }) },
             { stack in .service(Team.spec { $0.task?.program?.secrets = [.named(stack + "_key")] }) },
             { .secret($0 + "_key") },
+            { stack in .steerStack(SteerStack { ($0.stack, $0.action) = (stack, .stop) }) },
         ]
         for request in requests {
             let (other, none) = (team.refusal(request("mail")), team.refusal(request("void")))

@@ -68,6 +68,62 @@ struct StackLoginsTests {
         try expectDumpsAreRestored(rig)
     }
 
+    @Test func `a login outlasts a stop of its database, and a rollback restores its seed`() throws {
+        let rig = try Rig("stopped", ["m1": "docker"])
+        defer { rig.tearDown() }
+        try makePostgres(rig)
+        let shop = """
+            services:
+              app:
+                image: postgres
+                command: sleep 1d
+                init: true
+                environment: {PGHOST: db, PGUSER: shop, PGPASSWORD: $PW}
+                deploy: {update_config: {monitor: 1s}}
+              db:
+                image: postgres
+                environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: $PW}
+                volumes: ["data:/var/lib/postgresql/data"]
+                deploy: {update_config: {monitor: 1s}}
+            volumes: {data: {}}
+            """
+        let (deploy, psql) = ("conclave stack deploy -q --wait -c", "conclave exec shop_app.1 psql -At shop -c")
+        try rig.must(
+            1,
+            """
+            set -e; cat >compose.yml; echo PW=Tr0ub4dor >.env; conclave stack secure --yes --rotate 30d shop
+            \(deploy) compose.secure.yml shop; \(psql) 'CREATE TABLE orders AS SELECT 41 AS n'
+            conclave stack stop shop
+            """, input: shop)
+        let commands = ["secret check shop_login", "secret rotate shop_login", "stack rm shop"]
+        for command in commands {
+            let refused = try rig.run(on: "m1", "conclave \(command)")
+            #expect(refused.code != 0 && refused.all.contains("conclave stack start shop"), "\(refused.all)")
+        }
+        #expect(try rig.must(1, "conclave secret ls").contains("server stopped"))
+        #expect(try rig.must(1, "conclave problem ls --format '{{.Code}}'") == "old-password-works\n")
+
+        // The rotation that was asked for follows the start.
+        try rig.must(1, "conclave stack start -q shop")
+        try rig.waitFor(1, "conclave audit | grep 'rollout.complete.*v1 → v2'")
+        try rig.waitFor(1, "\(psql) 'SELECT n FROM orders' | grep -x 41")
+
+        try rig.must(
+            1,
+            """
+            echo wrong | conclave secret create wrong - && sed -E 's/^secrets:/&\\n  wrong: {external: true}/
+                s/(seeds:.*password: *)[a-z_]+/\\1wrong/; /seeds: *$/{n;s/: .*/: wrong/}' compose.secure.yml >wrong.yml
+            """)
+        let failed = try rig.run(on: "m1", "\(deploy) wrong.yml shop")
+        #expect(failed.code != 0 && failed.all.contains("got no value"), "\(failed.all)")
+        let back = try rig.must(1, "conclave stack rollback -q shop 2>&1")
+        #expect(back.contains("Rolling back the settings of secret shop_login"))
+        try rig.must(1, "conclave secret rotate --monitor 1s --wait shop_login && \(psql) 'SELECT n FROM orders'")
+
+        let removed = try rig.must(1, "conclave stack stop shop && conclave stack rm --retire=false shop 2>&1")
+        #expect(removed.contains("could not be retired") && removed.contains("Removing service shop_db"))
+    }
+
     /// Follows the page on backups, with the machine outside as the place of the copies.
     private func expectDumpsAreRestored(_ rig: Rig) throws {
         try makePostgres(rig)

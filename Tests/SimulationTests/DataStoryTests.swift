@@ -26,6 +26,12 @@ struct DataStoryTests {
         #expect(throws: Never.self) { try story.play() }
     }
 
+    @Test(arguments: ["stop,restart", "new-image,stop"])
+    func `a stack that is stopped or restarted keeps its data`(events: String) throws {
+        let story = DataStory(try #require(StoryEvent.story(named: events)), seed: 2)
+        #expect(throws: Never.self) { try story.play() }
+    }
+
     @Test(arguments: Effort.seeds(UInt64(1)...8))
     func `a seeded story about data keeps all demands`(seed: UInt64) {
         #expect(throws: Never.self) { try DataStory(StoryEvent.story(seed: seed), seed: seed).play() }

@@ -11,9 +11,9 @@ extension Cause {
     ///
     /// - Parameter tasks: by position, newest first.
     package static func all(of shown: ShownService, _ tasks: [ShownTask], now: Timestamp) -> [Cause] {
-        guard let service = shown.service.map({ $0.whileHeld ?? $0 }) else { return [] }
+        guard let service = shown.service.map({ $0.whileHeld ?? $0 }), !service.isStopped else { return [] }
         var positions: [[ShownTask]] = []
-        for each in tasks where each.stored.desired != .remove {
+        for each in tasks where each.stored.desired != .remove && !each.stored.isBygone {
             if positions.last?.last?.stored.position != each.stored.position { positions.append([]) }
             positions[positions.count - 1].append(each)
         }

@@ -40,7 +40,8 @@ extension Service {
         }
         if !current.aliases.isEmpty { object["Aliases"] = current.aliases.dockerJSON }
         if !current.links.isEmpty { object["Links"] = current.links.dockerJSON }
-        if let hold {
+        if isStopped { object["Stopped"] = true }
+        if let hold, !isStopped {
             object["HeldBack"] = [
                 "Since": hold.since.dockerJSON, "Reason": .string(reason?.fault?.revealed ?? ""),
                 "Failed": .bool(reason?.hasFailed == true),

@@ -94,6 +94,7 @@ extension RequestPlanner {
             var shown = ShownSecret()
             var bare = secret
             for place in bare.versions.indices { bare.versions[place].sealed = Bytes() }
+            if store.hasStoppedServer(secret) { bare.rotation?.isServerStopped = true }
             shown.secret = bare
             shown.seedOf = Self.shortened(store.rotationRules.seededSecrets(of: secret).map(\.name).sorted())
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
@@ -246,11 +247,12 @@ extension RequestPlanner {
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             shown.addProgress(ofJob: service, in: store, zones: zones)
+            if service.isStopped { (shown.desired, shown.nextRun) = (0, .zero) }
             if !list.references.isEmpty, shown.running > 0 {
                 let check = RestartCheck(of: service, in: store)
                 shown.restartProblem = check.problem() ?? check.waitOfUpdate(observed)
             }
-            if service.hold != nil {
+            if service.hold != nil, !service.isStopped {
                 let order = DeployOrder(
                     store, observed, at: observed.time)
                 shown.holdReason = order.reason(toHold: service)

@@ -144,6 +144,7 @@ extension RequestPlanner {
         case .rollBackStack(let rollback):
             return Planned(
                 command: .undoDeploy(UndoDeploy { ($0.stack, $0.rollout) = (rollback.stack, rollback.rollout) }))
+        case .steerStack(let steer): return Planned(command: .steerStack(steer))
         case .changeVolume(let change): return try plan(change)
         case .changeUser(var change):
             change.id = change.creates ? UserID(random: &generator) : .none
@@ -216,8 +217,20 @@ extension RequestPlanner {
             if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
         }
         try Self.checkChange(change, hasContent: hasValue, hasSpec: command.spec != nil)
+        if change.checks || change.retiresOld || change.retire { try checkServerRuns(of: secret, for: change) }
         guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
         return try planValue(replace.value, change, of: secret.id, for: .updateSecret(command))
+    }
+
+    /// A check or a retirement would wait for as long as the server's stack is stopped.
+    private func checkServerRuns(of secret: Secret, for change: VersionChange) throws(Failure) {
+        guard store.hasStoppedServer(secret), case let head = store.head(of: secret),
+            change.checks || head.versions.contains(where: \.isUnretired)
+        else { return }
+        let other = change.retire ? "; or, to leave it valid: conclave secret rm --retire=false \(head.name)" : ""
+        throw Failure(
+            .conflict, "the login of \(head.name) can't be \(change.checks ? "checked" : "retired") now",
+            why: "its server is stopped", try: head.serverStartAdvice + other)
     }
 
     private func plan(_ replace: ReplaceConfig) throws(Failure) -> Planned {

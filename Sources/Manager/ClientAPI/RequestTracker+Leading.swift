@@ -204,6 +204,8 @@ extension RequestTracker {
         }
         switch request.operation {
         case .rollBackStack(let rollback): reply.warning += "\n" + caveats.text(afterRollbackOf: rollback.stack)
+        // The caveats about the services' specs are no news.
+        case .steerStack: reply.warning = ""
         case .changeUser(let change):
             (reply.warning, reply.result) = (
                 caveats.text(after: change), .readers(Readers.added(at: store.time, in: store))

@@ -66,7 +66,9 @@ extension Leadership {
             guard let self else { return }
             runningHooks[run.call.secret] = nil
             guard !isStopped else { return }
-            if run.isPostponed(by: end.code) { stepHooks(.ended(run.call, .postponed)) } else { done(self, end) }
+            let isPostponed =
+                run.isPostponed(by: end.code) || end.failure != nil && run.hasLostServer(in: manager.store)
+            if isPostponed { stepHooks(.ended(run.call, .postponed)) } else { done(self, end) }
         }
     }
 

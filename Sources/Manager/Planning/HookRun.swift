@@ -98,6 +98,11 @@ package struct HookRun: Sendable {
             || code == .notYet && mayBePostponed && call.program == .prepare
     }
 
+    /// Whether a server's stack was stopped while the program ran, so that its failure says nothing.
+    package func hasLostServer(in store: ReplicatedStore) -> Bool {
+        servers.contains { store.service(boundAs: $0.bound)?.isStopped == true }
+    }
+
     /// The versions whose values the server should take now. Other options may mean another server, which gets none.
     private var validVersions: [StoredVersion] {
         guard call.program == .check || isServersOwn else { return [] }

@@ -26,7 +26,9 @@ extension Orchestrator {
         let isTooEarly =
             isSpecUntried && earlier.spec?.placement == supervisor.spec.placement
             && (supervisor.isPaused || wasLostDuringPull(last, supervisor))
-        guard hasFailed || isTooEarly, isUsable(earlier.spec) else { return false }
+        // A stop and a start must not carry a paused update to the positions that it has spared.
+        let wasSpared = supervisor.isPaused && last.isBygone && last.serviceRevision == earlier.serviceRevision
+        guard hasFailed || isTooEarly || wasSpared, isUsable(earlier.spec) else { return false }
         guard last.serviceRevision == earlier.serviceRevision else {
             createTask(supervisor.service, &occupied, like: earlier)
             return true

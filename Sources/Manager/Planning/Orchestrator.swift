@@ -58,6 +58,7 @@ struct Orchestrator {
         awaitedTask = nil
         newTask = nil
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
+        if service.isStopped { return planStoppedService(service) }
         if service.hold != nil { return planHeldService(service) }
         if service.isWithdrawn { return planWithoutNewTasks(service) }
         switch service.kind {

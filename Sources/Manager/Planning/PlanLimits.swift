@@ -74,6 +74,8 @@ package enum PlanLimits {
 extension PlanLimits {
     /// How often a deploy that is held back is examined while nothing happens.
     static let holdMilliseconds: UInt64 = 15_000
+    /// How often a stopped service looks whether the services that depend on it have ended.
+    static let stopOrderMilliseconds: UInt64 = 250
     /// How long a one-off job outlives its task: time for its client to read the output, which removes it sooner.
     static let oneOffMilliseconds: UInt64 = 600_000
 }

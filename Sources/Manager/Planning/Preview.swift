@@ -128,7 +128,11 @@ package struct Preview {
             addObject("service", name, "remove")
             return active.forEach { addTask($0, "stop") }
         }
-        addObject("service", name, before.service(id) == nil ? "create" : "update", after: awaited)
+        let old = before.service(id)
+        let isStarted = old?.isStopped == true && !service.isStopped
+        let action = old == nil ? "create" : isStarted && old?.spec == service.spec ? "start" : "update"
+        addObject("service", name, action, after: awaited)
+        guard !service.isStopped else { return }
         if let job = JobSupervisor(service, view) { return addJob(job) }
         let (wanted, surplus) = Orchestrator(view, crowdedOut: [], generator: SplitMix(seed: 0)).previewPositions(
             service)
@@ -143,9 +147,11 @@ package struct Preview {
             addTask(task, supervisor.startsFirst ? "replace, start first" : "replace", batch: batch)
         }
         for position in wanted { addStart(of: name, at: position) }
-        guard isReplaced else { return }
-        // A position whose program has ended, as a migration's has, runs the new spec too.
-        let ended = Set(after.tasks(of: id).filter { $0.slot > 0 && $0.desired != .remove }.map { Position($0) })
+        guard isReplaced || isStarted else { return }
+        // A position whose program has ended, as a migration's has, runs a new spec too.
+        let earlier = after.tasks(of: id).filter { $0.slot > 0 && $0.desired != .remove }
+        let lasts = Dictionary(grouping: earlier.byAge) { Position($0) }.compactMapValues(\.last)
+        let ended = Set(lasts.filter { isReplaced || $0.value.isBygone }.keys)
             .subtracting(active.map { Position($0) }).subtracting(surplus).subtracting(wanted)
         for position in ended.sorted() { addStart(of: name, at: position) }
     }

@@ -13,6 +13,7 @@ enum RestartSupervisor {
 
     /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
     static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
+        guard !last.isBygone else { return .create(after: .zero, failures: 0) }
         guard !last.isLostWithHost else { return .never }
         if wasRefusedByNode(last) {
             return .create(after: time.adding(milliseconds: nodeDelay(after: last)), failures: last.failures)

@@ -9,11 +9,12 @@ package struct ServerState: Equatable, Sendable {
     package let bound: BoundService
     /// The tasks that run, with their addresses.
     package private(set) var tasks: [(id: TaskID, address: String, isInNetwork: Bool)] = []
-    /// Why it can't be reached, and is not about to be; `nil` without any task: it is starting.
+    /// Why it can't be reached, and is not about to be; `nil` without any task: it is starting, or its stack is stopped.
     package private(set) var absence: String?
     /// Whether a task may not answer yet.
     package private(set) var isWarmingUp = false
 
+    /// Whether programs wait for the service, instead of failing.
     package var isStarting: Bool { tasks.isEmpty && absence == nil }
 
     package static func == (left: Self, right: Self) -> Bool {
@@ -30,7 +31,8 @@ package struct ServerState: Equatable, Sendable {
             absence = "service \(bound.service) does not exist"
             return
         }
-        let all = store.tasks(of: service.id)
+        guard !service.isStopped else { return }
+        let all = store.tasks(of: service.id).filter { !$0.isBygone }
         for task in all where task.isActive && observed.tasks[task.id]?.state == .running {
             if let address = task.addresses.first?.address {
                 tasks.append((task.id, "\(IPv4Address(address))", true))

@@ -31,6 +31,7 @@ extension ReplicatedStore {
         case .moveVolume(let command): return try moveVolume(command, at)
         case .declareLost(let command): return try declareLost(command, at)
         case .undoDeploy(let command): return try undoDeploy(command, at)
+        case .steerStack(let command): return try steerStack(command, at)
         case .addNode(let command): return try addNode(command, at)
         case .updateNode(let command): return try updateNode(command, at)
         case .removeNode(let command): return try removeNode(command, at)
@@ -107,6 +108,7 @@ extension ReplicatedStore {
         case .publishStack(let publish):
             return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
         case .undoDeploy(let undo): return AuditRecord("stack.rollback", at, name: undo.stack)
+        case .steerStack(let steer): return AuditRecord("stack.\(steer.action.word)", at, name: steer.stack)
         case .declareLost(let lost):
             let detail = lost.acceptsEmpty ? "with their data" : ""
             return AuditRecord("node.lost", at, name: Names.list(lost.nodes), detail: detail)

@@ -29,6 +29,7 @@ extension Overview {
 
     private func actions(for service: Service) -> [JSON] {
         let name = service.name
+        guard !service.isStopped else { return [] }
         guard service.kind != .job else {
             return [Action(verb: .restart, name: name).json("Run again", asking: "Run job \(name) again?")]
         }

@@ -24,6 +24,7 @@ extension Overview {
 
     private func nextRotationCell(_ secret: Secret) -> Cell {
         guard let next = secret.nextRotation else { return "" }
+        if secret.rotation?.isServerStopped == true { return "server stopped" }
         let span = Int64(clamping: max(next, now).rawValue - min(next, now).rawValue)
         let words = Moments.humanDuration(span).lowercased()
         if secret.isRotationOverdue(at: now) { return Cell("overdue by \(words)", .bad) }

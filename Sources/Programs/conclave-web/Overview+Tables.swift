@@ -81,7 +81,8 @@ extension Overview {
             : "\(shown.running) running, \(shown.completed)/\(shown.totalCompletions) completed"
         let update = service.updateStatus?.state.dockerWord.split(separator: "_").joined(separator: " ") ?? ""
         return [
-            Cell(Subject(service: service.name)), isLed ? Cell(count, tone) : "unknown",
+            Cell(Subject(service: service.name)),
+            !isLed ? "unknown" : service.isStopped ? "stopped" : Cell(count, tone),
             Cell((service.spec ?? ServiceSpec()).modeWords),
             Cell(service.spec?.task?.container?.image ?? service.spec?.task?.program?.command.first ?? ""),
             Cell(update, service.updateStatus?.isPaused == true ? .warning : .plain),

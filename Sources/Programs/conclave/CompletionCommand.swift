@@ -80,7 +80,7 @@ enum ObjectKind: String {
         case .volume: return try VolumeCommands.listVolumes(all, session).map(\.name)
         case .user: return try UserCommands.listUsers(all, session).compactMap(\.user?.name)
         case .context: return ContextFiles().names
-        case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
+        case .stack: return try StackCommands.servicesByStack(session).keys.sorted()
         }
     }
 }

@@ -78,15 +78,16 @@ enum DockerHabits {
     static let program = table([
 
         (["logout"], "for a cluster, use conclave context rm NAME; for a registry, use docker logout"),
-        (["create", "start"], "programs run as services: conclave service create"),
+        (["create"], "programs run as services: conclave service create"),
+        (["start"], "use conclave stack start STACK; for a new program, conclave service create"),
         (["container", "containers"], "containers are tasks here: conclave ps"),
         (
             ["build", "image", "images", "pull", "push", "tag", "rmi", "prune"],
             "use docker or podman; nodes pull images by themselves"
         ),
         (["compose", "deploy", "up"], "use conclave stack deploy -c FILE NAME"),
-        (["restart"], "use conclave service update --force SERVICE"),
-        (["stop", "kill"], "use conclave service scale SERVICE=0"),
+        (["restart"], "use conclave service restart SERVICE, or conclave stack restart STACK"),
+        (["stop", "kill"], "use conclave stack stop STACK, or conclave service scale SERVICE=0"),
         (["rm"], "name the type: conclave service rm, secret rm, config rm, network rm, stack rm or node rm"),
         (["attach", "top"], "run a program inside a task with conclave exec"),
         (["system"], "use conclave status or conclave events"),
@@ -134,9 +135,8 @@ enum DockerHabits {
     ])
 
     static let service = table([
-        (["restart"], "use conclave service update --force SERVICE"),
-        (["stop"], "use conclave service scale SERVICE=0"),
-        (["start"], "use conclave service scale SERVICE=1"),
+        (["stop"], "use conclave service scale SERVICE=0, or conclave stack stop STACK"),
+        (["start"], "use conclave service scale SERVICE=1, or conclave stack start STACK"),
     ])
 
     static let network = table([

@@ -16,7 +16,7 @@ package enum AllMessages {
             MemberPosition.self, RaftMessage.self,
             LogEntry.self, LogMark.self, LogRecord.self,
             StoreHead.self, RequestBatch.self, RequestRecord.self, SavedStaged.self, AuditChunk.self, StoreEnd.self,
-            DeployedChange.self,
+            DeployedChange.self, DeployedSettings.self,
         ]
 
     /// The message of that name in `proto/`, without the package.

@@ -33,7 +33,10 @@ extension ShownService {
         cut.service?.updateStatus?.fault = service?.updateStatus?.fault?.ofTask(detail)
         if let hold = service?.hold {
             cut.service?.hold = Hold { ($0.revision, $0.since) = (hold.revision, hold.since) }
+            cut.service?.hold?.isOfStart = hold.isOfStart
         }
+        cut.service?.isStopped = service?.isStopped == true
+        cut.service?.isWithdrawn = service?.isWithdrawn == true
         cut.holdReason = holdReason.map { reason in
             HoldReason {
                 ($0.fault, $0.service, $0.hasFailed) = (reason.fault?.viewed(detail), reason.service, reason.hasFailed)
@@ -75,6 +78,7 @@ extension ShownTask {
         var cut = task.discovered
         (cut.spec, cut.serviceRevision) = (task.spec?.viewed, task.serviceRevision)
         (cut.failures, cut.startAfter) = (task.failures, task.startAfter)
+        (cut.precedesStart, cut.isStep) = (task.precedesStart, task.isStep)
         if let status = task.status {
             cut.status?.exitCode = status.exitCode
             cut.status?.started = status.started
@@ -132,6 +136,7 @@ extension RotationStatus {
     fileprivate func viewed(_ detail: Rights.Detail) -> RotationStatus {
         var cut = RotationStatus { ($0.turn, $0.next, $0.last, $0.owed, $0.asked) = (turn, next, last, owed, asked) }
         (cut.rolloutID, cut.failures, cut.retry, cut.fault) = (rolloutID, failures, retry, fault?.viewed(detail))
+        (cut.serverStarted, cut.isServerStopped) = (serverStarted, isServerStopped)
         cut.storeRemark(remark?.viewed(detail), level: FeatureLevel.own)
         return cut
     }

@@ -49,7 +49,7 @@ extension Rights {
 
         case .putSecret(let put): try check(put.change)
         case .putConfig(let put): try check(put.change)
-        case .putNetwork, .deployStack, .rollBackStack: break
+        case .putNetwork, .deployStack, .rollBackStack, .steerStack: break
         case .putService(let put): try checkEarly(.createService(CreateService { $0.spec = put.spec }))
         case .putPiece(let put): try check(put)
         case .replaceSecret(let replace): try check(replace)

@@ -31,8 +31,17 @@ extension Caveats {
         }
     }
 
+    func programCaveats(_ secret: Secret, _ change: Change) -> [String] {
+        [programCaveat(secret, change), stoppedServerCaveat(secret, change)].compactMap(\.self)
+    }
+
+    private func stoppedServerCaveat(_ secret: Secret, _ change: Change) -> String? {
+        guard secret.rotation?.asked == change.index, store.hasStoppedServer(secret) else { return nil }
+        return "the driver of \(secret.name) runs only once its stopped server does: \(secret.serverStartAdvice)"
+    }
+
     /// Names the managers that could not run a secret's driver or hooks.
-    func programCaveat(_ secret: Secret, _ change: Change) -> String? {
+    private func programCaveat(_ secret: Secret, _ change: Change) -> String? {
         guard secret.hasPrograms, secret.meta?.specRevision == change.index else { return nil }
         let program = secret.programName
         let lacking = store.allNodes.filter { $0.role == .manager && $0.lacksProgram(program) }

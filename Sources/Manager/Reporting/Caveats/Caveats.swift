@@ -22,7 +22,7 @@ package struct Caveats {
                 store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0) } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
-            case .secret(let id): store.secrets[id].flatMap { programCaveat($0, change) }.map { [$0] } ?? []
+            case .secret(let id): store.secrets[id].map { programCaveats($0, change) } ?? []
             case .cluster, .task: []
             }
         }
@@ -39,7 +39,7 @@ package struct Caveats {
             portCaveats(service) + loginCaveats(service) + volumeCaveats(service) + updateCaveats(service)
                 + [
                     holdCaveat(service), blindVerificationCaveat(service), crowdingCaveat(service),
-                    fatalSignalCaveat(service), constraintCaveat(service),
+                    fatalSignalCaveat(service), constraintCaveat(service), stopCaveat(service),
                 ].compactMap(
                     \.self)
         }
@@ -50,6 +50,12 @@ package struct Caveats {
         guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
         let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
         return old.isEmpty ? [] : ["\(Names.list(old.map(store.shownName))) can't hold grants until upgraded"]
+    }
+
+    private func stopCaveat(_ service: Service) -> String? {
+        guard service.isStopped else { return nil }
+        return
+            "stack \(service.stack) is stopped, so this reaches its tasks only with: conclave stack start \(service.stack)"
     }
 
     /// An update replaces the change that is held back, and waits for the same dependencies.

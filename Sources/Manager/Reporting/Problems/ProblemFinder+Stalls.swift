@@ -98,7 +98,7 @@ extension ProblemFinder {
 
     private func stalledUpdate(of service: Service) -> Problem? {
         guard let status = service.updateStatus, [.updating, .rollbackStarted].contains(status.state),
-            service.hold == nil,
+            service.hold == nil, !service.isStopped,
             hasStalled(since: status.started)
         else { return nil }
         let progress = max(status.started, lastProgress(of: service.id))
@@ -136,7 +136,7 @@ extension ProblemFinder {
 
     private func stalledRollout(_ rollout: Rollout, explained: Set<String>) -> Problem? {
         guard ![.paused, .staged].contains(rollout.state), let updated = rollout.meta?.updated,
-            hasStalled(since: updated)
+            hasStalled(since: updated), !awaitsStart(rollout), hasStalled(since: lastStart(before: rollout))
         else { return nil }
         let services = store.followingServices(of: rollout)
         let restarting = rollout.steps.flatMap { store.restartingServices(for: $0.source) }.compactMap(store.service)

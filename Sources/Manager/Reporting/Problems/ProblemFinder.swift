@@ -31,7 +31,7 @@ package struct ProblemFinder {
             rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, backupProblems,
             revivedCredentials, moveProblems, clusterProblems,
         ]
-        var found = Array(parts.joined())
+        var found = parts.joined().filter { !awaitsStart($0) }
         // A service that is down, or whose update is paused, has a problem that gives the same reason.
         let named = Set(
             found.filter { [.serviceBelowReplicas, .updatePaused].contains($0.knownCode) }.map(\.object?.id))

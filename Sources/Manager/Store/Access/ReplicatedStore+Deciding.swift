@@ -148,6 +148,7 @@ extension Command {
         case .createSecret(let create): create.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
         case .updateSecret(let update): update.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
         case .createService, .updateService, .createNetwork, .publishStack, .undoDeploy: true
+        case .steerStack(let steer): steer.action == .restart
         default: false
         }
     }

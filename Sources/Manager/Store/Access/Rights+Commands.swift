@@ -42,9 +42,9 @@ extension Rights {
         case .steerRollout(let steer): if let rollout = store.rollouts[steer.id] { try check(steer, of: rollout) }
         case .stagePiece(let stage): if let piece = stage.piece { try checkOwner(of: piece) }
         case .publishStack(let publish): try check(publish)
-        case .undoDeploy(let undo):
-            try require(.deploy, on: undo.stack, to: "roll back stack \(undo.stack)")
-            for step in StackRollback(of: undo.stack, in: store).files { try checkContentChange(of: step.source) }
+        case .undoDeploy(let undo): try check(undo)
+        case .steerStack(let steer):
+            try require(.operate, on: steer.stack, to: "\(steer.action.word) stack \(steer.stack)")
         case .moveVolume(let move): try check(move)
         // Only managers propose these, for what they have decided already.
         case .recordExec, .recordAccess, .admitKey: break

@@ -71,6 +71,13 @@ extension Rights {
         try refuse(Violation.joined(found), in: stack)
     }
 
+    func check(_ undo: UndoDeploy) throws(Failure) {
+        try require(.deploy, on: undo.stack, to: "roll back stack \(undo.stack)")
+        let rollback = StackRollback(of: undo.stack, in: store)
+        for step in rollback.files { try checkContentChange(of: step.source) }
+        for update in rollback.settings { try check(.updateSecret(update), hasValue: false) }
+    }
+
     /// A piece of a set is a new version of a secret or config of any stack.
     private func checkMember(_ piece: StagedPiece) throws(Failure) {
         switch piece {

@@ -38,7 +38,7 @@ package struct DeployOrder {
         walk.path.append(service.id)
         let heads = (service.spec?.task).secretIDs.compactMap { store.secrets[$0] }.filter(\.isObtained)
         let reasons =
-            (service.spec?.dependencies ?? []).compactMap { reason(toAwait: $0, &walk) }
+            reasons(toAwaitDependenciesOf: service, &walk)
             + heads.compactMap { reason(toAwait: $0, for: service, &walk) }
         walk.path.removeLast()
         let found = reasons.first(where: \.hasFailed) ?? reasons.first
@@ -57,9 +57,37 @@ package struct DeployOrder {
 
     // MARK: - Services
 
+    /// A start only keeps the order. The service has run beside a dependency that has failed, is missing or has no
+    /// replicas, or would after a reboot, and an operator could not mend that.
+    private func reasons(toAwaitDependenciesOf service: Service, _ walk: inout Walk) -> [HoldReason] {
+        guard service.hold?.isOfStart == true else {
+            return (service.spec?.dependencies ?? []).compactMap { reason(toAwait: $0, &walk) }
+        }
+        let reasons = dependencies(atStartOf: service).compactMap { reason(toAwait: $0, &walk) }
+        // A cycle is reported back to the service with which it began, so that this one goes first.
+        let callers = walk.path.dropLast().compactMap { store.services[$0]?.name }
+        return reasons.filter { !$0.hasFailed || callers.contains($0.service) }
+    }
+
+    /// A migration does not run again at a start, so it passes on its own dependencies.
+    private func dependencies(atStartOf service: Service) -> [Dependency] {
+        var ahead = service.spec?.dependencies ?? []
+        var seen: Set = [service.id]
+        var found: [Dependency] = []
+        while let dependency = ahead.popLast() {
+            guard let other = store.service(named: dependency.service), seen.insert(other.id).inserted else { continue }
+            let isDone = other.isWithdrawn || other.spec?.runsOnce == true && hasCompleted(other)
+            if isDone { ahead += other.spec?.dependencies ?? [] } else { found.append(dependency) }
+        }
+        return found.reversed()
+    }
+
     private func reason(toAwait dependency: Dependency, _ walk: inout Walk) -> HoldReason? {
         guard let other = store.service(named: dependency.service) else {
             return HoldReason("service \(dependency.service) does not exist", "", hasFailed: true)
+        }
+        guard !other.isStopped else {
+            return HoldReason("service \(other.name) is stopped", other.name, hasFailed: true)
         }
         let waiting = HoldReason(
             "\(other.name) \(dependency.awaitsCompletion ? "has not completed" : "is not healthy") yet", other.name)

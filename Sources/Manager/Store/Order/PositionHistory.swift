@@ -22,12 +22,15 @@ package struct PositionHistory {
         serves = tasks.contains { Self.serves($0, observed, at: time) }
     }
 
-    /// The histories of a service's positions, in order; without those that are being removed.
+    /// The histories of a service's positions, in order; without those that are being removed, and without the tasks from
+    /// before its stack was started.
     package static func all(of tasks: [StoredTask], _ observed: Observations, at time: Timestamp)
         -> [PositionHistory]
     {
-        Dictionary(grouping: tasks.filter { $0.desired != .remove }, by: \.position).sorted { $0.key < $1.key }
-            .map { PositionHistory($0.value, observed, at: time) }
+        Dictionary(grouping: tasks.filter { $0.desired != .remove && !$0.isBygone }, by: \.position).sorted {
+            $0.key < $1.key
+        }
+        .map { PositionHistory($0.value, observed, at: time) }
     }
 
     package static func serves(_ task: borrowing StoredTask, _ observed: Observations, at time: Timestamp) -> Bool {
@@ -40,7 +43,7 @@ package struct PositionHistory {
 
     /// Whether the position is vacant for longer than an ordinary deploy explains.
     package var lacksTask: Bool {
-        guard !serves, !isFinished else { return false }
+        guard !serves, !last.hasDoneItsWork else { return false }
         if isGivenUp { return true }
         let isUnreported = active.map { $0.nodeID != .none && observed.tasks[$0.id] == nil } == true
         if isUnreported, time < observed.begun.adding(milliseconds: Self.failureMilliseconds) { return false }
@@ -99,9 +102,6 @@ package struct PositionHistory {
         return status.state == .shutdown && status.error.isEmpty && task.failures == 0 && hasRun
             || status.started != .zero && status.started.adding(milliseconds: steadyMilliseconds) <= status.since
     }
-
-    /// A program that is not restarted after success, such as a migration, has done its work.
-    private var isFinished: Bool { last.state == .complete && (last.spec.isMeantToEnd || last.kind == .job) }
 
     /// Whether the restart policy gives the last task no successor.
     var isGivenUp: Bool {

@@ -40,6 +40,7 @@ extension ReplicatedStore {
                 continue
             }
             var hold = service.hold ?? Hold(keeping: old, at)
+            if isChanged || lacksValue { hold.isOfStart = false }
             // The tasks that run meanwhile may follow files that the new spec has dropped.
             let all = sources.union((hold.spec?.task).references(following: moving).map(\.source)).union(
                 hold.sources.map(\.source))
@@ -75,11 +76,13 @@ extension ReplicatedStore {
 
 extension Hold {
     /// - Parameter old: the service before the deploy; `nil`: it is new.
-    fileprivate init(keeping old: Service?, _ at: ApplyContext) {
+    init(keeping old: Service?, _ at: ApplyContext) {
         self.init()
         since = at.time
         guard let old else { return }
         revision = old.meta?.specRevision ?? .zero
+        // A stopped service has no old version to keep serving.
+        guard !old.isStopped else { return }
         // An update that has paused has left the service on its previous spec.
         let hasFailed = old.updateStatus?.state == .paused && old.canRollBack
         (spec, imageDigest) = hasFailed ? (old.previousSpec, old.previousImageDigest) : (old.spec, old.imageDigest)

@@ -12,7 +12,7 @@ extension ReplicatedStore {
     /// Whether a service or job runs once as a step of a deploy, and has yet to complete.
     func isOpenStep(_ service: Service) -> Bool {
         guard service.spec?.runsOnce == true else { return false }
-        return service.hold != nil
+        return service.hold?.isOfStart == false
             || isAwaited(service) && !DeployOrder(self, Observations(), at: .zero).hasCompleted(service)
     }
 

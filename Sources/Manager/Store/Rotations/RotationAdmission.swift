@@ -31,6 +31,9 @@ package struct RotationAdmission {
             staged.change = try admitSpec(staged.spec, of: staged.id, staged.change, absence)
             stage.piece = .secret(staged)
             return .stagePiece(stage)
+        case .undoDeploy(var undo):
+            undo.times = StackRollback(of: undo.stack, in: store).settings.compactMap(firstTime)
+            return .undoDeploy(undo)
         default: return command
         }
     }
@@ -47,6 +50,14 @@ package struct RotationAdmission {
     package func timeReset(of secret: Secret) -> ResetTimes {
         let next = secret.rotationSpec.hasTimetable ? try? timetable(secret.rotationSpec).nextRun(after: time) : nil
         return ResetTimes { ($0.secretID, $0.next) = (secret.id, next ?? secret.rotation?.next ?? .zero) }
+    }
+
+    /// The first time of the schedule that an update gives a secret; `nil`: there is none.
+    private func firstTime(after update: UpdateSecret) -> ResetTimes? {
+        guard let rotation = update.spec?.rotation, rotation.hasTimetable,
+            let next = try? timetable(rotation).nextRun(after: time)
+        else { return nil }
+        return ResetTimes { ($0.secretID, $0.next) = (update.id, next) }
     }
 
     private func admitSpec(

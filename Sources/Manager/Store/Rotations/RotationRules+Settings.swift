@@ -115,7 +115,7 @@ extension RotationStatus {
 
 extension Secret {
     /// Whether the completed version was made with the driver's present settings.
-    fileprivate var hasInputsOfValue: Bool {
+    var hasInputsOfValue: Bool {
         guard let obtained = self[version: completed]?.obtained else { return false }
         return obtained.driver == spec?.driver && obtained.seedNames == rotationSpec.seeds
     }

@@ -134,6 +134,9 @@ extension ReplicatedStore {
         if service.hold?.spec != nil {
             service.hold?.spec = returned.spec
             service.hold?.imageDigest = returned.imageDigest
+        } else if service.hold?.revision != .zero {
+            // The deploy that is taken back was to start the service, which now starts as it was.
+            service.hold?.isOfStart = true
         }
         service.updateStatus = UpdateStatus {
             $0.state = .rollbackStarted

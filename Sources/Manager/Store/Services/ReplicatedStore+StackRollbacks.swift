@@ -12,14 +12,17 @@ extension ReplicatedStore {
         after before: ReplicatedStore
     ) {
         let earlier = deployedChanges.rows(under: stack)
+        let adopted = earlier.compactMap { adoptedDriverChange($0, after: before) ?? adoptedSettingsChange($0) }
         let changes =
-            (named.isEmpty ? [] : earlier.compactMap { adoptedDriverChange($0, after: before) })
-            + named.compactMap { deployedChange(ofService: $0, after: before) }
+            (named.isEmpty ? [] : adopted) + named.compactMap { deployedChange(ofService: $0, after: before) }
             + targets.compactMap { deployedChange(of: $0, after: before) } + pruned.map(Self.deployedChange)
+        for change in earlier where change.settings?.isPending == true && !named.isEmpty { removeSilently(change) }
         guard !changes.isEmpty else { return }
-        let isUnfinished = earlier.contains { $0.spec != nil && before.services[$0.serviceID]?.isUnproven == true }
+        let isUnfinished = earlier.contains {
+            $0.spec != nil && before.services[$0.serviceID]?.isUnproven == true || before.hasUnprovenSettings($0)
+        }
         if !isUnfinished {
-            for change in earlier where change.step?.to != 0 || !named.isEmpty { removeSilently(change) }
+            for change in earlier where !change.isPending || !named.isEmpty { removeSilently(change) }
         }
         for var change in changes {
             change.stack = stack
@@ -27,6 +30,7 @@ extension ReplicatedStore {
                 (change.spec, change.imageDigest) = (first.spec, first.imageDigest)
                 change.step?.from = first.step?.from ?? 0
             }
+            if let first = deployedChanges[change.rowKey]?.settings { change.settings?.before = first.before }
             putSilently(change)
         }
     }
@@ -83,13 +87,15 @@ extension ReplicatedStore {
 
     /// A stack that has been removed is not brought back by a rollback.
     mutating func forgetPrunedServices(ofEmpty stack: String) {
-        let pruned = deployedChanges.rows(under: stack).filter { $0.step == nil && services[$0.serviceID] == nil }
+        let pruned = deployedChanges.rows(under: stack).filter { $0.isOfService && services[$0.serviceID] == nil }
         guard !pruned.isEmpty, !services.contains(where: { $1.stack == stack }) else { return }
         for change in pruned { removeSilently(change) }
     }
 
     mutating func forgetDeployedChange(of id: String, in meta: Meta?) {
-        if let change = deployedChanges[CompositeKey(meta?.stack ?? "", id)] { removeSilently(change) }
+        for key in [id] + [false, true].map({ DeployedChange.settingsKey(of: id, isPending: $0) }) {
+            if let change = deployedChanges[CompositeKey(meta?.stack ?? "", key)] { removeSilently(change) }
+        }
     }
 }
 
@@ -104,14 +110,25 @@ package struct StackRollback {
     fileprivate var withdrawn: [ServiceID] = []
     /// The steps of the deploy whose versions are rolled back.
     package fileprivate(set) var files: [RolloutStep] = []
+    /// The commands that give drivers their earlier settings.
+    package internal(set) var settings: [UpdateSecret] = []
     /// A sentence for each changed object that stays as it is.
-    package fileprivate(set) var kept: [String] = []
+    package internal(set) var kept: [String] = []
 
     package init(of stack: String, in store: ReplicatedStore) {
         let changes = store.deployedChanges.rows(under: stack)
-        for step in changes.compactMap(\.step) where step.to != 0 { addFile(step, store) }
-        for change in changes where change.step == nil { addService(change, store) }
+        // A driver that has its earlier settings again replaces its value by itself.
+        let restored = Set(changes.compactMap(\.settings).filter(store.areRestored).map(\.secretID))
+        for step in changes.compactMap(\.step) where step.to != 0 && !restored.contains(step.secretID) {
+            addFile(step, store)
+        }
+        for change in changes.compactMap(\.settings) { addSettings(change, store) }
+        for change in changes where change.isOfService { addService(change, store) }
         kept.sort()
+    }
+
+    fileprivate var isEmpty: Bool {
+        services.isEmpty && pruned.isEmpty && files.isEmpty && withdrawn.isEmpty && settings.isEmpty
     }
 
     private mutating func addService(_ change: DeployedChange, _ store: ReplicatedStore) {
@@ -170,14 +187,14 @@ extension ReplicatedStore {
     /// All or nothing, like a deploy.
     mutating func undoDeploy(_ command: UndoDeploy, _ at: ApplyContext) throws(Failure) -> Outcome {
         let rollback = StackRollback(of: command.stack, in: self)
-        guard !(rollback.services + rollback.pruned).isEmpty || !rollback.files.isEmpty || !rollback.withdrawn.isEmpty
-        else {
+        guard !rollback.isEmpty else {
             throw Failure(
                 .notFound, "stack \(command.stack.quoted) has no deploy to roll back",
                 why: (["nothing is left that could be rolled back"] + rollback.kept.prefix(3)).joined(separator: "; "),
                 try: "deploy the files that it should have")
         }
         var (draft, at) = (self, at)
+        for update in rollback.settings { try draft.restoreSettings(update, times: command.times, at) }
         at.defersCrossChecks = true
         var outcome = Outcome { $0.revision = at.index }
         var pace = command.rollout ?? RolloutSpec()
@@ -210,6 +227,7 @@ extension ReplicatedStore {
         removeSilently(change)
         guard var service = services[id] else { return id }
         service.imageDigest = change.imageDigest
+        service.isStopped = services(in: change.stack).contains(where: \.isStopped)
         putSilently(service)
         return id
     }

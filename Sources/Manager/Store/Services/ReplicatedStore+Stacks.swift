@@ -77,6 +77,9 @@ extension ReplicatedStore {
         at.awaitsValues = at.level >= FeatureLevel.order && !command.set
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
+        // The step that only deploys the drivers has no services, and leaves a stopped stack as it is.
+        let hasServices = deployment.pieces.contains { if case .service = $0.content { true } else { false } }
+        if hasServices, !command.stack.isEmpty { startServices(of: command.stack, at) }
         // Secrets, configs and networks first: the services name them.
         for piece in deployment.pieces {
             var update: VersionUpdate?
@@ -134,6 +137,9 @@ extension ReplicatedStore {
         }
         if at.level >= FeatureLevel.provenSpecs, !command.set {
             noteChangedDrivers(among: secretIDs, of: command.stack, after: before)
+            if at.level >= FeatureLevel.driverRollbacks {
+                noteChangedSettings(among: secretIDs, of: command.stack, after: before)
+            }
             recordDeploy(
                 of: command.stack, named.sorted(), targets, pruned: at.level >= FeatureLevel.steps ? pruned : [],
                 after: before)

@@ -44,7 +44,8 @@ extension ReplicatedStore {
     /// Whether the node could get such a task now: a node's own claim must not be enough to get it a value (D1).
     private func isStillWanted(_ task: StoredTask, on node: Node) -> Bool {
         guard task.state == .orphaned, task.desired == .shutdown, task.nodeID == node.id, !node.isDrained,
-            let service = services[task.serviceID], let spec = service.spec?.task, var own = task.spec
+            let service = services[task.serviceID], !service.isStopped, let spec = service.spec?.task,
+            var own = task.spec
         else { return false }
         own.placement = spec.placement
         return own == spec && spec.constraints.allSatisfy { $0.matches(node) }

@@ -47,7 +47,7 @@ extension ReplicatedStore {
 
     private mutating func createTask(_ task: StoredTask, _ id: TaskID, _ at: ApplyContext) {
         var task = task
-        guard id != .none, tasks[id] == nil, let service = services[task.serviceID] else { return }
+        guard id != .none, tasks[id] == nil, let service = services[task.serviceID], !service.isStopped else { return }
         guard (task.slot > 0) != (task.boundNode != .none) else { return }
         guard at.level < FeatureLevel.networks || task.jobIteration == service.jobStatus?.iteration ?? 0 else { return }
         if task.spec == nil {

@@ -24,8 +24,12 @@ struct RotationWatch {
                 throw .unexpected
             }
             secret = list.secrets.first?.secret ?? Secret()
-            if secret.rotation?.asked ?? .zero != .zero { return "the leader has no value yet" }
-            return list.secrets.first?.rollout == .preparing ? "the prepare hook has not finished" : nil
+            let isAsked = secret.rotation?.asked ?? .zero != .zero
+            guard isAsked || list.secrets.first?.rollout == .preparing else { return nil }
+            guard secret.rotation?.isServerStopped != true else {
+                throw Failure(.conflict, failed, why: "its server is stopped", try: secret.serverStartAdvice)
+            }
+            return isAsked ? "the leader has no value yet" : "the prepare hook has not finished"
         }
         if let missing {
             throw Failure(

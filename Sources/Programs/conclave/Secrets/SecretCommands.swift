@@ -304,6 +304,7 @@ enum SecretCommands {
 
     private static func nextRotationText(of secret: Secret, _ session: Session) -> String {
         guard let next = secret.nextRotation else { return "" }
+        if secret.rotation?.isServerStopped == true { return "server stopped" }
         if secret.isRotationOverdue(at: Timestamp(rawValue: UInt64(clamping: session.now))) { return "overdue" }
         return secret.rotation?.error.isEmpty == false
             ? "failing" : Moments.timestamp(Int64(clamping: Timestamp(seconds: next.seconds).rawValue))

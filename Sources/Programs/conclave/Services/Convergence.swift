@@ -112,6 +112,8 @@ struct Convergence {
     private mutating func pollService(timedOutAfter limit: UInt64?, _ session: Session) throws(Failure) {
         guard verdict == nil else { return }
         var shown = try ServiceCommands.findShownService(reference, session)
+        // The change is stored, and the manager's warning has said when it takes effect.
+        guard shown.service?.isStopped != true else { return verdict = .converged }
         if ignoresHold, shown.service?.hold != nil {
             guard var running = shown.service?.whileHeld else { return verdict = .converged }
             running.hold = nil

@@ -15,7 +15,7 @@ enum HoldWatch {
             guard case .services(let list)? = try ask(.listServices(ListObjects { $0.references = left })).result else {
                 throw .unexpected
             }
-            let held = list.services.filter { $0.service?.hold != nil }
+            let held = list.services.filter { $0.service?.hold != nil && $0.service?.isStopped == false }
             left = held.compactMap(\.service?.name)
             failed = held.filter { $0.holdReason?.hasFailed == true }
             awaited = Set(held.compactMap(\.holdReason?.service)).filter { !$0.isEmpty }.sorted()

@@ -15,7 +15,8 @@ enum ServiceCommands {
             every node. Each task gets the secrets and configs that its service lists.
             """,
         commands: [
-            ServiceCreate.verb, inspect, LogsCommand.command, list, tasks, remove, ServiceUpdate.rollback,
+            ServiceCreate.verb, inspect, LogsCommand.command, list, tasks, remove, ServiceUpdate.restart,
+            ServiceUpdate.rollback,
             OneOffRun.command, ServiceUpdate.scale,
             ServiceUpdate.update,
         ], refusedCommands: DockerHabits.service)
@@ -50,6 +51,7 @@ enum ServiceCommands {
                         program(service.spec?.task, digest: service.imageDigest, full: session.parsed.has("no-trunc"))),
                     "Ports": .string(service.ports.filter { !$0.isHostMode }.dockerWords.joined(separator: ", ")),
                     "Labels": .string(Showing.line(service.spec?.labels.pairs ?? [])),
+                    "Stopped": .bool(service.isStopped),
                     "RunningTasks": JSON(shown.running), "DesiredTasks": JSON(shown.desired),
                     "CompletedTasks": JSON(shown.completed), "NextRunTime": shown.nextRun.dockerJSON,
                 ], meta: service.meta, cells: session.shortened(service.id))
@@ -64,7 +66,7 @@ enum ServiceCommands {
             shown.service?.spec?.job == nil ? "" : " (\(shown.completed)/\(shown.totalCompletions) completed)"
         return "\(shown.running)/\(shown.desired)\(progress)"
             + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
-            + (shown.service?.hold == nil ? "" : " (held back)")
+            + (shown.service?.isStopped == true ? " (stopped)" : shown.service?.hold == nil ? "" : " (held back)")
     }
 
     private static let tasks: Verb = Verb(

@@ -19,6 +19,7 @@ struct ServicePage {
         page.mode(spec["Mode"] ?? .null)
         page.job(spec["Schedule"], object["JobStatus"])
         if let status = object["UpdateStatus"] { page.update(status) }
+        if object["Stopped"] != nil { page.line("State:\t\t", "stopped with its stack") }
         page.option("Held back:\t", object["HeldBack"]?["Reason"])
         page.placement(task["Placement"] ?? .null)
         page.restart(task["RestartPolicy"] ?? .null)

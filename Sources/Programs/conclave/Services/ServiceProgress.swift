@@ -249,7 +249,8 @@ struct ServiceProgress {
     /// Whether a task failed for good.
     private static func hasFailedForGood(_ task: StoredTask?, _ service: Service) -> Bool {
         let policy = service.spec?.task?.restart ?? RestartPolicy()
-        guard let task, let state = task.status?.state, state == .failed || state == .rejected || task.isLostWithHost,
+        guard let task, !task.isBygone, let state = task.status?.state,
+            state == .failed || state == .rejected || task.isLostWithHost,
             service.isCurrent(task)
         else { return false }
         return policy.condition == .none || policy.maxAttempts > 0 && task.failures >= policy.maxAttempts

@@ -3,7 +3,7 @@ import Model
 import Text
 import Wire
 
-/// `conclave service update`, `rollback` and `scale`.
+/// `conclave service update`, `restart`, `rollback` and `scale`.
 enum ServiceUpdate {
     static let update: Verb = Verb(
         "update", "Change a service",
@@ -22,7 +22,6 @@ enum ServiceUpdate {
                 "conclave service update --secret-rm a --secret-add source=b,target=a web",
                 "Use another secret under the same name"),
             Example("conclave service update --image app:latest web", "Switch to the image that the tag points to now"),
-            Example("conclave service update --force web", "Restart all tasks"),
         ],
         flags: [
             .number("replicas", nil, "Number of tasks to run"),
@@ -112,6 +111,35 @@ enum ServiceUpdate {
         let ignoresHold =
             replace.spec?.task == service.spec?.task && replace.spec?.replicated != service.spec?.replicated
         return try replaceService(replace, parsed.arguments[0], ignoresHold: ignoresHold, session)
+    }
+
+    static let restart: Verb = Verb(
+        "restart", "Replace the tasks of services",
+        discussion: """
+            Replace the tasks of services. This is "conclave service update --force": each service keeps its spec and \
+            follows its own update settings, and a job runs again.
+            """,
+        examples: [Example("conclave service restart web api", "Restart two services, and wait until their tasks run")],
+        flags: [Flags.detach, CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress")],
+        arguments: [Argument("SERVICE", .several, offering: [.services])]
+    ) { session throws(Failure) in
+        var restarted: [String] = []
+        let code = session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            let service = try ServiceCommands.findService(reference, session)
+            guard !service.isStopped else {
+                throw Failure(
+                    .conflict, "service \(service.name) was not restarted", why: "its stack is stopped",
+                    try: "conclave stack start \(service.meta?.stack ?? "")")
+            }
+            let id = service.id.description
+            guard !restarted.contains(id) else { return }
+            _ = try session.askDaemon(.replaceService(ReplaceService { ($0.reference, $0.restart) = (id, true) }))
+            session.print(reference)
+            restarted.append(id)
+        }
+        guard !session.parsed.has("detach"), !restarted.isEmpty else { return code }
+        let outcome = try Convergence.awaitConvergence(for: restarted, isForced: true, session)
+        return code == 0 ? outcome : code
     }
 
     static let rollback: Verb = Verb(

@@ -53,6 +53,10 @@ struct PasswordRetirement {
                 .notFound, "stack \(stack.printable) has no database with a rotating login",
                 try: "conclave stack secure --rotate 30d \(stack.printable), and deploy the file that it writes")
         }
+        guard !objects.services.contains(where: \.isStopped) else {
+            throw Failure(
+                .conflict, "stack \(stack.printable) is stopped", try: "conclave stack start \(stack.printable)")
+        }
         // Tasks of an earlier spec have the old password in plain text.
         let unfinished: [UpdateState] = [.updating, .paused, .rollbackStarted, .rollbackPaused]
         if let busy = objects.services.first(where: {

@@ -16,7 +16,8 @@ enum StackCommands {
             """,
         commands: [
             config, deploy, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback, SecureCommand.command,
-            PasswordRetirement.command, services, AllowanceCommands.allow, AllowanceCommands.disallow,
+            PasswordRetirement.command, services, StackSteering.stop, StackSteering.start, StackSteering.restart,
+            AllowanceCommands.allow, AllowanceCommands.disallow,
             AllowanceCommands.list,
         ])
 
@@ -39,7 +40,7 @@ enum StackCommands {
 
             A service gets its new tasks and files once its drivers have supplied their values, and once the services \
             in its depends_on are healthy or have completed. The cluster keeps that order, whether or not this command \
-            waits.
+            waits. A deploy starts a stopped stack, even if nothing has changed.
 
             Relative bind mounts start from --project-directory, which the stack remembers. Without it they start from \
             the compose file's folder; or, if you deploy from another machine, from the folder of the previous deploy.
@@ -106,8 +107,9 @@ enum StackCommands {
             at all.
 
             After several failed deploys in a row, the stack returns to its state before the first of them. Services \
-            that the deploy pruned come back. Migrations do not run again, and neither registry logins nor credentials \
-            from a driver or a hook are rolled back. The command lists what it leaves unchanged.
+            that the deploy pruned come back. A driver gets its earlier options, seeds and schedule, and runs with them. \
+            Migrations do not run again, and neither registry logins nor credentials from a driver or a hook are rolled \
+            back. The command lists what it leaves unchanged. A stopped stack stays stopped.
             """,
         examples: [Example("conclave stack rollback shop", "Roll back, and wait until the tasks run")],
         flags: [Flags.detach, .boolean("quiet", "q", "Show no progress"), CauseWatch.noOutput] + RolloutFlags.pace,
@@ -118,6 +120,8 @@ enum StackCommands {
         var request = RollBackStack { $0.stack = stack }
         request.rollout = try RolloutFlags.versionChange(session).rollout
         let reply = try session.askDaemon(.rollBackStack(request))
+        let drivers = try StackDrivers.restoredSecrets(of: stack, at: reply.index, session)
+        for secret in drivers { session.printNote("Rolling back the settings of secret \(secret.name)") }
         let returned = try stackServices(stack, session).filter { $0.meta?.specRevision == reply.index }.map(\.name)
         for name in returned { session.printNote("Rolling back service \(name)") }
         if reply.rolloutID != .none {
@@ -131,7 +135,9 @@ enum StackCommands {
             let code = try RolloutWatch.followRollout(reply.rolloutID, isRollbackAsked: true, session)
             guard code == 0 else { return code }
         }
-        return returned.isEmpty ? 0 : try Convergence.awaitConvergence(for: returned, isRollback: true, session)
+        let code = try StackDrivers.awaitRestoredValues(of: drivers, session)
+        guard code == 0, !returned.isEmpty else { return code }
+        return try Convergence.awaitConvergence(for: returned, isRollback: true, session)
     }
 
     private static let config: Verb = Verb(
@@ -155,10 +161,13 @@ enum StackCommands {
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List stacks", flags: [Flags.listFormat]
     ) { session throws(Failure) in
-        let counts = try serviceCounts(session)
-        var listing = Listing([.name(), .init("Services", "SERVICES")])
-        for name in counts.keys.sorted(by: { $0.precedesNaturally($1) }) {
-            listing.append(id: name, ["Name": .string(name), "Services": JSON(counts[name] ?? 0)], cells: [:])
+        let stacks = try servicesByStack(session)
+        var listing = Listing([.name(), .init("Services", "SERVICES"), .init("State", "STATE")])
+        for (name, services) in stacks.sorted(by: { $0.key.precedesNaturally($1.key) }) {
+            listing.append(
+                id: name,
+                ["Name": .string(name), "Services": JSON(services.count), "State": .string(state(of: services))],
+                cells: [:])
         }
         try listing.showListing(session)
         return 0
@@ -215,11 +224,15 @@ enum StackCommands {
         return filter
     }
 
-    /// How many services each stack has, by the stack's name.
-    static func serviceCounts(_ session: Session) throws(Failure) -> [String: Int] {
-        try stackServices(nil, session).reduce(into: [:]) {
-            $0[$1.spec?.labels[StackLabel.namespace] ?? "", default: 0] += 1
-        }
+    /// The services of each stack, by the stack's name.
+    static func servicesByStack(_ session: Session) throws(Failure) -> [String: [Service]] {
+        Dictionary(grouping: try stackServices(nil, session)) { $0.spec?.labels[StackLabel.namespace] ?? "" }
+    }
+
+    /// A stack is partly stopped if a service was created in it after its stop.
+    private static func state(of services: [Service]) -> String {
+        guard services.contains(where: \.isStopped) else { return "active" }
+        return services.allSatisfy { $0.isStopped || $0.spec?.job?.isOneOff == true } ? "stopped" : "partly stopped"
     }
 
     /// The services of one stack, or of all.

@@ -75,6 +75,27 @@ struct StackDrivers {
         }
     }
 
+    /// The secrets whose drivers got their earlier settings by the rollback at `index`.
+    static func restoredSecrets(of stack: String, at index: Index, _ session: Session) throws(Failure) -> [Secret] {
+        let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
+        guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
+        return answer.secrets.compactMap(\.secret).filter { $0.spec?.driver != nil && $0.meta?.specRevision == index }
+    }
+
+    /// Waits until those drivers have run with their earlier settings, and their values have reached the tasks.
+    ///
+    /// - Returns: the exit code.
+    static func awaitRestoredValues(of secrets: [Secret], _ session: Session) throws(Failure) -> Int32 {
+        for secret in secrets where secret.rotation?.isServerStopped != true {
+            let failed = "secret \(secret.name) has its earlier settings, but got no value with them"
+            let new = try RotationWatch(session: session).awaitRun(of: secret.name, failed: failed)
+            guard let rollout = new.rotation?.rolloutID, rollout != .none else { continue }
+            let code = try RolloutWatch.followRollout(rollout, session)
+            guard code == 0 else { return code }
+        }
+        return 0
+    }
+
     /// Waits for the drivers' runs, once the step's secrets are published.
     ///
     /// - Returns: the rollouts that the runs have begun.

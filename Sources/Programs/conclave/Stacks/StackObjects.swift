@@ -64,6 +64,8 @@ struct StackObjects {
         }
         lines += changedValues(since: before)
         let (earlier, remaining) = (Set(before.services.map(\.id)), Set(services.map(\.id)))
+        let stopped = Set(before.services.filter(\.isStopped).map(\.id))
+        lines += services.filter { stopped.contains($0.id) && !$0.isStopped }.map { "Starting service \($0.name)" }
         lines += changedServices(since: before).map {
             earlier.contains($0.id) ? "Updating service \($0.name) (id: \($0.id))" : "Creating service \($0.name)"
         }

@@ -16,8 +16,13 @@ struct StackRemoval {
             logins. Secrets, configs and networks are removed once no task uses them. The command keeps volumes, \
             networks that another service uses, secrets created by x-generate, public certificates with their \
             seeds, and secrets that the last deploy declared as external.
+
+            A stopped database can't retire logins. Start its stack first, or pass --retire=false to leave them in its data.
             """,
-        flags: [.boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed")],
+        flags: [
+            .boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed"),
+            .boolean("retire", nil, "Retire the logins that drivers have created (the default)"),
+        ],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0
@@ -74,6 +79,7 @@ struct StackRemoval {
             // Report one refusal, instead of one for each object.
             _ = try session.askDaemon(first.operation)
         }
+        try checkServersRun(for: objects, of: stack)
         var limit = try nextLimit()
         var (removed, spared) = ([Removable](), Set<String>())
         let code = session.tryEach(objects) { (object) throws(Failure) in
@@ -103,6 +109,22 @@ struct StackRemoval {
             try networks.remove(network, until: limit)
         }
         return code == 0 ? last : code
+    }
+
+    private var retiresLogins: Bool { !session.parsed.isGiven("retire") || session.parsed.has("retire") }
+
+    /// Refuses before anything is removed. The command starts no database by itself, since somebody else may be using
+    /// the data of a stopped one.
+    private func checkServersRun(for objects: [Removable], of stack: String) throws(Failure) {
+        let stranded = objects.compactMap(\.secret).first { secret in
+            secret.rotation?.isServerStopped == true && secret.versions.contains(where: \.isUnretired)
+        }
+        guard retiresLogins, let stranded else { return }
+        throw Failure(
+            .conflict, "stack \(stack.printable) was not removed",
+            why: "the login of \(stranded.name) can't be retired while its server is stopped",
+            try: "\(stranded.serverStartAdvice), then this command again; or, to leave the login valid in the "
+                + "server's data: conclave stack rm --retire=false \(stack.printable)")
     }
 
     private func nextLimit() throws(Failure) -> ContinuousClock.Instant {
@@ -173,8 +195,14 @@ struct StackRemoval {
     private func remove(_ object: Removable, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
         session.printNote("Removing \(object.key)")
         do throws(Failure) {
-            if let secret = object.secret { try SecretRemoval.retireCredentials(of: secret, until: limit, session) }
-            return try session.removeWhenUnused(object.operation, until: limit)
+            if let secret = object.secret, retiresLogins {
+                try SecretRemoval.retireCredentials(of: secret, until: limit, session)
+            }
+            let index = try session.removeWhenUnused(object.operation, until: limit)
+            if !retiresLogins {
+                SecretRemoval.warnOfCredentials(of: object.secret?.versions.filter(\.isUnretired) ?? [], session)
+            }
+            return index
         } catch {
             guard error.code == .conflict, session.parsed.has("detach"), object.secret?.boundServices.isEmpty != false
             else { throw error }

@@ -7,9 +7,9 @@ import Wire
 /// `conclave permit`.
 enum PermitCommands {
     static let roles = """
-        "view" can see states, versions and events. "operate" can also scale and restart services, rotate secrets and \
-        control rollouts. "deploy" can also change specs and values, read logs and run programs in tasks, so it can \
-        read the stack's secrets. "admin" can do everything, in the whole cluster.
+        "view" can see states, versions and events. "operate" can also scale and restart services, stop and start \
+        stacks, rotate secrets and control rollouts. "deploy" can also change specs and values, read logs and run \
+        programs in tasks, so it can read the stack's secrets. "admin" can do everything, in the whole cluster.
         """
 
     static let group: Verb = Verb(

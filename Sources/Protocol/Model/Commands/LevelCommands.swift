@@ -47,6 +47,7 @@ extension Command {
         case .noteNotifications, .resetTimes: FeatureLevel.slowFaults
         case .moveVolume: FeatureLevel.volumes
         case .declareLost: FeatureLevel.keptData
+        case .steerStack: FeatureLevel.stoppedStacks
         case .undoDeploy: FeatureLevel.provenSpecs
         case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users
         case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks

@@ -81,6 +81,7 @@ public indirect enum Command: OneOf {
     case noteNotifications(NoteNotifications)
     case resetTimes(ResetTimes)
     case declareLost(DeclareLost)
+    case steerStack(SteerStack)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -203,6 +204,9 @@ public indirect enum Command: OneOf {
         }
         try coder.message(87, "declare_lost", &value, Self.declareLost) {
             if case .declareLost(let message) = $0 { message } else { nil }
+        }
+        try coder.message(88, "steer_stack", &value, Self.steerStack) {
+            if case .steerStack(let message) = $0 { message } else { nil }
         }
     }
 }

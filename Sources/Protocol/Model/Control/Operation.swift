@@ -56,6 +56,7 @@ public indirect enum Operation: OneOf {
     case listReaders(ListReaders)
     case logIn(LogIn)
     case declareLost(DeclareLost)
+    case steerStack(SteerStack)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -194,6 +195,9 @@ public indirect enum Operation: OneOf {
         try coder.message(106, "roll_back_stack", &value, Self.rollBackStack) {
             if case .rollBackStack(let message) = $0 { message } else { nil }
         }
+        try coder.message(107, "steer_stack", &value, Self.steerStack) {
+            if case .steerStack(let message) = $0 { message } else { nil }
+        }
         try coder.message(112, "list_users", &value, Self.listUsers) {
             if case .listUsers(let message) = $0 { message } else { nil }
         }
@@ -283,6 +287,7 @@ extension Operation {
         case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
         case .deployStack(let deploy): Row(.leader, .changes, .update, .stack, level: deploy.level)
         case .rollBackStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.provenSpecs)
+        case .steerStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.stoppedStacks)
 
         case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
         case .putNetwork: Row(.leader, .changes, .create, .network, level: FeatureLevel.networks)

@@ -265,6 +265,8 @@ public struct RollBackStack: Message {
 public struct UndoDeploy: Message {
     public var stack = ""
     @Boxed public var rollout: RolloutSpec?
+    /// The next time of each earlier schedule that comes back, as the leader has computed it. Level 13.
+    public var times: [ResetTimes] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -273,6 +275,7 @@ public struct UndoDeploy: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.string(1, "stack", &stack)
         try coder.message(2, "rollout", &_rollout)
+        try coder.messages(3, "times", &times)
         try coder.unknown(&unknown)
     }
 }

@@ -34,6 +34,14 @@ extension Secret {
         let names = options.hostNames
         return boundServices.filter { names.contains($0.host) }
     }
+
+    /// The command that lets the secret's programs reach their stopped server again. It names no other stack, which the
+    /// reader may not see.
+    package var serverStartAdvice: String {
+        let own = meta?.stack ?? ""
+        let isOwn = !own.isEmpty && boundServices.allSatisfy { $0.stack == own }
+        return isOwn ? "conclave stack start \(own)" : "start the stack of its server, which conclave stack ls shows"
+    }
 }
 
 extension CheckOutcome {

@@ -24,9 +24,9 @@ public struct Dependency: Message {
 /// `proto/model.proto`.
 @frozen
 public struct Hold: Message {
-    /// The spec that tasks are made from meanwhile; absent: the service is new, and gets none.
+    /// The spec that tasks are made from meanwhile; absent: the service is new or was stopped, and gets none.
     @Boxed public var spec: ServiceSpec?
-    /// The revision of the spec before the deploy.
+    /// The revision of the spec before the deploy; 0: the service is new.
     public var revision = Index.zero
     /// As in the service, for `spec`.
     public var imageDigest = ""
@@ -34,6 +34,8 @@ public struct Hold: Message {
     public var sources: [SourceVersion] = []
     /// When the first deploy that is still held back was made.
     public var since = Timestamp.zero
+    /// The service is only started or restarted, and so waits for nothing that has failed. Level 13.
+    public var isOfStart = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -45,6 +47,7 @@ public struct Hold: Message {
         try coder.string(3, "image_digest", &imageDigest)
         try coder.messages(4, "sources", &sources)
         try coder.uint64(5, "since", &since)
+        try coder.bool(6, "is_of_start", &isOfStart)
         try coder.unknown(&unknown)
     }
 }

@@ -69,8 +69,8 @@ extension Secret {
     }
 
     package func isRotationOverdue(at time: Timestamp) -> Bool {
-        guard let due = nextRotation, due <= time else { return false }
-        let late = due.adding(milliseconds: RotationStatus.graceMilliseconds)
+        guard let rotation, !rotation.isServerStopped, let due = nextRotation, due <= time else { return false }
+        let late = max(due, rotation.serverStarted).adding(milliseconds: RotationStatus.graceMilliseconds)
         return min(late, self[version: completed]?.expires.unlessZero ?? late) <= time
     }
 

@@ -64,6 +64,10 @@ public struct RotationStatus: Message {
     public var restsUntil = Timestamp.zero
     /// The leader's time when it last computed the times above. Level 12.
     public var recorded = Timestamp.zero
+    /// When the stopped stack of the driver's server was last started; 0: never. Level 13.
+    public var serverStarted = Timestamp.zero
+    /// Only in a reply: the driver's server is stopped, so runs wait for its start.
+    public var isServerStopped = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -86,6 +90,8 @@ public struct RotationStatus: Message {
         try coder.message(14, "warning_fault", &_recordedWarning)
         try coder.uint64(15, "rests_until", &restsUntil)
         try coder.uint64(16, "recorded", &recorded)
+        try coder.uint64(17, "server_started", &serverStarted)
+        try coder.bool(18, "is_server_stopped", &isServerStopped)
         try coder.unknown(&unknown)
     }
 }

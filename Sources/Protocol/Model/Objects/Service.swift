@@ -178,6 +178,8 @@ public struct Service: Message {
     public var keptVolumes: [KeptVolume] = []
     /// The sources that its tasks have used as network shares. Level 13.
     public var shares: [String] = []
+    /// Its stack was stopped, so it gets no task until a start or a deploy. Level 13.
+    public var isStopped = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -207,6 +209,7 @@ public struct Service: Message {
         try coder.strings(20, "deployers_names", &deployersNames)
         try coder.messages(21, "kept_volumes", &keptVolumes)
         try coder.strings(22, "shares", &shares)
+        try coder.bool(23, "is_stopped", &isStopped)
         try coder.unknown(&unknown)
     }
 }

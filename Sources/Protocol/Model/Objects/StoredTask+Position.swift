@@ -1,3 +1,12 @@
+extension StoredTask {
+    /// Whether the task says nothing about its position any more: a stack that is started makes a fresh start, without
+    /// the failures and the vacancy from before. Only a program that has done its work still counts.
+    package var isBygone: Bool { precedesStart && !hasDoneItsWork }
+
+    /// Whether the program has succeeded, and is not restarted after that, like a migration.
+    package var hasDoneItsWork: Bool { state == .complete && (spec.isMeantToEnd || kind == .job) }
+}
+
 extension [StoredTask] {
     /// The task that represents a position's state, given the position's tasks, oldest first; `nil`: there are none.
     ///

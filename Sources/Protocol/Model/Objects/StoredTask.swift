@@ -122,6 +122,8 @@ public struct StoredTask: Message {
     public var firstLevel: UInt32 = 0
     /// Other services await its completion, as for a migration. Level 12.
     public var isStep = false
+    /// It had left its position when its stopped stack was started. Level 13.
+    public var precedesStart = false
     /// Only in an assignment: its service has other replicas.
     public var hasPeers = false
     /// Nodes with another processor suit it too, so its node refuses an image that is not for its own. Level 12.
@@ -198,6 +200,7 @@ public struct StoredTask: Message {
         try coder.uint64(37, "successor_asked", &successorAsked)
         try coder.strings(39, "pinned_names", &pinnedNames)
         try coder.message(40, "handover", &_handover)
+        try coder.bool(42, "precedes_start", &precedesStart)
         try coder.unknown(&unknown)
     }
 }

@@ -49,6 +49,8 @@ extension DataStory {
         case .rollback: for stack in StoryStack.all { try ask(.rollBackStack(RollBackStack { $0.stack = stack.name })) }
         case .rotation: try rotateSecret()
         case .scaling: try scaleDown { () throws(Failure) in try cluster.advanceSeconds(world.pick([0, 3, 70])) }
+        case .stop: try stopAndStart()
+        case .restart: try steerStacks(.restart)
         case .crash:
             for service in StoryStack.services { judge.programs(of: service.name).first?.program.exit(1, 1000) }
         case .missingImage: try deployBadly(.missing)
@@ -131,6 +133,21 @@ extension DataStory {
             replace.reference = service.name
             replace.replicas = replicas
             try require(.replaceService(replace))
+        }
+    }
+
+    private func stopAndStart() throws(Failure) {
+        try steerStacks(.stop)
+        try cluster.advanceSeconds(world.pick([0, 3, 70]))
+        if world.pick([false, true]) { return try steerStacks(.start) }
+        // A deploy gives a stopped service its present spec, whatever that is.
+        if hasDeployedBadly { mayLackGoodSpec = true }
+        try deployStacks()
+    }
+
+    private func steerStacks(_ action: StackAction) throws(Failure) {
+        for stack in StoryStack.all {
+            try require(.steerStack(SteerStack { ($0.stack, $0.action) = (stack.name, action) }))
         }
     }
 

@@ -13,6 +13,10 @@ package enum StoryEvent: String, CaseIterable, Sendable {
     case rotation
     /// To no replica, and back.
     case scaling
+    /// `stack stop`, and `stack start` or the same deploy.
+    case stop
+    /// `stack restart`.
+    case restart
     case crash
     case newLeader = "new-leader"
     /// `stack rm`, and a new deploy.
@@ -47,7 +51,8 @@ package enum StoryEvent: String, CaseIterable, Sendable {
     /// Whether no host, disk or network is involved, so that no person should be needed.
     var isOrdinary: Bool {
         switch self {
-        case .sameDeploy, .newVariable, .newImage, .newFiles, .rebuiltTag, .rollback, .rotation, .scaling, .crash,
+        case .sameDeploy, .newVariable, .newImage, .newFiles, .rebuiltTag, .rollback, .rotation, .scaling, .stop,
+            .restart, .crash,
             .newLeader, .redeploy, .week, .backup, .missingImage, .wrongProcessor, .takenPort, .failingMount, .slowPull:
             true
         case .drain, .lateDisk, .missingShare, .partition, .removal, .restore, .reboot, .remadeFolder, .reinstall,

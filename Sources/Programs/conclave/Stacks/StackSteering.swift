@@ -1,0 +1,147 @@
+import CommandLine
+import Model
+import Store
+import Text
+import Wire
+
+/// `conclave stack stop`, `start` and `restart`.
+struct StackSteering {
+    static let stop: Verb = Verb(
+        "stop", "Stop a stack's tasks and schedules, and keep everything else",
+        discussion: """
+            Stop a stack's tasks and schedules. Its services, secrets, logins, volumes and logs stay, and a stopped \
+            stack is not a problem. "conclave stack start", or any deploy, starts it again.
+
+            Services stop in the reverse order of a deploy. A migration that has begun runs to its end. While a \
+            database is stopped, the rotations and checks of its logins wait.
+            """,
+        examples: [Example("conclave stack stop shop", "Stop the stack, and wait until its tasks have ended")],
+        flags: [.boolean("detach", "d", "Do not wait until the tasks have ended")], arguments: [stackArgument]
+    ) { session throws(Failure) in try StackSteering(session).stopStack() }
+
+    static let start: Verb = Verb(
+        "start", "Start a stopped stack",
+        discussion: """
+            Start a stopped stack. Each service waits for the conditions in its depends_on, unless they fail.
+
+            Migrations and jobs that have ended do not run again, and a schedule does not make up for the runs that it \
+            has missed. A rotation that came due in the meantime follows once its database runs.
+            """,
+        examples: [Example("conclave stack start shop", "Start the stack, and wait until its tasks run")],
+        flags: [Flags.detach, quiet, CauseWatch.noOutput], arguments: [stackArgument]
+    ) { session throws(Failure) in try StackSteering(session).runStack(.start) }
+
+    static let restart: Verb = Verb(
+        "restart", "Replace the tasks of a stack's services",
+        discussion: """
+            Replace the tasks of a stack's services, as "conclave service restart" does for each of them. They \
+            restart in the order of a deploy. Migrations and jobs do not run again. A stopped stack is started.
+            """,
+        examples: [Example("conclave stack restart shop", "Restart the database, and then what depends on it")],
+        flags: [Flags.detach, quiet, CauseWatch.noOutput], arguments: [stackArgument]
+    ) { session throws(Failure) in try StackSteering(session).runStack(.restart) }
+
+    private static let quiet = Flag.boolean("quiet", "q", "Show no progress")
+    private static let stackArgument = Argument("STACK", offering: [.stacks])
+
+    private let stack: String
+    private let session: Session
+
+    private init(_ session: Session) throws(Failure) {
+        self.session = session
+        stack = session.parsed.arguments[0]
+        try StackCommands.checkStackName(stack)
+    }
+
+    /// Sends the order, and names the services that it changes.
+    ///
+    /// - Returns: the stack's services after the order, and those of them that it has changed.
+    private func steer(_ action: StackAction) throws(Failure) -> (all: [Service], changed: [Service]) {
+        let wereStopped = Set(try StackCommands.stackServices(stack, session).filter(\.isStopped).map(\.id))
+        let reply = try session.askDaemon(.steerStack(SteerStack { ($0.stack, $0.action) = (stack, action) }))
+        let services = try StackCommands.stackServices(stack, session).sorted { $0.name.precedesNaturally($1.name) }
+        let changed = services.filter { service in
+            service.isStopped != wereStopped.contains(service.id)
+                || action == .restart && service.meta?.specRevision == reply.index
+        }
+        for service in changed {
+            let verb = service.isStopped ? "Stopping" : wereStopped.contains(service.id) ? "Starting" : "Restarting"
+            session.printNote("\(verb) service \(service.name)")
+        }
+        return (services, changed)
+    }
+
+    // MARK: - Starting and restarting
+
+    private func runStack(_ action: StackAction) throws(Failure) -> Int32 {
+        let (all, changed) = try steer(action)
+        if changed.isEmpty {
+            let state = action == .start ? "is not stopped" : "has no service that keeps running"
+            session.printNote("Stack \(stack.printable) \(state)")
+        }
+        guard !session.parsed.has("detach") else { return 0 }
+        // A second start waits like the first. Nothing runs a job or a withdrawn migration now.
+        let awaited = (action == .start ? all : changed).filter { $0.kind == .service && !$0.isWithdrawn }
+        guard !awaited.isEmpty else { return 0 }
+        // Only a restart needs a deploy that is held back to go on: a start brings the old version back.
+        let ordered = awaited.filter { action == .restart || $0.hold?.isOfStart == true }.map(\.name)
+        let code = ordered.isEmpty ? 0 : try HoldWatch.awaitOrder(of: ordered, session)
+        guard code == 0 else { return code }
+        // An update that was rolled back before the stop is no failure of the start.
+        let isRollback = action == .start
+        return try Convergence.awaitConvergence(
+            for: awaited.map(\.name), isRollback: isRollback, ignoresHold: true, session)
+    }
+
+    // MARK: - Stopping
+
+    private func stopStack() throws(Failure) -> Int32 {
+        _ = try steer(.stop)
+        guard !session.parsed.has("detach") else { return 0 }
+        warnOfLostTasks(among: try awaitEnd())
+        session.printNote("Stack \(stack.printable) is stopped; to start it: conclave stack start \(stack.printable)")
+        return 0
+    }
+
+    /// - Returns: the tasks of the stopped services, which have all ended.
+    private func awaitEnd() throws(Failure) -> [ShownTask] {
+        Output.leaveOnInterrupt(saying: "\nThe stack goes on stopping. See `conclave stack ps`.\n")
+        let request = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
+        var tasks: [ShownTask] = []
+        var announced: Set<TaskID> = []
+        let missing = try session.poll(for: try session.openEndedTimeout(), firstPause: .milliseconds(10)) {
+            (ask) throws(Failure) in
+            guard case .services(let list)? = try ask(.listServices(request)).result else { throw .unexpected }
+            let stopped = list.services.compactMap(\.service).filter(\.isStopped).map(\.id.description)
+            guard !stopped.isEmpty else {
+                throw Failure(.conflict, "stack \(stack.printable) was started or removed while it was stopping")
+            }
+            guard case .tasks(let found)? = try ask(.listTasks(ListTasks { $0.services = stopped })).result else {
+                throw .unexpected
+            }
+            tasks = found.tasks
+            let live = tasks.compactMap(\.task).filter(\.isAlive)
+            for task in live where task.isBegunStep && task.isActive && announced.insert(task.id).inserted {
+                session.printNote(
+                    "Waiting for migration \(task.name); to end it now: conclave service update --force \(task.serviceName)"
+                )
+            }
+            return live.isEmpty ? nil : "\(Names.list(live.map(\.name))) \(live.count == 1 ? "has" : "have") not ended"
+        }
+        guard let missing else { return tasks }
+        throw Failure(
+            .timedOut, "stack \(stack.printable) has not stopped yet, and goes on stopping", why: missing,
+            try: "conclave stack ps \(stack.printable)")
+    }
+
+    /// A node that is only cut off keeps its programs running, so the command must not claim that they have ended.
+    private func warnOfLostTasks(among tasks: [ShownTask]) {
+        let orphans = tasks.compactMap(\.task).filter { $0.state == .orphaned }
+        guard !orphans.isEmpty, let nodes = try? NodeCommands.allNodes(session) else { return }
+        for node in nodes where node.status?.state == .down {
+            let names = Set(orphans.filter { $0.nodeID == node.id }.map(\.name)).sorted()
+            guard !names.isEmpty else { continue }
+            session.printWarning("node \(node.name) is down, so \(Names.list(names)) may run there until it returns")
+        }
+    }
+}
