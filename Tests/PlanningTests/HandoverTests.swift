@@ -97,6 +97,15 @@ import Wire
         #expect([crashed, scaled, labelled, drained].map(\.holds) == [[], [], [], [60]])
     }
 
+    @Test mutating func `stopping a stack ends the hold of a restart`() {
+        start { $0.labels[StackLabel.namespace] = "shop" }
+        update { $0.task?.forceUpdate = 1 }
+        #expect(holds == [60])
+        world.run(.steerStack(SteerStack { ($0.stack, $0.action) = ("shop", .stop) }))
+        world.plan()
+        #expect(holds == [])
+    }
+
     @Test(arguments: [true, false])
     mutating func `a start-first successor waits for its predecessor's ports, but not for long`(isAnswered: Bool) {
         start { $0.update = World.config(order: .startFirst) }

@@ -50,6 +50,15 @@ extension Orchestrator {
         plan.editChange(last.id) { $0.handover = Handover() }
     }
 
+    /// Lets the nodes refuse connections at once, since no successor will come. `false`: the batch is full.
+    mutating func endHandovers(of service: Service) -> Bool {
+        for task in view.store.sharedTasks(of: service.id) where task.value.heldUntil != nil {
+            guard !plan.isFull else { return false }
+            plan.editChange(task.value.id) { $0.handover = Handover() }
+        }
+        return true
+    }
+
     /// Whether a successor may be created beside a position's task. First that task's node is asked where it listens.
     mutating func knowsListeners(at occupied: Occupied, of service: Service) -> Bool {
         guard let task = occupied.active.first, holdMilliseconds(of: service) != nil,

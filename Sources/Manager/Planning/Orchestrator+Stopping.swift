@@ -15,7 +15,7 @@ extension Orchestrator {
         let positions = occupiedPositions(service, spec) { task in
             task.nodeID == .none || isUnwanted || !isNeeded && !task.isBegunStep
         }
-        return positions != nil
+        return positions != nil && endHandovers(of: service)
     }
 
     /// Whether a stopped service that depends on this one, directly or not, still has a task. The services of a cycle,
