@@ -71,7 +71,9 @@ class Site:
         return self.cluster.must("outside", self.line(path, options))
 
     def submit(self, path, **fields):
-        return self.request(path, join(word for pair in fields.items() for word in ["--data-urlencode", "=".join(pair)]))
+        return self.request(
+            path, join(word for pair in fields.items() for word in ["--data-urlencode", "=".join(pair)])
+        )
 
     def install(self):
         def failure():
