@@ -16,7 +16,9 @@ let strict: [SwiftSetting] = [
 let optimisedInTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
 
 /// Every byte passes through these modules, so a release optimises them for speed, which is SwiftPM's default.
-let optimisedForSpeed = optimisedInTests.union(["Compression", "Link", "Model", "Noise", "Sealing", "Transport"])
+let optimisedForSpeed = optimisedInTests.union([
+    "Compression", "Link", "Masking", "Model", "Noise", "Sealing", "Transport",
+])
 
 /// A release optimises all other modules for size. `Sources/Manual/Contributors/Decisions.md` has the method of the figures.
 let sizeFlags = [
@@ -91,6 +93,7 @@ let targets: [Target] = [
 
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
+    module("Sources/Base/Masking", "Bytes", "Text"),
     module("Sources/Base/Schedules", "Text"),
     module("Sources/Base/WebTokens", "Text"),
     module("Sources/Base/StoreAPIs", "Text"),
@@ -119,13 +122,13 @@ let targets: [Target] = [
         "Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "DomainNames", "DriverContract", "Model",
         "Schedules", "Text", "Wire"),
     module("Sources/Manager/Reporting", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
-    module("Sources/Manager/ManagerState", "Model", "Store", "Wire"),
+    module("Sources/Manager/ManagerState", "Bytes", "Model", "Store", "Wire"),
     module("Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Schedules", "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
     module(
         "Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Reporting", "Schedules", "Store", "Text",
         "Wire"),
-    module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Masking", "Model", "Store", "Wire"),
     module(
         "Sources/Manager/Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "ManagerState", "Model",
         "Raft", "Sealing", "Store", "Wire"),
@@ -141,8 +144,8 @@ let targets: [Target] = [
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
     module(
-        "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Model", "Platform", "Wire",
-        "Worker"),
+        "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Masking", "Model", "Platform",
+        "Wire", "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text", "Wire"),
     module("Sources/Agent/UnnamedVolumes", "Bytes", "Containers", "Model", "Platform", "Text", "Wire"),
     module("Sources/Agent/VolumePlugin", "Model", "Text"),
@@ -292,8 +295,8 @@ let targets: [Target] = [
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
         "Conformance", "Consumers", "ContainerRunning", "Cryptography", "Dispatching", "DockerAPI", "DockerJSON",
-        "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Model", "NameService", "Networking", "Noise",
-        "Planning",
+        "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Masking", "Model", "NameService", "Networking",
+        "Noise", "Planning",
         "Provisioning", "Raft", "RaftLog", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store",
         "StoreAPIs", "Supervision", "SwarmMove", "TestSupport", "Text", "UnnamedVolumes", "VolumePlugin", "WebTokens",
         "Wire", "Worker"),
@@ -349,6 +352,7 @@ let targets: [Target] = [
         "Reference", "ClientAPI", "CommandLine", "Compose", "DockerAPI", "DockerSpecs", "DriverContract", "HTTPServing",
         "Metrics", "Model", "Planning", "Raft", "Store", "TestSupport", "Text", "Wire", "conclave", "conclave-driver",
         "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
+    tests("Masking", "Bytes", "Masking", "TestSupport"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests("Replay", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "TestTraits", "Wire"),
     tests(

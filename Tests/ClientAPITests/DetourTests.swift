@@ -161,6 +161,18 @@ import Wire
         #expect(rules(guarded) == nil)
     }
 
+    @Test func `the guard of bind mounts has every writable folder, or trusts none`() throws {
+        try team.allow("shop", Allowance(.bind, "/srv/shop:ro"))
+        try team.must(.service(Self.spec(mounting: Mount(.bind, "/srv/shop") { $0.readOnly = true })), as: "ann")
+        let task = try team.startTask(of: "shop_new")
+        var writable: [String]? { team.store.task(task).flatMap(team.store.bindGuard)?.writable }
+        let folders = (1...256).map { Allowance(.bind, "/data/\($0)") }
+        try team.must(.changeAllowances(ChangeAllowances { ($0.stack, $0.added) = ("other", folders) }))
+        #expect(writable?.count == 256)
+        try team.allow("last", Allowance(.bind, "/data/last"))
+        #expect(writable == ["/"])
+    }
+
     // MARK: - Advice
 
     @Test func `harmless files and the journal need no allowance, once all managers agree on that`() throws {

@@ -18,11 +18,6 @@ extension TestManager: RequestView {
     }
     package var clusterStatus: ClusterStatus { ClusterStatus { $0.name = identity.name } }
 
-    /// An envelope stands for its value.
-    package func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox? {
-        SecretBox(SecretBytes(copying: envelope))
-    }
-
     /// Stands in for the keyed digest; it tells only operations of different sizes apart.
     package func digest(of request: Request) -> Bytes {
         Bytes(utf8: String(Request { $0.operation = request.operation }.encodedSize))

@@ -1,4 +1,5 @@
 import Testing
+import Text
 
 @testable import Compose
 
@@ -132,11 +133,11 @@ struct SecureTests {
         "PGPASSWORD", "MYSQL_PWD", "SECRET_KEY_BASE", "jwtSecret", "AWS_SECRET_ACCESS_KEY", "APP_KEY",
         "ENCRYPTION_PRIMARY_KEY",
     ])
-    func `these names are credentials`(name: String) { #expect(CredentialWords.isCredential(name: name)) }
+    func `these names are credentials`(name: String) { #expect(CredentialSigns.isCredential(name: name)) }
 
     @Test(arguments: [
         "POSTGRES_PASSWORD_FILE", "ALLOW_EMPTY_PASSWORD", "TOKEN_TTL", "PUBLIC_KEY", "TOKEN_REALM", "PWD",
         "AWS_ACCESS_KEY_ID",
     ])
-    func `these names are none`(name: String) { #expect(!CredentialWords.isCredential(name: name)) }
+    func `these names are none`(name: String) { #expect(!CredentialSigns.isCredential(name: name)) }
 }

@@ -255,6 +255,25 @@ def check_files(cluster, ann):
     ann.is_refused("sleep 5 | script -qec 'conclave secret create typed - >out' /dev/null", "empty")
 
 
+def check_engine_files(cluster, ann):
+    """What the wrapper passes on reaches the client, and no file of the engine."""
+    token, password = (f"canary-{secrets.token_hex(8)}" for _ in range(2))
+    credential = add_user(cluster, "bot", "--role admin --key")
+    logins = json.dumps({"auths": {"127.0.0.1:5001": {"username": "ann", "password": password}}})
+    ann.must("mkdir logins")
+    ann.save("logins/config.json", logins)
+    variables = f"CONCLAVE_CREDENTIAL={credential} UNRELATED={token} DOCKER_CONFIG=$PWD/logins"
+    ann.must(f"{variables} conclave service create -d --replicas 0 --with-registry-auth --name kept 127.0.0.1:5001/a")
+    ann.sees("conclave audit", r'"Actor": ?"bot@')
+    ann.sees("conclave secret ls", "registry-127.0.0.1.5001")
+    folders = [*cluster.folder.glob("*/engine"), f"{ann.home}/.local"]
+    patterns = shlex.join(word for text in (token, password, credential) for word in ["-e", text])
+    for host in [*cluster.hosts, "outside"]:
+        found = cluster.run(host, f"grep -rlsF -D skip {patterns} {shlex.join(map(str, folders))}")[1]
+        expect(not found, f"no file of an engine on {host} has a variable or a login", found)
+    ann.must("conclave service rm kept")
+
+
 def check_programs(cluster, ann):
     """Each program that a command starts."""
     ann.is_refused("conclave -H ssh://10.0.0.11 status", "port 22: Connection refused", "ssh starts")
@@ -315,7 +334,7 @@ def check_listeners(cluster, ann):
 
 def use_wrapper(engine, is_rootless=False):
     with laptop(engine, is_rootless) as (cluster, ann):
-        for check in [check_locking, check_files, check_programs, check_listeners]:
+        for check in [check_locking, check_files, check_programs, check_engine_files, check_listeners]:
             check(cluster, ann)
 
 

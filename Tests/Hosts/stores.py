@@ -186,6 +186,34 @@ def store_fence():
         ann.is_refused(line, "a deployer's driver can't reach", "the host's address in her own network is closed")
 
 
+def loopback():
+    """A deployer's drivers stay off the leader's loopback: shipped ones also without networking, others by the firewall"""
+    need("nft", "psql")
+    own = "#!/bin/sh\ncurl -s --noproxy '*' -o /dev/null $CONCLAVE_OPT_HOST:8900 || exit 1; printf reached"
+    for flags in [[], ["--networking", "off"]]:
+        with booted(flags=flags, m1="none") as cluster:
+            prepare(cluster)
+            serve(cluster, f"{MOCK} 0.0.0.0 8900", 8900, "m1")
+            cluster.must("m1", f"mkdir -p hooks/own; echo {shlex.quote(own)} >hooks/own/obtain; chmod -R 755 hooks .")
+            cluster.control("daemon", "m1", *flags, "--hook-dir", "/srv/hooks")
+            cluster.must("m1", "conclave stack allow shop --driver own --driver postgres --driver vault --secret token")
+            ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
+            postgres = "--driver postgres --with username=shop_user --driver-opt database=shop"
+            postgres += " --driver-opt role=shop --driver-opt host="
+            vault = "--driver vault --seed token=token --driver-opt path=secret/shop --driver-opt field=v"
+            attempts = [postgres + host for host in ["localhost", "2130706433", "::ffff:127.0.0.1", "/run", "db,"]]
+            attempts += [f"{vault} {at('x.localhost')}", f"{vault} {at(OUTSIDE)} --driver-opt proxy=0:8900"]
+            for options in attempts:
+                ann.is_refused(f"conclave secret create {options} shop_near", "can't reach the leader's loopback")
+            if flags:
+                continue
+            create = "conclave secret create --driver own --driver-opt host="
+            for host in ["127.0.0.1", "0.0.0.0"]:
+                ann.is_refused(f"{create}{host} shop_near", "exit code 1")
+            ann.must(f"{create}{cluster.address('m1')} shop_far")
+            cluster.must("m1", f"{create}127.0.0.1 near")
+
+
 def fresh_login():
     """A registry login from a mock of ECR is renewed by itself, restarts nothing, and pulls after the old one has ended"""
     need("docker")

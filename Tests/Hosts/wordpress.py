@@ -13,6 +13,7 @@ from shlex import join
 
 from cluster import CURL, SCALE, TOP, Skipped, booted, expect, need, within
 from knocking import knocking
+from leaks import expect_unchanged_logs
 
 FILES = Path(__file__).resolve().parent / "WordPress"
 ROTATIONS = 10
@@ -136,3 +137,4 @@ def wordpress():
         print(f"       {knocks.requests} requests; the longest wait for a connection was {knocks.longest:.1f} s")
         expect(len(set(users)) == ROTATIONS + 1, "each rotation has given WordPress a new login", users)
         expect(knocks.requests and not knocks.failures, "every request has got a page from the database", knocks)
+        expect_unchanged_logs(cluster, "blog", "ready for connections", "Apache")

@@ -21,6 +21,17 @@ import Wire
         #expect(unsafe futimens(file, times) == 0)
     }
 
+    @Test func `a reader can't begin in the middle of a line, or of a long line's piece`() {
+        append("one\npassword hunter2\n" + String(repeating: "x", count: 40_000) + "\n", at: 1)
+        let log = LogFile(path: path, keptBytes: 1 << 20)
+        let starts = [4, 14, 21, 21 + 16_384, 21 + 20_000].map { (position: UInt64) in
+            var query = LogQuery()
+            query.position = position
+            return log.range(query).start
+        }
+        #expect(starts == [4, 4, 21, 16_405, 16_405])
+    }
+
     /// All lines with their seconds.
     private func lines(_ log: LogFile, isOver: Bool = false, _ change: (inout LogQuery) -> Void = { _ in }) -> [String]
     {

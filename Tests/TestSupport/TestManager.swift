@@ -47,6 +47,11 @@ package final class TestManager: ManagerView {
         if let bootstrap { commit(.bootstrap(bootstrap)) }
     }
 
+    /// An envelope stands for its value.
+    package func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox? {
+        SecretBox(SecretBytes(copying: envelope))
+    }
+
     package func isCaughtUp(_ member: MemberID) -> Bool { caughtUp.contains(member) }
     package func link(to node: NodeID) -> ChannelID? { links[node] }
     package func offeredLevel(of node: NodeID) -> UInt32? { isReachable(node) ? levels[node] ?? FeatureLevel.own : nil }

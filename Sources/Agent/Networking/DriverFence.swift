@@ -13,12 +13,13 @@ package struct DriverFence {
     /// The chain comes before any translation, so a published port of this host stays open, unless the hosts are closed.
     ///
     /// - Parameter hosts: the nodes' addresses; `nil`: hosts stay open.
-    package func raising(except open: [Subnet], closing hosts: [String]?) -> HostCommand {
+    package func raising(except open: [Subnet], closing hosts: [String]?, andLoopback: Bool) -> HostCommand {
         var rules = ["meta skuid \(user) meta skgid \(group) goto fenced", "}", "chain fenced {"]
         // A packet for a published port is wrapped on its way to another node, and keeps its socket.
         rules.append("udp dport \(HostNames.ingressPort) accept")
         // These come before the open subnets, in each of which this host has an address too.
         if let hosts { rules += Self.rules(closing: hosts) }
+        if andLoopback { rules += Self.loopbackRules }
         rules += open.map { "ip daddr \($0) accept" }
         rules += (HostNames.linkPrefixes + [HostNames.localPrefix]).map { "oifname \"\($0)*\" reject" }
         let head = "table \(table) {\nchain output { type filter hook output priority -150;\n"
@@ -26,6 +27,11 @@ package struct DriverFence {
     }
 
     package var removal: HostCommand { HostCommand(["nft", "-f", "-"], text: removalText) }
+
+    /// The host's resolver may be on loopback. The kernel has already made `0.0.0.0` and `::` loopback addresses here.
+    private static let loopbackRules = ["ip daddr 127.0.0.0/8", "ip6 daddr ::1"].flatMap {
+        ["\($0) tcp dport != 53 reject with tcp reset", "\($0) udp dport != 53 reject"]
+    }
 
     /// Only TCP is closed: a host's resolver is often on loopback or link-local, and a tunnel's packets go to the nodes.
     private static func rules(closing hosts: [String]) -> [String] {

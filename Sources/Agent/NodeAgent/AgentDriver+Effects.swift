@@ -273,6 +273,7 @@ extension AgentDriver {
         retries[id] = nil
         judges[id] = nil
         lastOutputs.failedChecks[id] = nil
+        endLogSearch(of: id)
         records.removeRecord(id) { [self] error in
             if let error { notice("the folder of task \(id) was not removed: \(error)") }
         }

@@ -10,13 +10,12 @@ extension AgentDriver {
         var launch = ExecLaunch()
         launch.arguments = check.arguments
         let limit = Duration.milliseconds(check.effectiveTimeoutMilliseconds)
-        runProbe(launch, in: id, as: .check, within: limit) { [weak self] end, said in
-            let output = self?.agent.task(id)?.canHideValues == true ? said : Self.withheld(said)
+        runProbe(launch, in: id, as: .check, within: limit) { [weak self] end, output in
             let start = output.oneLine(Self.maxHealthBytes)
             let result: HealthWatch.Result =
                 switch end {
                 case .exited(0): .passed
-                case .exited(let code): .failed(Fault(text: "exit code \(code)", output: start))
+                case .exited(let code): .failed(Fault(text: "exit code \(code)", output: start.shown))
                 case .failed(let reason): .failed(Fault(text: "", output: ProgramOutput(reason)))
                 case .timedOut: .failed("the health check took over \(limit.components.seconds) s")
                 case .unreachable(let fault): .unknown(fault)
@@ -30,10 +29,6 @@ extension AgentDriver {
             self?.noteCheck(result, saying: output, of: id)
             self?.stepAgent(.checked(id, number: number, result))
         }
-    }
-
-    private static func withheld(_ output: ProgramOutput) -> ProgramOutput {
-        output.isEmpty ? output : "(not shown, since the node has forgotten a secret that it would have to mask)"
     }
 
     /// As much output as a line of `service ps` can show.

@@ -20,8 +20,6 @@ struct LastOutputs {
     /// As many as the node keeps logs of.
     static let mostEnded = 64
     static let lines: UInt64 = 20
-    /// An engine that hangs must not make the node keep a task's values.
-    static let patience = Duration.seconds(5)
 }
 
 // MARK: - A task's last output
@@ -39,12 +37,12 @@ extension AgentDriver {
         }
     }
 
-    func noteCheck(_ result: HealthWatch.Result, saying output: ProgramOutput, of id: TaskID) {
+    func noteCheck(_ result: HealthWatch.Result, saying output: MaskedOutput, of id: TaskID) {
         guard agent.task(id)?.isLive == true else { return }
         switch result {
         case .passed: lastOutputs.failedChecks[id] = nil
         case .failed(var fault), .unknown(var fault):
-            if !output.isEmpty { fault.output = output }
+            if !output.shown.isEmpty { fault.output = output.shown }
             lastOutputs.failedChecks[id] = fault
         }
     }
@@ -65,10 +63,10 @@ extension AgentDriver {
     }
 
     private func readLastOutput(of id: TaskID, done: @escaping (LastOutput) -> Void) {
-        guard let held = agent.task(id), held.isLive, let launch = launches[id] else {
+        guard let held = agent.task(id), held.isLive else {
             return done(LastOutput(failure: Failure(.notFound, "its node no longer has the task")))
         }
-        guard held.canHideValues else {
+        guard let values = held.quotableValues else {
             return done(
                 LastOutput(
                     failure: Failure(.notFound, "its node has forgotten a secret that it would have to mask")))
@@ -76,28 +74,13 @@ extension AgentDriver {
         var (query, tail) = (LogQuery(), OutputTail(maxBytes: OutputTail.pageBytes))
         query.tail = LastOutputs.lines
         let check = lastOutputs.failedChecks[id]
-        var open: (values: [SecretBox], reading: (any LogReading)?, timer: (any Platform.Timer)?)? = (
-            quotableValues(of: id), nil, nil
-        )
-        func finish(_ failure: String?) {
-            guard let (values, reading, timer) = open.take() else { return }
-            reading?.stopReading()
-            timer?.cancel()
+        readLog(of: id, query) { lines in
+            for part in lines.flatMap({ [$0.data, Bytes([0x0a])] }) { tail.appendOutput(part) }
+            return true
+        } done: { failure in
             var output = failure.map { LastOutput(failure: Failure(.unavailable, $0)) } ?? LastOutput()
-            (output.lines, output.check) = (tail.takeLines(hiding: values), check)
+            (output.lines, output.check) = (tail.takeOutput(hiding: values).shown, check)
             done(output)
         }
-        let reading = runner(of: id).logs(launch, query) { event in
-            switch event {
-            case .lines(let lines, _, _):
-                for part in lines.flatMap({ [$0.data, Bytes([0x0a])] }) { tail.appendOutput(part) }
-            case .ended: finish(nil)
-            case .failed(let reason): finish(reason)
-            }
-        }
-        guard let reading else { return finish("its runner keeps no output") }
-        let timer = environment.time.after(LastOutputs.patience) { finish("its log was not read in time") }
-        open?.reading = reading
-        open?.timer = timer
     }
 }

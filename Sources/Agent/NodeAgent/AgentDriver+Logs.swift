@@ -60,3 +60,41 @@ extension AgentDriver {
         if open.reading == nil { stepLogs(open, .unsupported(runner: runner.name)) }
     }
 }
+
+// MARK: - The node's own reads
+
+extension AgentDriver {
+    /// An engine that hangs must not make the node keep a task's values.
+    private static let logPatience = Duration.seconds(5)
+
+    /// Reads a part of a task's log.
+    ///
+    /// - Parameters:
+    ///   - take: returns whether to read on.
+    ///   - done: called once, with the reason why the reading has failed.
+    func readLog(
+        of id: TaskID, _ query: LogQuery, take: @escaping ([LogLine]) -> Bool, done: @escaping (String?) -> Void
+    ) {
+        // The runner may keep its reader for a while, and these closures have values.
+        var open: (take: ([LogLine]) -> Bool, done: (String?) -> Void)? = (take, done)
+        var reading: (any LogReading)?
+        var timer: (any Platform.Timer)?
+        func finish(_ failure: String?) {
+            reading.take()?.stopReading()
+            timer.take()?.cancel()
+            open.take()?.done(failure)
+        }
+        guard let launch = launches[id] else { return finish("its node no longer has the task") }
+        let begun = runner(of: id).logs(launch, query) { event in
+            switch event {
+            case .lines(let lines, _, _): if open?.take(lines) == false { finish(nil) }
+            case .ended: finish(nil)
+            case .failed(let reason): finish(reason)
+            }
+        }
+        guard begun != nil else { return finish("its runner keeps no output") }
+        guard open != nil else { return }
+        reading = begun
+        timer = environment.time.after(Self.logPatience) { finish("its log was not read in time") }
+    }
+}

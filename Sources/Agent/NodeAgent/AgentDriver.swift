@@ -70,6 +70,7 @@ package final class AgentDriver {
     /// The streams that wait for a `NodeAnswer`.
     var questions: [UInt32: OpenQuestion] = [:]
     var lastOutputs = LastOutputs()
+    var logSearches = LogSearches()
     var streamTimer: (any Platform.Timer)?
     var streamPause = AgentDriver.streamPauses.lowerBound
 
@@ -237,6 +238,7 @@ package final class AgentDriver {
         timer?.cancel()
         noteTimer?.cancel()
         survey.timer?.cancel()
+        for timer in logSearches.timers.values { timer.cancel() }
         networks?.shutDown()
         grants?.stopHolding()
         unlink()
@@ -267,7 +269,10 @@ package final class AgentDriver {
         while next < waiting.count, !isShut {
             let event = waiting[next]
             next += 1
-            if case .runner(let task, .program(.ended(let code, _))) = event { keepLastOutput(of: task, code: code) }
+            if case .runner(let task, .program(.ended(let code, _))) = event {
+                endLogSearch(of: task)
+                keepLastOutput(of: task, code: code)
+            }
             let effects = working(on: event.task) {
                 agent.step(event, at: environment.time.now, time: environment.time.wallClock)
             }
@@ -279,6 +284,11 @@ package final class AgentDriver {
                 recordChange(of: task)
             case .runner(let task, _), .checked(let task, _, _): recordChange(of: task)
             case .started(let adopted, _): for one in adopted { recordChange(of: one.task.id) }
+            default: break
+            }
+            switch event {
+            case .runner(let task, .program), .runner(let task, .published), .opened(let task, _, _, _):
+                followLogSearch(of: task)
             default: break
             }
         }

@@ -6,26 +6,24 @@ import Worker
 extension AgentDriver {
     /// Runs a program inside a task, and kills it after `limit`.
     ///
-    /// - Parameter done: called once, with the end of the output; the task's values are taken out of it. It is one line,
-    ///   except for a health check.
+    /// - Parameter done: called once, with the end of the output. It is one line, except for a health check.
     func runProbe(
         _ launch: ExecLaunch, in id: TaskID, as visit: OpenJudge.Visit, within limit: Duration,
-        done: @escaping (Probe.End, ProgramOutput) -> Void
+        done: @escaping (Probe.End, MaskedOutput) -> Void
     ) {
-        let values = quotableValues(of: id)
+        let values = agent.task(id)?.quotableValues
         let tail = visit == .check ? OutputTail(maxBytes: OutputTail.pageBytes) : OutputTail()
         let probe = Probe(time: environment.time, limit: limit, tail: consume tail) { [weak self] end, tail in
-            let hidden = values + (self?.quotableValues(of: id) ?? [])
-            let output = visit == .check ? tail.takeLines(hiding: hidden) : ProgramOutput(tail.takeText(hiding: hidden))
+            var hidden = values
+            // A task that has ended meanwhile has no values any more.
+            if let held = self?.agent.task(id), held.isLive { hidden = held.quotableValues.map { $0 + (values ?? []) } }
+            let lines = tail.takeOutput(hiding: hidden)
+            let output = visit == .check ? lines : lines.oneLine()
             // A command that runs through an engine hangs if the engine does, which is not the task's fault.
             if case .timedOut = end, let fault = self?.runner(of: id).fault { return done(.unreachable(fault), output) }
             done(end, output)
         }
         probe.attachExecution(visitTask(id, launch, as: visit) { event in probe.handleProbeEvent(event) })
-    }
-
-    func quotableValues(of id: TaskID) -> [SecretBox] {
-        agent.task(id).map { $0.values.map(\.value) + $0.formerValues + $0.templates.quotableForms } ?? []
     }
 }
 

@@ -158,6 +158,7 @@ extension Agent {
         if case .proved(let revision, let digest, let fault, let isNoPull) = event {
             recordProof(beside: id, revision, digest: digest, fault: fault, isNoPull: isNoPull, at: now)
         }
+        if case .logged(let values) = event { logged += values.filter { !logged.contains($0) } }
         guard let held = tasks[id] else { return }
         switch event {
         case .prepared(let prepared):
@@ -191,7 +192,7 @@ extension Agent {
         case .retry: advanceTask(id, at: now, &effects)
         case .idle: stopIdleTask(id, at: now, &effects)
         case .listeners(let ports): listenersRead(of: id, ports, at: now, &effects)
-        case .proved: break
+        case .proved, .logged: break
         case .attached:
             tasks[id]?.isAttached = true
             advanceTask(id, at: now, &effects)
@@ -283,6 +284,7 @@ extension Agent {
     mutating func sendReport(_ effects: inout [Effect]) {
         guard case .active(let session) = session, reporting == 0,
             !dirty.isEmpty || !dirtyHeld.isEmpty || !withdrawn.isEmpty || !guestProofs.isEmpty || grants.owesDemands
+                || !logged.isEmpty
         else { return }
         // The leader hears of the shutdown first, or it might place a successor here.
         guard !(isShuttingDown && owesDescription) else { return }
@@ -296,6 +298,7 @@ extension Agent {
         report.withdrawals = exchange(&withdrawn, with: []).map { Withdrawal($0, .done) }
         (report.tasks, report.held) = takeUnreported()
         report.tasks += guestProofs.takeFirst(fitting: Self.listBytes / 8)
+        report.logged = logged.takeFirst(fitting: Self.listBytes / 64)
         effects.append(.report(report))
     }
 

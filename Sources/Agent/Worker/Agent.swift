@@ -78,6 +78,8 @@ package struct Agent {
         case listeners([UInt32]?)
         /// The result of `prove`, with the digest at which the image's tag was found, if it was looked up.
         case proved(Revision, digest: String?, fault: Fault? = nil, isNoPull: Bool = false)
+        /// These values were found in the task's log, perhaps after its end.
+        case logged([LoggedValue])
         /// A client has the streams of a task that waits for one.
         case attached
         /// Nothing of the task is left on this host but its record.
@@ -218,6 +220,7 @@ package struct Agent {
     var withdrawn: [TaskID] = []
     /// The proofs for tasks of other nodes.
     var guestProofs: [TaskReport] = []
+    var logged: [LoggedValue] = []
     var reportNumber: UInt64 = 0
     var reporting: UInt64 = 0
 

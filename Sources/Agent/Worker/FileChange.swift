@@ -83,14 +83,14 @@ package enum TaskAction: Equatable, Sendable {
 package struct CommandResult: Equatable, Sendable {
     /// `nil`: it succeeded.
     package var failure: Fault?
-    /// The end of its output, without values.
-    package var output: ProgramOutput
+    /// The end of its output.
+    package var output: MaskedOutput
     /// The files that a verification failed for; `nil`: all that asked for it.
     package var culprits: [Source]?
     /// A verification did not run, since this host can't show it the new files before the task sees them.
     package var isDeferred: Bool
 
-    package init(failure: Fault? = nil, output: ProgramOutput = ProgramOutput(), isDeferred: Bool = false) {
+    package init(failure: Fault? = nil, output: MaskedOutput = MaskedOutput(), isDeferred: Bool = false) {
         self.failure = failure
         self.output = output
         self.isDeferred = isDeferred

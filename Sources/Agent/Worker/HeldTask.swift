@@ -24,7 +24,7 @@ package struct HeldTask: Sendable {
     /// The values of the versions that the files show or should show; held only while the task needs them.
     package var values: [HeldValue] = []
     /// The first and the last values that were replaced: a program may quote the one that it still uses.
-    package private(set) var formerValues: [SecretBox] = []
+    private(set) var formerValues: [SecretBox] = []
     /// Whether a replaced value is no longer known: there were too many, or an earlier agent has replaced it.
     var lacksFormerValues = false
     package internal(set) var files: TaskLedger
@@ -122,10 +122,16 @@ package struct HeldTask: Sendable {
     /// The credentials for the image's registry, which the task does not see.
     var registry: SecretReference? { task.spec?.container?.registry }
 
-    /// Whether the node has what the task may quote. After a restart, the leader sends only the present values again.
-    package var canHideValues: Bool {
-        !lacksFormerValues && !templates.lacksFormerForms
-            && files.shown.allSatisfy { $0.secretID == .none || value(of: $0.secretID, $0.version) != nil }
+    /// All that the task may quote; `nil`: the node has forgotten some of it. After a restart, the leader sends only the
+    /// present values again.
+    package var quotableValues: [SecretBox]? {
+        guard !lacksFormerValues, !templates.lacksFormerForms, hasShownValues else { return nil }
+        return values.map(\.value) + formerValues + templates.quotableForms
+    }
+
+    /// Whether the node has the values that the task's files show.
+    package var hasShownValues: Bool {
+        files.shown.allSatisfy { $0.secretID == .none || value(of: $0.secretID, $0.version) != nil }
     }
 
     var registryLogin: SecretBox? {

@@ -226,7 +226,7 @@ package struct TaskLedger: Sendable {
         editOffered(versions) {
             $0.stage = .verified
             $0.verified = Self.stamp(time)
-            $0.commandOutput = result.output
+            $0.commandOutput = result.output.shown
         }
     }
 
@@ -242,10 +242,10 @@ package struct TaskLedger: Sendable {
         refuse(versions, because: fault, output: result.output)
     }
 
-    mutating func refuse(_ versions: [SourceVersion], because fault: Fault, output: ProgramOutput = ProgramOutput()) {
+    mutating func refuse(_ versions: [SourceVersion], because fault: Fault, output: MaskedOutput = MaskedOutput()) {
         editOffered(versions) {
             $0.stage = .failed
-            $0.commandOutput = output
+            $0.commandOutput = output.shown
             $0.fault = fault
         }
         refused.formUnion(versions.map(\.source))
@@ -317,7 +317,7 @@ package struct TaskLedger: Sendable {
     /// - Parameter isLast: whether no other notice of the same file follows.
     mutating func markNotified(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
-        line.commandOutput = result.output
+        line.commandOutput = result.output.shown
         if let failure = result.failure {
             line.stage = .failed
             line.fault = failure.prefixed("on-change failed: ", as: .onChangeFailed)
@@ -333,7 +333,7 @@ package struct TaskLedger: Sendable {
     /// - Parameter isLast: whether no other verification of the same file follows.
     mutating func markVerifiedInPlace(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
-        line.commandOutput = result.output
+        line.commandOutput = result.output.shown
         if isLast { line.verified = Self.stamp(time) }
         shownLines[source] = line
         changed.insert(source)
@@ -350,7 +350,7 @@ package struct TaskLedger: Sendable {
             guard var line = shownLines[source], line.stage != .failed else { continue }
             let subject = culprits.contains(source) ? "" : subject(culprits)
             line.stage = .failed
-            line.commandOutput = result.output
+            line.commandOutput = result.output.shown
             line.confirmed = false
             let words = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): "
             line.fault = (result.failure ?? Fault()).prefixed(words, as: .verifyFailed)

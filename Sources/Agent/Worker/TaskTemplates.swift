@@ -39,7 +39,7 @@ package struct TaskTemplates: Sendable {
     subscript(key: Key) -> SecretBox? { entries[key]?.filled.text }
 
     /// The values as they appear in the filled templates, for hiding them in a program's output.
-    package var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms.joined() }
+    var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms.joined() }
 
     /// Fills in all templates of a generation, or changes nothing.
     mutating func fillAll(

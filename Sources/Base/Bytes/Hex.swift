@@ -28,7 +28,7 @@ public enum Hex {
         return bytes
     }
 
-    private static func digitValue(_ unit: UInt8) -> UInt8? {
+    package static func digitValue(_ unit: UInt8) -> UInt8? {
         switch unit {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): unit - UInt8(ascii: "0")
         case UInt8(ascii: "a")...UInt8(ascii: "f"): unit - UInt8(ascii: "a") + 10

@@ -24,6 +24,8 @@ package struct HookLaunch: Sendable {
     package var openSubnets: [Subnet]?
     /// With `openSubnets`: addresses that are closed to the program, as are its own host's and link-local ones.
     package var closedHosts: [String]?
+    /// With `openSubnets`: whether loopback is closed, if the host has a firewall.
+    package var avoidsLoopback = false
     /// The inputs whose pieces are not hidden in the program's error: they are no secret, or it never quotes them.
     package var unmasked: [SecretBox] = []
     /// Whether the program gets the daemon's variables for an HTTP proxy.

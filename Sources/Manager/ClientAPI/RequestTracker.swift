@@ -19,8 +19,6 @@ package protocol RequestView: ManagerView {
     func digest(of request: Request) -> Bytes
     /// Why this manager can't run a driver; `nil`: it is installed.
     func absence(ofDriver name: String) -> String?
-    /// A secret's value, for a check of the request that uses it; `nil`: it can't be opened.
-    func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox?
 }
 
 /// The requests under way at one manager: from clients of its socket, and forwarded by other nodes.

@@ -13,8 +13,23 @@ extension Dispatcher {
         if let stated = report.demands { recordDemands(stated, of: node) }
         recordHeldVersions(report.held, of: node, store)
         recordWithdrawals(report.withdrawals, of: node)
+        commitLoggedValues(report.logged, of: node, report.session, store, &effects)
         recordTaskReports(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
         effects.append(.replan)
+    }
+
+    /// A node repeats its findings, so one that is not committed needs no retry here.
+    private func commitLoggedValues(
+        _ values: [LoggedValue], of node: NodeID, _ session: SessionID, _ store: ReplicatedStore,
+        _ effects: inout [Effect]
+    ) {
+        var changes: [TaskID: TaskChange] = [:]
+        for value in values where store.isNews(value, from: node) {
+            let version = SourceVersion(.secret(value.secretID), value.version)
+            guard changes[value.taskID]?.logged.contains(version) != true else { continue }
+            changes[value.taskID, default: TaskChange { $0.id = value.taskID }].logged.append(version)
+        }
+        commitTaskChanges(changes.values.sorted { $0.id < $1.id }, of: node, session, report: 0, &effects)
     }
 
     /// Records an agent's reports of its own tasks; reports of other nodes' tasks are ignored.
@@ -35,6 +50,7 @@ extension Dispatcher {
                 status.state.isReported
             else { continue }
             if task.kind != .grant || status.state.hasEnded { status.folder = nil }
+            if status.fault?.reason == .unhealthy, !store.masksOutput(node) { status.dropOutputs() }
             if let answer = successors.answers[task.id] { status.takeProof(from: answer) }
             let known = observed[task.id]
             // Within a session a task's state only advances.
@@ -123,6 +139,7 @@ extension Dispatcher {
                     || task.spec.configIDs.contains(version.configID)
             else { continue }
             var version = version
+            if !version.commandOutput.isEmpty, !store.masksOutput(node) { version.dropOutputs() }
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
             version.commandOutput = ProgramOutput(
                 version.commandOutput.revealed.prefix(bytes: Limits.sentenceBytes / 2))

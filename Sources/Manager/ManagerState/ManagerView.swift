@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Store
 import Wire
@@ -11,6 +12,8 @@ package protocol ManagerView {
     var store: ReplicatedStore { get }
     var now: Moment { get }
     var wallClock: Timestamp { get }
+    /// A secret's value, to check a request that uses it or to mask a log; `nil`: it can't be opened.
+    func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox?
 
     // MARK: Consensus
 

@@ -3,8 +3,9 @@ import Logging
 import Model
 import Planning
 import Store
+import Wire
 
-// MARK: - After a wrong clock
+// MARK: - Duties that depend on the clock
 
 extension Leadership {
     /// Has due times computed again when this leader's clock was set back, or an earlier leader's was ahead.
@@ -22,6 +23,16 @@ extension Leadership {
             manager.logger.warning(
                 "a secret's times are computed again, since a clock was ahead", ["secret": secret.name])
             proposeCommand(.resetTimes(admission.timeReset(of: secret))) { _, _ in }
+        }
+    }
+
+    /// An expired permit gives nothing any more, but only an entry can begin to follow what its user has left.
+    func endExpiredPermit() {
+        guard !isEndingPermit, let user = manager.store.userWithExpiredPermit(at: manager.wallClock), !isClockInDoubt
+        else { return }
+        isEndingPermit = true
+        proposeCommand(.changeUser(ChangeUser { $0.name = user.name })) { leadership, _ in
+            leadership.isEndingPermit = false
         }
     }
 

@@ -111,6 +111,7 @@ extension Sealer {
         launch.hosts = run.servers.map { ($0.bound.host, $0.tasks.map(\.address)) }
         launch.reached = run.servers.flatMap(\.tasks).filter(\.isInNetwork).map(\.address)
         (launch.openSubnets, launch.closedHosts) = (run.openSubnets, run.closedHosts)
+        launch.avoidsLoopback = run.avoidsLoopback
         for file in files {
             guard let content = openValue(file.version.sealed, of: file.secret) else { return nil }
             launch.files.append((file.path, content))

@@ -40,6 +40,7 @@ package final class Leadership {
     private(set) var isStopped = false
     /// Whether a failure to found the cluster was logged; it is tried again twice a second.
     var hasLoggedBootstrap = false
+    var isEndingPermit = false
 
     private(set) lazy var dispatcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepDispatcher(.wake) })
     private(set) lazy var discoveryAlarm = Alarm(environment.time, wake: { [unowned self] in stepDiscovery(.wake) })
@@ -83,6 +84,7 @@ package final class Leadership {
         stepRenewals(.tick)
         stepHooks(.tick)
         correctTimesIfDue()
+        endExpiredPermit()
         watch.tickWatch()
     }
 

@@ -31,7 +31,7 @@ package struct CheckOutput {
         case .notYet, nil: (check.outcome, ending) = (.failed, .failed)
         }
         check.renews = files["output/renew"] != nil
-        check.warning = DriverOutput.remark(in: files, hiding: values)
+        check.warning = DriverOutput.remark(in: files, hiding: values).shown.revealed
         if failure == nil, let seconds = (try? DriverOutput.line("refresh", files)).flatMap({ UInt32($0) }) {
             ending = .rests(.seconds(seconds))
         }
@@ -48,9 +48,7 @@ package struct CheckOutput {
             !handles.contains { handle in unsafe value.borrow { unsafe $0.elementsEqual(handle.utf8) } }
         }
         check.strangers = listed.sorted().prefix(Self.maxStrangers).map { handle in
-            var tail = OutputTail()
-            tail.appendOutput(Bytes(utf8: handle.prefix(bytes: StoreLimits.nameBytes)))
-            return tail.takeText(hiding: hidden)
+            MaskedOutput(line: Bytes(utf8: handle.prefix(bytes: StoreLimits.nameBytes)), hiding: hidden).shown.revealed
         }
     }
 }

@@ -11,7 +11,7 @@ package struct DriverOutput: Sendable {
     /// The main value, and then those of the fields.
     package private(set) var values: [SecretBox] = []
     package private(set) var obtained = Obtained()
-    package private(set) var warning = ""
+    package private(set) var warning = MaskedOutput()
 
     /// The most bytes that the certificate authority's root may have.
     private static let rootBytes = 16 << 10
@@ -65,13 +65,11 @@ package struct DriverOutput: Sendable {
         obtained.roots = unsafe roots.borrow { unsafe String(decoding: $0, as: UTF8.self) }
     }
 
-    static func remark(in files: Files, hiding values: [SecretBox]) -> String {
-        guard let remark = files["output/warning"] else { return "" }
+    static func remark(in files: Files, hiding values: [SecretBox]) -> MaskedOutput {
+        guard let remark = files["output/warning"] else { return MaskedOutput() }
         let bytes = unsafe remark.borrow { unsafe Bytes($0) }
         defer { bytes.wipe() }
-        var tail = OutputTail()
-        tail.appendOutput(bytes)
-        return tail.takeText(hiding: values)
+        return MaskedOutput(line: bytes, hiding: values)
     }
 
     static func line(_ name: String, _ files: Files) throws(Failure) -> String {

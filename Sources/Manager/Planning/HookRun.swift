@@ -38,6 +38,7 @@ package struct HookRun: Sendable {
     package let openSubnets: [Subnet]?
     /// The nodes' addresses, if the program must stay off those, loopback and link-local ones; `nil`: it need not.
     package let closedHosts: [String]?
+    package let avoidsLoopback: Bool
     /// `false`: the program has reported for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
 
@@ -54,6 +55,7 @@ package struct HookRun: Sendable {
             ? (nil, nil) : (store.holdReason(of: secret, at: time), store.openSubnets(of: secret, at: time))
         let isFenced = openSubnets != nil
         closedHosts = isFenced && secret.driverTraits.avoidsHosts ? store.nodeAddresses : nil
+        avoidsLoopback = isFenced && store.avoidsLoopback(secret, at: time)
         // The hold is a problem already, so only a check that somebody has asked for fails with it.
         guard hold == nil || call.program != .check || call.since != .zero else { return nil }
         self.call = call
@@ -184,6 +186,7 @@ package struct HookRun: Sendable {
             rare.append("\(StoreContract.registry)=\(registry.printable)")
         }
         if closedHosts != nil { rare.append("\(StoreContract.avoidsHosts)=yes") }
+        if avoidsLoopback { rare.append("\(StoreContract.avoidsLoopback)=yes") }
         return fixed + lists + rare
             + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
@@ -194,7 +197,7 @@ package struct HookRun: Sendable {
             ($0.secretID, $0.turn, $0.asked) = (call.secret, call.since, secret.rotation?.asked ?? .zero)
         }
         guard let output else { return result }
-        (result.obtained, result.warning) = (output.obtained, output.warning)
+        (result.obtained, result.warning) = (output.obtained, output.warning.shown.revealed)
         result.obtained?.driver = program
         result.obtained?.seedNames = seedNames
         result.obtained?.generation = authority?.authority?.generation ?? 0

@@ -24,6 +24,9 @@ struct LogReader {
     var suspended: Set<TaskID> = []
     /// The channels that were asked, or sent output, since the last poll.
     var activeChannels: Set<ChannelID> = []
+    var hidden = HiddenValues()
+    /// For the tasks whose output has values that the asker may not read.
+    var masks: [TaskID: LogMask] = [:]
     var pollAt = Moment.zero
 
     init(_ start: LogsStart, services: [ServiceID], tasks: [StoredTask]) {

@@ -50,6 +50,7 @@ extension Relays {
         let store = view.store
         // A client names the tasks that it has read before, and may name any.
         if let right = rights[asker], store.stack(of: task.serviceID) != right.stack { return }
+        if rights[asker] != nil { readers[asker]?.hidden.addSecrets(of: task, in: store) }
         let source = LogsSource {
             $0.taskID = task.id
             $0.serviceID = task.serviceID
@@ -94,7 +95,10 @@ extension Relays {
         forgetStream(leg)
         guard let task = readers[asker]?.legs.removeValue(forKey: leg) else { return }
         // With `notLeader` an agent says that its session is over, and the task runs on.
-        reportTaskEnd(task, to: asker, failure, isLost: isLost || failure?.code == .notLeader)
+        let mayGoOn = isLost || failure?.code == .notLeader
+        releaseChunks(of: task, to: asker)
+        if !mayGoOn { readers[asker]?.masks[task] = nil }
+        reportTaskEnd(task, to: asker, failure, isLost: mayGoOn)
         advanceReader(asker, view)
     }
 
@@ -153,6 +157,7 @@ extension Relays {
                 continue
             }
             schedulePoll(of: asker, view)
+            if reader.start.follow { pollMasks(of: asker) }
             if reader.start.follow { queueNewTasks(of: asker, view) } else { cancelSilentLegs(of: reader, asker, view) }
         }
     }

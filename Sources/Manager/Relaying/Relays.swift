@@ -7,8 +7,8 @@ import Wire
 /// client ↔ its manager ↔ leader ↔ worker.
 ///
 /// The *asker* is the stream on the client's side; a *leg* is a stream that this manager opened on the task's side.
-/// Messages pass unchanged, and a sender gets credit when the other side has room. A lost channel ends its streams, and
-/// nothing is replayed. `proto/README.md` §6.
+/// Messages pass unchanged, except for a `LogMask`, and a sender gets credit when the other side has room. A lost channel
+/// ends its streams, and nothing is replayed. `proto/README.md` §6.
 ///
 ///     opened ──▶ pending ──connected──▶ joined to one leg ──last message, or a lost channel──▶ gone
 ///        │         ⟲ no leader yet                                                              ▲
@@ -287,13 +287,8 @@ extension Relays {
         let isFinal = link.kind.isFinal(message.type) && (message.isLast || !isMerged)
         var isValid = link.kind.isOutput(message.type, isMerged: isMerged) && (isFinal || !message.isLast)
         if isValid, message.type == .logsChunk { isValid = readers[link.other]?.recordChunk(message, on: leg) ?? true }
-        guard isValid else {
-            effects.append(.discard(message))
-            cancelLeg(leg, link.kind)
-            let failure = Failure(.unavailable, "the task's node sent an invalid message")
-            return isRead
-                ? endReadTask(on: leg, for: link.other, failure, view) : refuseAsker(link.other, link.kind, failure)
-        }
+        guard isValid else { return rejectOutput(message, from: leg, view) }
+        if isRead, !isFinal { return relayChunk(message, from: leg, to: link.other, view) }
         guard isFinal else { return passMessage(message, from: leg, to: link.other) }
         guard isRead else { return passLastMessage(message, from: leg, to: link.other) }
         let failure =
@@ -302,11 +297,23 @@ extension Relays {
         endReadTask(on: leg, for: link.other, failure, view)
     }
 
-    private mutating func passMessage(_ message: FramedMessage, from sender: StreamAddress, to receiver: StreamAddress)
-    {
+    mutating func rejectOutput(_ message: FramedMessage, from leg: StreamAddress, _ view: some ManagerView) {
+        guard let link = legs[leg] else { return }
+        effects.append(.discard(message))
+        cancelLeg(leg, link.kind)
+        let failure = Failure(.unavailable, "the task's node sent an invalid message")
+        guard readers[link.other] != nil else { return refuseAsker(link.other, link.kind, failure) }
+        endReadTask(on: leg, for: link.other, failure, view)
+    }
+
+    mutating func passMessage(_ message: FramedMessage, from sender: StreamAddress, to receiver: StreamAddress) {
         var message = message
         message.stream = receiver.stream
         effects.append(.send(message, to: receiver.channel))
+        oweCredit(for: message, to: sender, receiver: receiver)
+    }
+
+    mutating func oweCredit(for message: FramedMessage, to sender: StreamAddress, receiver: StreamAddress) {
         guard message.type.isStreamed else { return }
         owed[sender, default: (0, receiver)].bytes += message.body.count
         effects.append(.awaitEndOfTurn)

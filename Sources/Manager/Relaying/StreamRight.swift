@@ -88,6 +88,7 @@ extension Relays {
     /// Ends the streams whose users have lost the right to them.
     mutating func recheckRights(_ view: some ManagerView) {
         for (asker, right) in rights.sorted(by: { $0.key < $1.key }) {
+            readers[asker]?.hidden.forgetRights()
             do throws(Failure) { try right.check(view) } catch {
                 // Output that waits for credit is not delivered either.
                 effects.append(.closeStream(asker))

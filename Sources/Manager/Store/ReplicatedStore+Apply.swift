@@ -170,6 +170,8 @@ extension ReplicatedStore {
         if level < FeatureLevel.users, command.level >= FeatureLevel.users { dateFormerManagers(at) }
         let beginsRecords = level < FeatureLevel.leavers && command.level >= FeatureLevel.leavers
         let beginsKeptData = level < FeatureLevel.keptData && command.level >= FeatureLevel.keptData
+        if level < FeatureLevel.maskedOutput, command.level >= FeatureLevel.maskedOutput { dropEarlierOutputs() }
+        let beginsExpiries = level < FeatureLevel.closedGuards && command.level >= FeatureLevel.closedGuards
         cluster.level = command.level
         put(cluster, at)
         if beginsKeptData { beginKeptData(at) }
@@ -180,6 +182,7 @@ extension ReplicatedStore {
             findAuthorsInAudit()
             beginEarlierRemovals(at)
         }
+        if beginsExpiries { endEarlierPermits(at) }
         if command.level >= FeatureLevel.networks { numberAllNodes() }
         return Self.successOutcome(cluster.id, at)
     }

@@ -2,6 +2,7 @@ import CommandLine
 import Glibc
 import Linux
 import Model
+import Text
 
 @main
 struct Main {
@@ -17,6 +18,7 @@ struct Main {
             CompletionCommand.complete(Array(words.dropFirst()), environment: environmentVariable)
             return 0
         }
+        if let code = answerWrapper(words) { return code }
         do throws(UsageError) {
             switch try Tree.program.parse(words, environment: environmentVariable, width: Output.width) {
             case .help(let text):
@@ -28,6 +30,23 @@ struct Main {
         } catch {
             Output.writeText(error.text(program: "conclave"), to: STDERR_FILENO)
             return FailureCode.invalid.exitCode
+        }
+    }
+
+    /// `nil`: the line is not one of the wrapper's requests.
+    private static func answerWrapper(_ words: [String]) -> Int32? {
+        let line = Array(words.dropFirst())
+        switch words.first {
+        case WrapperRequests.plan:
+            Output.writeText(WrapperRequests.plan(for: line).text + "\n", to: STDOUT_FILENO)
+            return 0
+        case WrapperRequests.run:
+            do { try WrapperRequests.receiveVariables() } catch {
+                Output.printFailure(error)
+                return error.code.exitCode
+            }
+            return runCommandLine(line)
+        default: return nil
         }
     }
 

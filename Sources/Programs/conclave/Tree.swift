@@ -43,6 +43,8 @@ enum Flags {
     static let quiet = Flag.boolean("quiet", "q", "Show IDs only")
     static let full = Flag.boolean("no-trunc", nil, "Do not truncate the output")
     static let detach = Flag.boolean("detach", "d", "Do not wait until the tasks run")
+    static let noOutput = Flag.boolean(
+        "no-output", nil, "Leave out what programs, checks, hooks and drivers have printed, as for a public log")
     static let revision = Flag.number(
         "revision", nil, "Make the change only if the object is still at this revision, which inspect shows")
     static let dryRun = Flag.boolean(

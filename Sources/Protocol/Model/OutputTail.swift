@@ -1,19 +1,23 @@
 import Bytes
 
-/// The end of a program's output, which is shown to people once the values are taken out of it.
+/// The end of a program's output, which can only be taken out as a `MaskedOutput`.
 ///
 /// A program often quotes a part of its input, so every run of `window` bytes that occurs in a value is hidden. So is
-/// one in other capitals; an encoded or shorter quotation is not recognised.
+/// one in other capitals, or in an encoding that `OutputReading` undoes; a shorter quotation is not recognised.
 package struct OutputTail {
     /// The size for output that is shown in lines of its own.
     package static let pageBytes = 4096
+    /// The size for output that is shown in one line, and may be stored.
+    package static let lineBytes = 512
     private static let window = 6
+    private static let withheld: ProgramOutput =
+        "(not shown, since the node has forgotten a secret that it would have to mask)"
 
     private let maxBytes: Int
     private var bytes: [UInt8] = []
     private var isCut = false
 
-    package init(maxBytes: Int = 512) {
+    package init(maxBytes: Int = OutputTail.lineBytes) {
         self.maxBytes = maxBytes
         bytes.reserveCapacity(2 * maxBytes)
     }
@@ -25,24 +29,33 @@ package struct OutputTail {
         bytes.removeFirst(max(0, bytes.count - maxBytes))
     }
 
-    /// The output as one line, with `***` for parts of `values`; the kept bytes are wiped.
-    package mutating func takeText(hiding values: [SecretBox]) -> String {
-        takeLines(hiding: values).oneLine(maxBytes).revealed
-    }
-
-    /// The same in its own lines.
-    package mutating func takeLines(hiding values: [SecretBox]) -> ProgramOutput {
+    /// The output with `***` for parts of `values`; the kept bytes are wiped.
+    ///
+    /// - Parameter values: `nil`: some that the program may quote are not known, so the whole output is withheld.
+    package mutating func takeOutput(hiding values: [SecretBox]?) -> MaskedOutput {
+        defer { wipe() }
+        guard !bytes.isEmpty else { return MaskedOutput() }
+        guard let values else { return MaskedOutput(Self.withheld) }
         // The first bytes of a cut output may be the end of a value, too short to be recognised.
         var isHidden = bytes.indices.map { isCut && $0 < Self.window }
-        for value in values where !bytes.isEmpty { unsafe value.borrow { unsafe markParts(of: $0, in: &isHidden) } }
+        var readings = values.isEmpty ? [] : OutputReading.all(of: bytes)
+        for place in readings.indices {
+            for value in values {
+                unsafe value.borrow { unsafe Self.markParts(of: $0, in: readings[place], &isHidden) }
+            }
+            readings[place].wipe()
+        }
         var shown: [UInt8] = []
         for position in bytes.indices where !isHidden[position] || position == 0 || !isHidden[position - 1] {
             shown += isHidden[position] ? Array("***".utf8) : [bytes[position]]
         }
+        return MaskedOutput(ProgramOutput(String(decoding: shown, as: UTF8.self)))
+    }
+
+    private mutating func wipe() {
         bytes += repeatElement(0, count: bytes.capacity - bytes.count)
         for position in bytes.indices { bytes[position] = 0 }
         bytes.removeAll(keepingCapacity: true)
-        return ProgramOutput(String(decoding: shown, as: UTF8.self))
     }
 
     /// A line such as `-----END CERTIFICATE-----` is not secret, and its words are in most messages about such a value.
@@ -53,18 +66,19 @@ package struct OutputTail {
         return unsafe isLabel && line.suffix(5).elementsEqual("-----".utf8) ? line.endIndex : nil
     }
 
-    private func markParts(of value: UnsafeRawBufferPointer, in isHidden: inout [Bool]) {
+    private static func markParts(of value: UnsafeRawBufferPointer, in reading: OutputReading, _ isHidden: inout [Bool])
+    {
         var count = value.count
         while count > 0, unsafe value[count - 1] <= 0x20 { count -= 1 }
         let width = min(Self.window, count)
-        guard width > 0, width <= bytes.count else { return }
+        guard width >= reading.shortestValue, width <= reading.bytes.count else { return }
         let mask = UInt64.max >> UInt64(64 - 8 * width)
         func folded(_ byte: UInt8) -> UInt64 { UInt64((0x41...0x5a).contains(byte) ? byte | 0x20 : byte) }
         func slot(_ run: UInt64) -> Int { Int((run &* 0x9e37_79b9_7f4a_7c15) >> 50) }
         // The table spares a large value nearly all looks into the dictionary.
         var (ends, isPossible) = ([UInt64: [Int]](), [Bool](repeating: false, count: 1 << 14))
         var run: UInt64 = 0
-        for (end, byte) in bytes.enumerated() {
+        for (end, byte) in reading.bytes.enumerated() {
             run = (run << 8 | folded(byte)) & mask
             guard end + 1 >= width else { continue }
             ends[run, default: []].append(end)
@@ -80,7 +94,29 @@ package struct OutputTail {
             guard offset + 1 >= start + width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
                 continue
             }
-            for end in found { for position in end + 1 - width...end { isHidden[position] = true } }
+            for end in found {
+                let source = reading.sources[end + 1 - width].lowerBound..<reading.sources[end].upperBound
+                for position in source { isHidden[position] = true }
+            }
         }
     }
+}
+
+/// Output that has passed an `OutputTail`. Nothing else can make one, so whatever takes this type can't get raw output.
+package struct MaskedOutput: Equatable, Sendable {
+    package let shown: ProgramOutput
+
+    /// No output.
+    package init() { shown = ProgramOutput() }
+
+    fileprivate init(_ shown: ProgramOutput) { self.shown = shown }
+
+    /// A text that a program has left in one piece, as one line.
+    package init(line bytes: Bytes, hiding values: [SecretBox]) {
+        var tail = OutputTail()
+        tail.appendOutput(bytes)
+        self = tail.takeOutput(hiding: values).oneLine()
+    }
+
+    package func oneLine(_ bytes: Int = OutputTail.lineBytes) -> MaskedOutput { MaskedOutput(shown.oneLine(bytes)) }
 }

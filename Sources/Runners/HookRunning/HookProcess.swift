@@ -88,14 +88,13 @@ final class HookProcess: ConnectionEvents {
         end.files = collector.takeFiles(launch.collected)
         let values = end.files.filter { $0.key == launch.collected.first || $0.key.hasPrefix("values/") }
         let given = launch.files.filter { !$0.path.hasPrefix(HookNames.folder) }.map(\.content)
-        var words = tail.takeText(
-            hiding: (given + [launch.value].compactMap(\.self)).filter { !launch.unmasked.contains($0) }
-                + Array(values.values))
+        let hidden = (given + [launch.value].compactMap(\.self)).filter { !launch.unmasked.contains($0) }
+        var said = tail.takeOutput(hiding: hidden + Array(values.values))
         guard status != .exited(0) else { return done(end) }
         // The values of a killed program are not known, and so can't be hidden.
-        if overrun != nil, !launch.collected.isEmpty { words = "" }
+        if overrun != nil, !launch.collected.isEmpty { said = MaskedOutput() }
         let cause = overrun.map { "it took over \($0.milliseconds) ms" } ?? "exit code \(status.code ?? -1)"
-        end.failure = Fault(text: cause, output: ProgramOutput(words))
+        end.failure = Fault(text: cause, output: said.oneLine().shown)
         // A hook without seeds may predate the special meanings of the exit codes.
         if launch.isOfDriver || !launch.files.isEmpty || !launch.collected.isEmpty {
             end.code = status.code.flatMap(DriverExit.init)

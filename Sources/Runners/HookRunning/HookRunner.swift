@@ -94,7 +94,8 @@ package final class HookRunner: Hooks {
                 return process.abandonHook(HookEnd(failure: Fault(text: text)), on: host)
             }
             let servers = launch.reached.compactMap { IPv4Address($0) }.map { Subnet($0, prefix: 32) }
-            fences.raise(except: open + servers, closing: launch.closedHosts) { [self] result in
+            fences.raise(except: open + servers, closing: launch.closedHosts, andLoopback: launch.avoidsLoopback) {
+                [self] result in
                 do throws(SystemError) { group = try result.get() } catch {
                     return process.abandonHook(HookEnd(failure: "\(error)"), on: host)
                 }

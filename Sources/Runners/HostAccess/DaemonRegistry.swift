@@ -11,7 +11,6 @@ import Glibc
 package struct DaemonRegistry {
     /// The host's registry folder; only tests use another.
     package static let standard = "/run/conclave.d"
-    private static let maxPaths = 256
 
     private let folder: String
 
@@ -44,7 +43,7 @@ package struct DaemonRegistry {
         var all: Set<String> = []
         for (name, kind) in opened.entries() where kind == .file {
             let lines = (SmallFile.text("\(folder)/\(name)") ?? "").split(separator: "\n")
-            for line in lines.prefix(Self.maxPaths) where line.hasPrefix("/") { all.insert(String(line)) }
+            for line in lines where line.hasPrefix("/") { all.insert(String(line)) }
         }
         return all.sorted()
     }

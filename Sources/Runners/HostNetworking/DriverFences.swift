@@ -17,7 +17,8 @@ package final class DriverFences {
 
     /// - Parameter done: gets the group, which must be given back with `lower`.
     package func raise(
-        except open: [Subnet], closing hosts: [String]?, done: @escaping (Result<UInt32, SystemError>) -> Void
+        except open: [Subnet], closing hosts: [String]?, andLoopback: Bool,
+        done: @escaping (Result<UInt32, SystemError>) -> Void
     ) {
         let operation = "keep the program out of other stacks' networks"
         // Services get their IDs from the other end.
@@ -25,7 +26,8 @@ package final class DriverFences {
             return done(.failure(SystemError(operation, detail: "--task-uids has too few IDs")))
         }
         taken.insert(group)
-        let command = DriverFence(user: user, group: group).raising(except: open, closing: hosts)
+        let command = DriverFence(user: user, group: group).raising(
+            except: open, closing: hosts, andLoopback: andLoopback)
         HostPrograms(host: host).run(command) { [self] outcome in
             guard let why = outcome.failure else { return done(.success(group)) }
             taken.remove(group)

@@ -28,8 +28,7 @@ package struct LogFile: Hashable, Sendable {
     package static let usualBytes = 8 << 20
     /// How far a log may grow beyond twice `keptBytes` before its writer frees the oldest bytes.
     package static let slackBytes = 8 << 20
-    /// A longer line is split into pieces of this size, as in Docker.
-    package static let lineBytes = 16 * 1024
+    package static let lineBytes = LogLine.longestBytes
     /// The maximum encoded size of one read: it fits in a worker's frame.
     package static let pieceBytes = 32 * 1024
     /// The maximum encoding overhead of one line.
@@ -71,7 +70,9 @@ package struct LogFile: Hashable, Sendable {
         guard var opened = Opened(self) else { return (0, 0) }
         opened.stampAndTrim()
         // A position beyond the end came from another source of these lines, so the query's time is used instead.
-        if let position = query.position, position <= opened.end { return (position, opened.end) }
+        if let position = query.position, position <= opened.end {
+            return (opened.pieceStart(position), opened.end)
+        }
         return (opened.startPosition(query), opened.end)
     }
 
@@ -220,6 +221,15 @@ private struct Opened: ~Copyable {
         let from = max(oldest, position - min(position, UInt64(LogFile.lineBytes)))
         let piece = bytes(from, to: position)
         return from + UInt64(piece.lastIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0)
+    }
+
+    /// Where `read` begins the line, or the piece of a long one, that contains `position`. Readers choose their own
+    /// positions, and one in the middle of a value would get the rest of it past the mask.
+    func pieceStart(_ position: UInt64) -> UInt64 {
+        guard position > oldest, position < end else { return position }
+        var start = position
+        while case let earlier = lineStart(start), earlier < start { start = earlier }
+        return position - (position - start) % UInt64(LogFile.lineBytes)
     }
 
     func read(from position: UInt64, before limit: UInt64, isOver: Bool) -> LogFile.Piece {

@@ -19,7 +19,7 @@ extension MessageKind {
         .of(SteerStack.self), .of(DeployedSettings.self), .of(HoldReason.self), .of(Hold.self), .of(Dependency.self),
         .of(UndoDeploy.self), .of(RollBackStack.self),
         .of(MoveVolume.self), .of(VolumeList.self), .of(DeclareLost.self), .of(VolumeRules.self), .of(FileDigest.self),
-        .of(Handover.self), .of(Listeners.self), .of(ConnectionHold.self),
+        .of(LoggedValue.self), .of(Handover.self), .of(Listeners.self), .of(ConnectionHold.self),
         .of(ShownVolume.self), .of(ChangeVolume.self), .of(DeployedChange.self), .of(VolumeHome.self),
         .of(VolumePlace.self), .of(NodeVolumes.self), .of(Fault.self), .of(Problem.self), .of(ProblemObject.self),
         .of(Acceptance.self), .of(Permit.self), .of(UserKey.self), .of(OpenInvitation.self), .of(TokenTrust.self),

@@ -113,7 +113,7 @@ extension FuzzTarget {
             guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512 else { return }
             var tail = OutputTail()
             tail.appendOutput(bytes)
-            let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])
+            let text = tail.takeOutput(hiding: [SecretBox(SecretBytes(copying: bytes))]).oneLine().shown.revealed
             // Blanks at the value's end are no part of it, and may split the mark in two.
             let isHidden = text.split(separator: " ").allSatisfy { $0 == "***" }
             var allowed = visibleParts(of: Array(bytes)).map { min($0, 0x80) }[...]

@@ -1,3 +1,5 @@
+import Text
+
 // MARK: - The databases that a login is used for
 
 extension CredentialUse {
@@ -50,7 +52,7 @@ extension CredentialUse {
 
     /// Such as `QUEUE_DB_NAME`, `DB_QUEUE_NAME` and `CACHE_DATABASE`, but not `DB_HOST_NAME` or `REDIS_DATABASE`.
     private static func namesDatabase(_ name: String) -> Bool {
-        let words = CredentialWords.words(of: name)
+        let words = CredentialSigns.words(of: name)
         guard isOfDatabase(name), let last = words.last else { return false }
         let otherThings: Set = ["user", "host", "server", "table", "driver", "service", "app", "application", "schema"]
         return ["database", "dbname"].contains(last)

@@ -1,5 +1,6 @@
 import DriverContract
 import Model
+import Text
 
 /// A credential in a variable of a service, with the signs of the account that it belongs to.
 struct CredentialUse {
@@ -130,7 +131,7 @@ struct CredentialUse {
 
     /// The last kind wins: `MONGO_DB_PASSWORD` is MongoDB's.
     private static func family(of name: String) -> Int? {
-        let words = CredentialWords.words(of: name)
+        let words = CredentialSigns.words(of: name)
         return families.lastIndex { family in family.contains { start in words.contains { $0.hasPrefix(start) } } }
     }
 
@@ -139,12 +140,12 @@ struct CredentialUse {
 
     /// Whether a variable's name allows that its value is a database's password.
     static func mayBeForDatabase(_ name: String) -> Bool {
-        let words = CredentialWords.words(of: name)
+        let words = CredentialSigns.words(of: name)
         return family(of: name).map { $0 == 0 } ?? !["admin", "secret", "key", "token", "salt"].contains(
             where: words.contains)
     }
 
-    private var words: [String] { CredentialWords.words(of: span.variable) }
+    private var words: [String] { CredentialSigns.words(of: span.variable) }
     private var isOfAdministrator: Bool { words.contains("admin") }
     var isNamedForAdministrator: Bool { isOfAdministrator || words.contains("root") }
     var isOfRoot: Bool { user.map { $0.name == "root" } ?? words.contains("root") }

@@ -1,4 +1,5 @@
 import Model
+import Text
 
 extension SecuredStack {
     /// A line of a variable file that has a moved value.
@@ -22,7 +23,7 @@ extension SecuredStack {
             [$0.source ?? $0.span.variable, $0.place.file]
         }
         for (name, mark) in reader.variables.marks.sorted(by: { $0.value.line < $1.value.line })
-        where CredentialWords.isCredential(name: name)
+        where CredentialSigns.isCredential(name: name)
             && moved.contains(where: { $0.value == reader.context.variables[name] })
         {
             all.append([name, mark.file])

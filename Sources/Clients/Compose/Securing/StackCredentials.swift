@@ -1,4 +1,5 @@
 import Model
+import Text
 
 /// The likely credentials that a stack's files give to tasks in plain text. Nothing here prints a value.
 package struct StackCredentials {
@@ -164,9 +165,9 @@ package struct StackCredentials {
             .map { (variable: $0.variable, range: $0.range.lowerBound - prefix..<$0.range.upperBound - prefix) }
         var parts = also.contains(name) ? CredentialWords.whole(value) : CredentialWords.parts(ofVariable: name, value)
         let named = substitutions.filter {
-            also.contains($0.variable) || CredentialWords.isCredential(name: $0.variable)
+            also.contains($0.variable) || CredentialSigns.isCredential(name: $0.variable)
         }
-        for range in named.map(\.range) where CredentialWords.mayBeCredential(value.text(in: range)) {
+        for range in named.map(\.range) where CredentialSigns.mayBeCredential(value.text(in: range)) {
             // The file knows better than a guess where a password with an @ ends.
             if parts.contains(where: { $0.range.clamped(to: range) == range }) { continue }
             parts.removeAll { $0.range.overlaps(range) }
@@ -184,7 +185,7 @@ package struct StackCredentials {
         parts.sort { $0.range.lowerBound < $1.range.lowerBound }
         guard let origin else { return }
         guard !parts.isEmpty else {
-            guard also.contains(name) || CredentialWords.isCredential(name: name), CredentialWords.hasStrayBraces(value)
+            guard also.contains(name) || CredentialSigns.isCredential(name: name), CredentialWords.hasStrayBraces(value)
             else { return }
             let reason =
                 "a deploy reads the braces in its value as a template; store it with secret create, "
@@ -238,7 +239,7 @@ package struct StackCredentials {
         let stem = credential.names[0].lowercased().split(separator: "_").filter {
             !["url", "uri", "dsn"].contains($0)
         }
-        let named = credential.names.filter { also.contains($0) || CredentialWords.isCredential(name: $0) }
+        let named = credential.names.filter { also.contains($0) || CredentialSigns.isCredential(name: $0) }
         let stack = reader.context.stack.lowercased().split { $0 == "_" || $0 == "-" }
         let keys = (named.isEmpty ? [stem + ["password"]] : named.map { $0.lowercased().split(separator: "_") }).map {
             ($0.count > stack.count && $0.starts(with: stack) ? $0.dropFirst(stack.count) : $0[...]).joined(
@@ -284,11 +285,11 @@ package struct StackCredentials {
                 scalars[node.mark]?.text ?? "", becoming: text, variables: reader.context.variables)
             let isOption = previous.path == path && previous.text.hasPrefix("--") && !previous.text.contains("=")
             let isNamed =
-                path.count > 3 && CredentialWords.isCredential(name: path[path.count - 1])
-                && CredentialWords.mayBeCredential(text)
+                path.count > 3 && CredentialSigns.isCredential(name: path[path.count - 1])
+                && CredentialSigns.mayBeCredential(text)
             let hasVariable = written.substitutions.contains {
-                CredentialWords.isCredential(name: $0.variable)
-                    && CredentialWords.mayBeCredential(text.text(in: $0.range))
+                CredentialSigns.isCredential(name: $0.variable)
+                    && CredentialSigns.mayBeCredential(text.text(in: $0.range))
             }
             guard
                 isNamed || hasVariable

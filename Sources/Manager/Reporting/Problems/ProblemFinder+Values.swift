@@ -10,9 +10,22 @@ extension ProblemFinder {
         let rollouts = store.activeRollouts.compactMap { store.rollouts[$0] }.filter { $0.state == .paused }
         let parts = [
             expiryProblems, rollouts.map(pause), failedRollbacks, observed.mayHaveTasksBehind ? tasksBehind : [],
-            credentialProblems,
+            credentialProblems, store.loggedSecrets.compactMap(loggedValue),
         ]
         return Array(parts.joined())
+    }
+
+    private func loggedValue(of secret: Secret) -> Problem? {
+        let logged = store.versionsInUse(of: secret).filter { !$0.loggedBy.isEmpty }
+        guard let first = logged.first else { return nil }
+        let places = logged.map { "v\($0.number) is in the log of \(Names.list($0.loggedBy))" }
+        let head = store.head(of: secret)
+        let isGiven = !head.hasPrograms && head[version: head.completed]?.recipe.isEmpty != false
+        let renewal = isGiven ? "conclave secret update \(head.name) FILE" : "conclave secret rotate \(head.name)"
+        return Problem(
+            .valueInLog, ProblemObject(secret), since: first.created,
+            "a program has printed secret \(secret.name): \(places.joined(separator: "; "))",
+            try: "stop the program from printing it, and then replace the value: \(renewal)")
     }
 
     /// These need no leader, and come about without one, since nothing is renewed then.

@@ -12,6 +12,7 @@ package struct SecretReporter {
         case unused
         case unopened
         case opensUnknown = "opens-unknown"
+        case valueInLog = "value-in-log"
         case knownToLeaver = "known-to-leaver"
         case knownToCompromisedNode = "known-to-compromised-node"
     }
@@ -64,6 +65,7 @@ package struct SecretReporter {
         let lost = lostHolders(of: secret, inUse).filter { !row.nodes.contains($0) }
         if !lost.isEmpty { findings.insert(.opensUnknown) }
         row.nodes += lost
+        if inUse.contains(where: { !$0.loggedBy.isEmpty }) { findings.insert(.valueInLog) }
         if inUse.contains(where: \.exposed) { findings.insert(.knownToCompromisedNode) }
         var examined = secret.versions.count + uses.count + tasks.count
         if let users = readers?.users(of: secret, inUseSince: inUse.map(\.created).min()) {

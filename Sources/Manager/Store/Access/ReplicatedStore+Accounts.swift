@@ -15,7 +15,7 @@ extension ReplicatedStore {
         }
         if change.settles, at.level >= FeatureLevel.leavers { return try settleRemovals(of: change.name, at) }
         var user = change.creates ? try makeUser(change, at) : try findUser(change.name)
-        user.forgetExpired(at: at.time)
+        user.forgetExpired(at)
         let changesPermits = change.removes || !change.permitsRemoved.isEmpty || !change.permitsAdded.isEmpty
         let end = changesPermits && user.permits.contains(where: \.showsValues) ? endOfAccess(at) : at.time
         let removal = at.level >= FeatureLevel.leavers ? at.index : .zero
@@ -97,7 +97,7 @@ extension ReplicatedStore {
             throw .invitationUnknown
         }
         try user.checkNotSuspended()
-        user.forgetExpired(at: at.time)
+        user.forgetExpired(at)
         if let token = command.token {
             guard user.trust != nil, user.trust == command.trust else {
                 throw Failure(.denied, "user \(user.name) was changed during the login", try: "again")
@@ -129,6 +129,20 @@ extension ReplicatedStore {
 
     // MARK: - The past
 
+    /// A user with a permit that has expired, which any change of that user ends.
+    package func userWithExpiredPermit(at time: Timestamp) -> User? {
+        guard level >= FeatureLevel.closedGuards else { return nil }
+        return indexes.users.firstExpiries.filter { $0.value.hasPassed(at: time) }.keys.min().flatMap { users[$0] }
+    }
+
+    /// The permits that have expired before the upgrade leave no work.
+    mutating func endEarlierPermits(_ at: ApplyContext) {
+        for var user in users.values where user.permits.contains(where: { $0.expires.hasPassed(at: at.time) }) {
+            user.endExpiredPermits(at: at.time, by: .zero)
+            putSilently(user)
+        }
+    }
+
     private func forgetEndedPermits(of user: inout User) {
         let oldest = oldestVersionTime
         user.endedPermits.removeAll { permit in
@@ -139,6 +153,9 @@ extension ReplicatedStore {
                 earlier.text == later.text
                     && (later.isOpen || !earlier.isOpen && earlier.closed <= max(later.expires, later.closed))
             }
+        }
+        if level >= FeatureLevel.closedGuards {
+            user.endedPermits.mergeOldest(toFit: StoreLimits.permits) { $0.covering($1) }
         }
         user.endedPermits = user.endedPermits.suffix(StoreLimits.permits)
     }

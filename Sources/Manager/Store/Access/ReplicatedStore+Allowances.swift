@@ -54,6 +54,14 @@ extension ReplicatedStore {
                     $0.isSame(as: $1) && $0.id == $1.id
                 }
             }
+            if at.level >= FeatureLevel.closedGuards {
+                row.ended.mergeOldest(toFit: StoreLimits.allowances) { first, second in
+                    var widest = Allowance.root
+                    widest.since = min(first.since, second.since)
+                    widest.ended = max(first.ended, second.ended)
+                    return widest
+                }
+            }
             row.ended = row.ended.suffix(StoreLimits.allowances)
         }
         if row.allowances.isEmpty, row.ended.isEmpty { removeSilently(row) } else { putSilently(row) }

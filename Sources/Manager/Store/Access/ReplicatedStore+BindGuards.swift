@@ -13,13 +13,15 @@ extension ReplicatedStore {
             if let path = BindPath(key.first), !path.isReadOnly { written.append(path) }
             return key.first.begins(with: "/")
         }
-        // The folders above the sources come first. The others matter only if one of root's links leads there.
-        let sources = mounts.compactMap(\.bindPath)
-        let folders = (written.filter { sources.contains(where: $0.canRedirect) } + written).map { path in
-            "/" + path.parts.prefix { !Placeholders.isTemplate($0) }.joined(separator: "/")
-        }
-        return BindGuard { ($0.sources, $0.writable) = (mounts.map(\.source), Array(folders.distinct.prefix(64))) }
+        let folders = written.map { "/" + $0.parts.prefix { !Placeholders.isTemplate($0) }.joined(separator: "/") }
+            .distinct.sorted()
+        // One of root's links may lead to any of the folders, so none can be left out. If they are too many for an
+        // assignment, the whole host counts as writable, and the node follows no link at all.
+        let writable = folders.count <= Self.maxGuardedFolders ? folders : ["/"]
+        return BindGuard { ($0.sources, $0.writable) = (mounts.map(\.source), writable) }
     }
+
+    private static let maxGuardedFolders = 256
 
     /// Whether a task mounts an allowed path below another that is allowed for writing, which no earlier level admitted.
     package func hasNestedBinds(_ task: StoredTask) -> Bool {

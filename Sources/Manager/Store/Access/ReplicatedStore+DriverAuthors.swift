@@ -13,6 +13,10 @@ extension ReplicatedStore {
         guard secret.hasChosenSettings else { return secret.authors = [] }
         guard let user = at.actor.flatMap({ users[$0.userID] }), secret.hasOtherSettings(than: old) else { return }
         secret.addAuthor(user)
+        guard at.level >= FeatureLevel.closedGuards,
+            let place = secret.authors.firstIndex(where: { $0.userID == user.id })
+        else { return }
+        secret.authors[place].avoidsLoopback = true
     }
 
     /// Earlier levels recorded authors only in the audit trail, which does not tell settings from other updates.
@@ -58,13 +62,25 @@ extension ReplicatedStore {
 
     /// The cluster's subnets that a secret's programs may connect to; `nil`: all, since no deployer has chosen the address.
     package func openSubnets(of secret: Secret, at time: Timestamp) -> [Subnet]? {
-        let isOfDeployer = secret.authors.contains { author in
+        let authors = confinedAuthors(of: secret, at: time)
+        let hasSomethingClosed =
+            !networks.isEmpty || secret.driverTraits.avoidsHosts || authors.contains(where: \.avoidsLoopback)
+        guard !authors.isEmpty, hasSomethingClosed else { return nil }
+        let bounds = StackBounds(of: secret.stack, in: self)
+        return networks.filter { bounds.reaches($0.value) }.compactMap(\.value.subnet)
+    }
+
+    /// Whether a secret's programs must stay off the leader's loopback, whose servers often trust every local client.
+    package func avoidsLoopback(_ secret: Secret, at time: Timestamp) -> Bool {
+        confinedAuthors(of: secret, at: time).contains(where: \.avoidsLoopback)
+    }
+
+    /// The authors who are neither administrators, nor root through their stack.
+    private func confinedAuthors(of secret: Secret, at time: Timestamp) -> [DriverAuthor] {
+        let deployers = secret.authors.filter { author in
             users[author.userID]?.permits(at: time).contains { $0.role == .admin } != true
         }
-        guard isOfDeployer, !networks.isEmpty || secret.driverTraits.avoidsHosts,
-            case let bounds = StackBounds(of: secret.stack, in: self), !bounds.has(.root)
-        else { return nil }
-        return networks.filter { bounds.reaches($0.value) }.compactMap(\.value.subnet)
+        return deployers.isEmpty || StackBounds(of: secret.stack, in: self).has(.root) ? [] : deployers
     }
 
     /// Every address that a node is known to have. They are written anew, so no node's own text reaches a firewall.

@@ -25,6 +25,11 @@ extension ReplicatedStore {
 }
 
 extension Array {
+    /// Shortens a list of past access without forgetting any: the oldest entries become one that covers them.
+    mutating func mergeOldest(toFit limit: Int, _ merged: (Element, Element) -> Element) {
+        while count > limit { replaceSubrange(0..<2, with: [merged(self[0], self[1])]) }
+    }
+
     /// Shortens a list of periods, the oldest first, without forgetting one: a later period of the same kind takes it in.
     mutating func joinPeriods(
         toFit limit: Int, since: WritableKeyPath<Element, Timestamp>, where areAlike: (Element, Element) -> Bool

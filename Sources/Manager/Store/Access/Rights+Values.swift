@@ -88,6 +88,11 @@ extension Rights {
     /// Whether one of the user's stacks is allowed a secret or config.
     package func isAllowed(_ source: Source) -> Bool { isAllowed { $0.allows(source) } }
 
+    /// Whether the user could give the secret to a task, and so may read it.
+    package func reads(_ secret: Secret) -> Bool {
+        has(.deploy, on: secret.stack) || isAllowed { $0.allows(secret.source) && has(.deploy, on: $0.stack) }
+    }
+
     package func isAllowed(_ test: (StackBounds) -> Bool) -> Bool {
         let named = permits.map(\.stack)
         return (named.contains("") ? store.allowances.map(\.key) : named).contains {

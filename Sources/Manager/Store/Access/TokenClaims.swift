@@ -17,7 +17,7 @@ package struct TokenClaims: Equatable, Sendable {
 
     /// Reads a line `NAME=VALUE` for each claim, and for each element of a list.
     package init(lines: String) {
-        for line in lines.utf8.split(separator: 10).prefix(256) {
+        for line in lines.utf8.split(separator: 10) {
             let parts = line.split(separator: UInt8(ascii: "="), maxSplits: 1).map {
                 String(decoding: $0, as: UTF8.self)
             }

@@ -4,11 +4,17 @@ extension User {
     /// Whether nothing is left to say about a user that was removed.
     var isForgotten: Bool { removed != .zero && endedPermits.isEmpty }
 
-    mutating func forgetExpired(at time: Timestamp) {
+    /// From level 13 on, a permit that has expired leaves the same work as one that this entry had removed.
+    mutating func forgetExpired(_ at: ApplyContext) {
+        let time = at.time
         keys.removeAll { $0.expires.hasPassed(at: time) }
         invitations.removeAll { $0.expires.hasPassed(at: time) }
         spentTokens.removeAll { $0.expires.hasPassed(at: time) }
-        endPermits(at: nil) { $0.expires.hasPassed(at: time) }
+        endExpiredPermits(at: time, by: at.level >= FeatureLevel.closedGuards ? at.index : .zero)
+    }
+
+    mutating func endExpiredPermits(at time: Timestamp, by removal: Index) {
+        endPermits(at: nil, by: removal) { $0.expires.hasPassed(at: time) }
     }
 
     /// - Parameter removal: as in `Permit`.
@@ -73,6 +79,18 @@ extension User {
 
 extension Permit {
     package var showsValues: Bool { role >= .deploy || logs }
+
+    /// An ended permit that gave at least as much as both, for at least as long.
+    func covering(_ other: Permit) -> Permit {
+        var both = Permit(max(role, other.role), on: stack == other.stack ? stack : "", logs: logs || other.logs)
+        both.since = min(since, other.since)
+        both.expires = max(expires, other.expires)
+        both.removal = max(removal, other.removal)
+        guard !isOpen, !other.isOpen else { return both }
+        both.settled = max(settled, other.settled)
+        both.closed = max(closed, other.closed)
+        return both
+    }
 
     fileprivate func checked(at time: Timestamp) throws(Failure) -> Permit {
         guard UserRole.all.contains(role) else {

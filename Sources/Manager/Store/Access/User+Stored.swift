@@ -26,6 +26,8 @@ struct UserIndexes: Sendable {
     /// The number of `deploy` permits that name each stack; those for all stacks have the empty name.
     var deployers: [String: Int] = [:]
     var suspended = 0
+    /// When each user's next permit for values expires.
+    var firstExpiries: [UserID: Timestamp] = [:]
     /// These two also have removed users.
     var withRemovals: Set<UserID> = []
     var withOpenRemovals: Set<UserID> = []
@@ -42,6 +44,8 @@ struct UserIndexes: Sendable {
         for invitation in user.invitations { byInvitation[invitation.hash] = id }
         if user.serviceID != .none { byService[user.serviceID] = id }
         for permit in user.permits where permit.role == .deploy { deployers.addCount(sign, of: permit.stack) }
+        firstExpiries[user.id] =
+            isPresent ? user.permits.filter(\.showsValues).compactMap(\.expires.unlessZero).min() : nil
         if user.isSuspended { suspended += sign }
     }
 }

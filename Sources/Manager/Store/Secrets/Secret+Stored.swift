@@ -68,6 +68,7 @@ struct SecretIndexes: Sendable {
     var scheduledWithoutDriver = OrderedMap<SecretID, Present>()
     /// The secrets whose user name changes with the password.
     var withUserName = OrderedMap<SecretID, Present>()
+    var withLoggedVersion = OrderedMap<SecretID, Present>()
 
     /// Most updates replace a version with one of the same epoch, and change no count.
     fileprivate mutating func countEpochs(of new: [StoredVersion], replacing old: [StoredVersion]) {
@@ -126,6 +127,7 @@ extension Indexes {
         markVersioned(secret, mark)
         if secret.mayRotate { secrets.markRotation(of: secret, mark) }
         if secret.hasPrograms { secrets.markPrograms(of: secret, mark) }
+        if secret.hasLoggedVersion { secrets.withLoggedVersion[secret.id] = mark }
         if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
     }
 }

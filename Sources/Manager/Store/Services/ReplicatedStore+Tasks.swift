@@ -8,6 +8,7 @@ extension ReplicatedStore {
         for change in command.changes {
             if let task = change.create { createTask(task, change.id, at) }
             guard var task = tasks[change.id] else { continue }
+            if at.level >= FeatureLevel.maskedOutput { recordLoggedValues(change.logged, of: task) }
             let before = task
             assignTask(&task, change.nodeID, at)
             if at.level >= FeatureLevel.gateway, task.desired <= .running, change.desired > .running {

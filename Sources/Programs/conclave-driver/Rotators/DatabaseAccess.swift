@@ -82,6 +82,13 @@ struct DatabaseAccess {
 
     var isSocket: Bool { host.hasPrefix("/") }
 
+    /// PostgreSQL's client takes a list of hosts.
+    func checkHostIsAllowed() throws(Failure) {
+        for name in host.split(separator: ",", omittingEmptySubsequences: false) {
+            try LoopbackGuard.checkHost(name.trimmingPrefix(" "))
+        }
+    }
+
     /// The same access to each server of a list such as `replica, pooler:6432`.
     func servers(in list: String) throws(Failure) -> [DatabaseAccess] {
         try list.split(separator: ",").map { (item) throws(Failure) in

@@ -12,6 +12,7 @@ struct MariaDBClient {
     private static let pluginError = 2059
 
     init(_ access: DatabaseAccess, prefersMySQL: Bool) throws(Failure) {
+        try access.checkHostIsAllowed()
         product = prefersMySQL ? "MySQL" : "MariaDB"
         program = try ClientProgram(of: prefersMySQL ? "mysql" : "mariadb")
         self.access = access

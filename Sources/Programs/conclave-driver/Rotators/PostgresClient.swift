@@ -12,6 +12,7 @@ struct PostgresClient {
     ]
 
     init(_ access: DatabaseAccess, database: String) throws(Failure) {
+        try access.checkHostIsAllowed()
         program = try ClientProgram(of: "postgres")
         self.access = access
         self.database = database

@@ -16,6 +16,7 @@ struct RedisClient {
     ///   - address: that of one task of the service that the host's name means.
     ///   - passwords: those to try for the administrator, who has no seed and shares the rotated ones.
     init(_ access: DatabaseAccess, address: String?, passwords: [String]) throws(Failure) {
+        try access.checkHostIsAllowed()
         self.access = access
         (host, isTask) = (access.host, address != nil)
         program = try ClientProgram(of: "redis")

@@ -31,6 +31,7 @@ struct StoreClient {
         guard Self.isURL(address), !address.contains(where: "@?# ".contains) else {
             throw Failure("address is not the URL of a server", try: "--driver-opt address=https://HOST:PORT")
         }
+        try LoopbackGuard.checkURL(address)
         let isPlain = !address.hasPrefix("https")
         guard !isPlain || allowsPlainHTTP else {
             throw Failure(
@@ -46,6 +47,7 @@ struct StoreClient {
             guard !run.avoidsHosts || Self.isURL(run["proxy"]) else {
                 throw Failure("a deployer's proxy must begin with http:// or https://")
             }
+            try LoopbackGuard.checkURL(run["proxy"])
             options.append(("proxy", run["proxy"]))
         }
         if let own = try run.clientCertificate() {

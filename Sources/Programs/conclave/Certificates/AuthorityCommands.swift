@@ -28,7 +28,7 @@ enum AuthorityCommands {
 
             With --cert and --key, import an intermediate of your own CA instead. The services then trust your root.
             """,
-        flags: AuthoritySource.flags
+        flags: AuthoritySource.flags + [Flags.noOutput]
     ) { session throws(Failure) in
         guard try session.hasLevel(FeatureLevel.certificates) else {
             throw Failure(
@@ -59,6 +59,7 @@ enum AuthorityCommands {
             authority continue".
             """,
         flags: AuthoritySource.flags + [
+            Flags.noOutput,
             .boolean("pause", nil, "Pause once all services trust both roots, until \"conclave authority continue\""),
             detach,
         ]

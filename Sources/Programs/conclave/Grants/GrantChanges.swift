@@ -23,7 +23,7 @@ enum GrantChanges {
                 "conclave grant create --node w1 --secret db --owner 999 --mode 0400 shop",
                 "Make the files readable by one user only"),
         ],
-        flags: GrantFlags.create, arguments: [Argument("GRANT")]
+        flags: GrantFlags.create + [Flags.noOutput], arguments: [Argument("GRANT")]
     ) { session throws(Failure) in
         let spec = try GrantFlags.makeSpec(session)
         let id = ServiceID(bytes: try session.askDaemon(.putService(PutService { $0.spec = spec })).id)
@@ -42,7 +42,7 @@ enum GrantChanges {
             update"; the grant needs no update.
             """,
         examples: [Example("conclave grant update --node-add web2 --secret-add api shop", "Add a node and a secret")],
-        flags: GrantFlags.update, arguments: [Argument("GRANT", offering: [.grants])]
+        flags: GrantFlags.update + [Flags.noOutput], arguments: [Argument("GRANT", offering: [.grants])]
     ) { session throws(Failure) in
         let grant = try GrantCommands.findGrant(session.parsed.arguments[0], session).service ?? Service()
         let (id, isUpdating) = (grant.id, grant.updateStatus?.state == .updating)

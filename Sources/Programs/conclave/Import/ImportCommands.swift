@@ -39,6 +39,7 @@ enum ImportCommands {
                 "Copy the objects of one stack from another host"),
         ],
         flags: [
+            Flags.noOutput,
             .list("stack", nil, "list", "Move this stack"), .boolean("all-stacks", nil, "Move every stack"),
             .boolean("back", nil, "Take the stacks back to Swarm"),
             .boolean("force", nil, "Go on despite the objections that offer this option"), JournalFile.flag,

@@ -23,7 +23,7 @@ enum NetworkMove {
         ],
         flags: [
             Flags.detach, .boolean("force", "f", "Leave an engine's network, and the other containers in it"),
-            CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress"),
+            Flags.noOutput, .boolean("quiet", "q", "Show no progress"),
         ],
         arguments: [Argument("NETWORK", offering: [.networks])]
     ) { session throws(Failure) in

@@ -10,7 +10,7 @@ enum CredentialCommands {
             Test a secret's current credential now, as the leader does every few minutes. After a login is refused, \
             the leader stops its automatic checks so that the account is not locked out; this command tries once more.
             """,
-        arguments: [Argument("SECRET", .several, offering: [.secrets])]
+        flags: [Flags.noOutput], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
             let secret = try change(reference, VersionChange { $0.checks = true }, session) {
@@ -36,7 +36,7 @@ enum CredentialCommands {
             tasks that last read an old credential or are not notified of changes. A program that still uses an old \
             credential loses its login. The current credential and pinned credentials stay valid.
             """,
-        arguments: [Argument("SECRET", .several, offering: [.secrets])]
+        flags: [Flags.noOutput], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
             let secret = try change(reference, VersionChange { $0.retiresOld = true }, session) { secret in

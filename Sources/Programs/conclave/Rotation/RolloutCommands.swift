@@ -28,7 +28,7 @@ enum RolloutCommands {
         -> Verb
     {
         Verb(
-            name, aliases: aliases, summary, flags: action == .pause ? [] : [RolloutFlags.wait],
+            name, aliases: aliases, summary, flags: action == .pause ? [] : [RolloutFlags.wait, Flags.noOutput],
             arguments: [Argument("ROLLOUT", .several, offering: [.secrets, .configs])]
         ) { session throws(Failure) in
             var steered: [RolloutID] = []
@@ -84,7 +84,7 @@ enum RolloutCommands {
 
     private static let inspect: Verb = Verb(
         "inspect", "Show rollouts in detail, or follow one",
-        flags: [Flags.inspectFormat, Flags.pretty, RolloutFlags.wait],
+        flags: [Flags.inspectFormat, Flags.pretty, RolloutFlags.wait, Flags.noOutput],
         arguments: [Argument("ROLLOUT", .several, offering: [.secrets, .configs])]
     ) { session throws(Failure) in
         func find(_ reference: String) throws(Failure) -> ShownRollout {

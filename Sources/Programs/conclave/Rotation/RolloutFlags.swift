@@ -57,7 +57,7 @@ enum RolloutFlags {
     /// For commands that begin a rollout.
     static let all: [Flag] =
         pace + [
-            stage, wait, force, Flags.dryRun,
+            stage, wait, Flags.noOutput, force, Flags.dryRun,
         ]
 
     /// For `secret update` and `config update`.

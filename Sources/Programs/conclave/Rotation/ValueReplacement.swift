@@ -5,7 +5,7 @@ import Wire
 
 /// Stages new values for the secrets that a node or a user may know, and says what to do about those that it can't make.
 struct ValueReplacement {
-    static let flags: [Flag] = [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace
+    static let flags: [Flag] = [RolloutFlags.generate, Flags.dryRun, Flags.noOutput] + RolloutFlags.pace
 
     private let session: Session
     private var change: VersionChange

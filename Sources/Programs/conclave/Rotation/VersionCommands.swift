@@ -164,7 +164,8 @@ struct VersionCommands: Sendable {
                     "Wait until every task has been notified")
             ],
             flags: [
-                .choice("level", nil, Self.levels.map(\.word) + [Self.readLevel], "Stage that each task must reach")
+                Flags.noOutput,
+                .choice("level", nil, Self.levels.map(\.word) + [Self.readLevel], "Stage that each task must reach"),
             ],
             arguments: [argument]
         ) { session throws(Failure) in

@@ -52,7 +52,7 @@ enum SecretCommands {
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
             .boolean("or-update", nil, "If the secret already exists, update its value as \"secret update\" does"),
-            RolloutFlags.force, RolloutFlags.wait, CommandValues.flag, TemplateFlag.flag,
+            RolloutFlags.force, RolloutFlags.wait, Flags.noOutput, CommandValues.flag, TemplateFlag.flag,
         ] + RolloutFlags.version + RotationFlags.create + RolloutFlags.pace + [RotateCommand.detach],
         arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in

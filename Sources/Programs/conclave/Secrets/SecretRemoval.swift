@@ -24,6 +24,7 @@ enum SecretRemoval {
             Example("conclave secret rm --retire db-password", "Let its hook remove the login first"),
         ],
         flags: [
+            Flags.noOutput,
             .boolean("detach", "d", "Do not wait until the managers have erased the values from their disks"),
             .boolean("retire", nil, "Run the retire hook for every credential first; if it fails, the secret stays"),
         ],

@@ -8,9 +8,6 @@ import Wire
 
 /// Shows why tasks fail or wait, on standard error: each cause once, however long a command waits.
 final class CauseWatch {
-    static let noOutput = Flag.boolean(
-        "no-output", nil, "When a task fails or waits, leave out what its program and health check have printed")
-
     private unowned let session: Session
     private var schedule = CauseSchedule()
     private var status: ClusterStatus?
@@ -20,21 +17,9 @@ final class CauseWatch {
 
     init(_ session: Session) { self.session = session }
 
-    private var hidesOutput: Bool { session.parsed.has(Self.noOutput.name) }
-
-    /// A service's tasks; with `--no-output`, their errors quote no program.
     func tasks(of shown: ShownService) throws(Failure) -> [ShownTask] {
-        let request = ListTasks { $0.services = [shown.service?.id.description ?? ""] }
-        return try TaskCommands.listTasks(request, session).map(quietened)
+        try TaskCommands.listTasks(ListTasks { $0.services = [shown.service?.id.description ?? ""] }, session)
     }
-
-    func quietened(_ shown: ShownTask) -> ShownTask {
-        var quiet = shown
-        if hidesOutput, let fault = shown.task?.status?.fault { quiet.task?.status?.fault = quietened(fault) }
-        return quiet
-    }
-
-    func quietened(_ fault: Fault) -> Fault { hidesOutput ? Fault(fault.reason, text: fault.text) : fault }
 
     /// The text about the causes that are new; empty: none is.
     ///
@@ -105,7 +90,7 @@ final class CauseWatch {
     private func completed(_ cause: Cause, of shown: ShownService) -> Cause {
         var cause = cause
         if cause.needsNodes { cause.nodes = (try? NodeCommands.allNodes(session)) ?? [] }
-        guard cause.hasProgram, !hidesOutput else { return cause }
+        guard cause.hasProgram, !session.hidesOutput else { return cause }
         status = status ?? (try? session.client().localStatus())
         if status?.showsLogs(of: shown.service?.meta?.stack ?? "") == true, status?.level ?? 0 >= FeatureLevel.taskTools
         {

@@ -41,7 +41,7 @@ enum HoldWatch {
 
     private static func failure(of shown: ShownService, _ session: Session) -> Failure {
         let (service, reason) = (shown.service ?? Service(), shown.holdReason ?? HoldReason())
-        var fault = session.causes.quietened(reason.fault ?? Fault())
+        var fault = reason.fault ?? Fault()
         let (cause, advice) = fault.output.causeAndAdvice
         fault.output = cause
         return Failure(

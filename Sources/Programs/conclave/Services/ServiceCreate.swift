@@ -72,7 +72,7 @@ enum ServiceCreate {
             .list("ulimit", nil, "ulimit", "Ulimit, as NAME=SOFT[:HARD], such as nofile=1024:4096"),
             .list("group", nil, "list", "Additional Unix group for the tasks' user, by name or number"),
             .list("add-host", nil, "list", "Additional entry in /etc/hosts, as HOST:ADDRESS"), Flags.detach,
-            CauseWatch.noOutput,
+            Flags.noOutput,
             .boolean("quiet", "q", "Show no progress"), RegistryAuth.flag, RegistryAuth.secretFlag,
         ] + PortFlags.create + RuntimeFlags.create + SpecFlags.all, refused: RefusedFlags.create,
         arguments: [

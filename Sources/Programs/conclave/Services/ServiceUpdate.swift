@@ -71,7 +71,7 @@ enum ServiceUpdate {
                 "no-deps", nil,
                 "Ignore depends_on from the service's stack file, so that a deploy that is held back can continue"),
             .boolean("rollback", nil, "Roll back to the previous spec"), Flags.revision, Flags.detach,
-            CauseWatch.noOutput,
+            Flags.noOutput,
             .boolean("quiet", "q", "Show no progress"), RegistryAuth.flag, RegistryAuth.secretFlag, Flags.dryRun,
         ] + PortFlags.update + RuntimeFlags.update + SpecFlags.all, refused: RefusedFlags.update,
         arguments: [
@@ -120,7 +120,7 @@ enum ServiceUpdate {
             follows its own update settings, and a job runs again.
             """,
         examples: [Example("conclave service restart web api", "Restart two services, and wait until their tasks run")],
-        flags: [Flags.detach, CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress")],
+        flags: [Flags.detach, Flags.noOutput, .boolean("quiet", "q", "Show no progress")],
         arguments: [Argument("SERVICE", .several, offering: [.services])]
     ) { session throws(Failure) in
         var restarted: [String] = []
@@ -152,7 +152,7 @@ enum ServiceUpdate {
             A rollback is refused if the previous spec uses a secret or config that has been removed, or if the last \
             update was already rolled back automatically.
             """,
-        flags: [Flags.revision, Flags.detach, CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress")],
+        flags: [Flags.revision, Flags.detach, Flags.noOutput, .boolean("quiet", "q", "Show no progress")],
         arguments: [Argument("SERVICE", offering: [.services])]
     ) { session throws(Failure) in try rollBack(session) }
 
@@ -191,7 +191,7 @@ enum ServiceUpdate {
     static let scale: Verb = Verb(
         "scale", "Change the number of tasks of services",
         examples: [Example("conclave service scale web=3 api=2", "Scale two services at once")],
-        flags: [Flags.detach, CauseWatch.noOutput, .boolean("quiet", "q", "Show no progress")],
+        flags: [Flags.detach, Flags.noOutput, .boolean("quiet", "q", "Show no progress")],
         arguments: [
             Argument("SERVICE=REPLICAS", .several, offering: [.names(ObjectKind.service.rawValue, suffix: "=")])
         ]

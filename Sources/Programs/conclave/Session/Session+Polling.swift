@@ -39,7 +39,7 @@ extension Session {
                     let begin = ContinuousClock.now
                     let reply = try client.sendRequest(operation)
                     asking += begin.duration(to: .now)
-                    return reply
+                    return shown(reply)
                 }
                 guard let found else { return nil }
                 missing = found

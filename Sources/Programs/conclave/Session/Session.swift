@@ -62,8 +62,13 @@ final class Session {
         let reply = try sendAgainIfOvertaken(operation)
         if case .status(let status)? = reply.result { knownLevel = max(knownLevel, status.level) }
         for line in reply.warning.split(separator: "\n") { printWarning(String(line)) }
-        return reply
+        return shown(reply)
     }
+
+    var hidesOutput: Bool { parsed.has(Flags.noOutput.name) }
+
+    /// With `--no-output`, no part of a command gets a program's output, so none can print it.
+    func shown(_ reply: Reply) -> Reply { hidesOutput ? reply.withOutputsDropped : reply }
 
     private func sendAgainIfOvertaken(_ operation: Operation, tries: Int = 10) throws(Failure) -> Reply {
         do throws(Failure) {

@@ -23,6 +23,7 @@ struct PasswordRetirement {
             """,
         examples: [Example("conclave stack retire-passwords shop", "End the passwords that were in shop's .env file")],
         flags: [
+            Flags.noOutput,
             .boolean(
                 "force", nil,
                 "Also replace passwords that were never in a file, and those of which a service still has a copy"),

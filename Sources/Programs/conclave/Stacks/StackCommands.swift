@@ -61,7 +61,7 @@ enum StackCommands {
             .boolean("prune", nil, "Remove services that are no longer in the compose files"),
             .boolean("wait", nil, "Wait until the tasks run"),
             .boolean("detach", "d", "Do not wait (the default); --detach=false is the same as --wait"),
-            .boolean("quiet", "q", "Show no progress"), CauseWatch.noOutput, RegistryAuth.flag, ImageResolution.flag,
+            .boolean("quiet", "q", "Show no progress"), Flags.noOutput, RegistryAuth.flag, ImageResolution.flag,
             Flags.dryRun,
             .boolean(
                 "force", nil,
@@ -112,7 +112,7 @@ enum StackCommands {
             back. The command lists what it leaves unchanged. A stopped stack stays stopped.
             """,
         examples: [Example("conclave stack rollback shop", "Roll back, and wait until the tasks run")],
-        flags: [Flags.detach, .boolean("quiet", "q", "Show no progress"), CauseWatch.noOutput] + RolloutFlags.pace,
+        flags: [Flags.detach, .boolean("quiet", "q", "Show no progress"), Flags.noOutput] + RolloutFlags.pace,
         arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]

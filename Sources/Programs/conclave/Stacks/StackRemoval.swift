@@ -20,6 +20,7 @@ struct StackRemoval {
             A stopped database can't retire logins. Start its stack first, or pass --retire=false to leave them in its data.
             """,
         flags: [
+            Flags.noOutput,
             .boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed"),
             .boolean("retire", nil, "Retire the logins that drivers have created (the default)"),
         ],

@@ -16,7 +16,8 @@ struct StackSteering {
             database is stopped, the rotations and checks of its logins wait.
             """,
         examples: [Example("conclave stack stop shop", "Stop the stack, and wait until its tasks have ended")],
-        flags: [.boolean("detach", "d", "Do not wait until the tasks have ended")], arguments: [stackArgument]
+        flags: [.boolean("detach", "d", "Do not wait until the tasks have ended"), Flags.noOutput],
+        arguments: [stackArgument]
     ) { session throws(Failure) in try StackSteering(session).stopStack() }
 
     static let start: Verb = Verb(
@@ -28,7 +29,7 @@ struct StackSteering {
             has missed. A rotation that came due in the meantime follows once its database runs.
             """,
         examples: [Example("conclave stack start shop", "Start the stack, and wait until its tasks run")],
-        flags: [Flags.detach, quiet, CauseWatch.noOutput], arguments: [stackArgument]
+        flags: [Flags.detach, quiet, Flags.noOutput], arguments: [stackArgument]
     ) { session throws(Failure) in try StackSteering(session).runStack(.start) }
 
     static let restart: Verb = Verb(
@@ -38,7 +39,7 @@ struct StackSteering {
             restart in the order of a deploy. Migrations and jobs do not run again. A stopped stack is started.
             """,
         examples: [Example("conclave stack restart shop", "Restart the database, and then what depends on it")],
-        flags: [Flags.detach, quiet, CauseWatch.noOutput], arguments: [stackArgument]
+        flags: [Flags.detach, quiet, Flags.noOutput], arguments: [stackArgument]
     ) { session throws(Failure) in try StackSteering(session).runStack(.restart) }
 
     private static let quiet = Flag.boolean("quiet", "q", "Show no progress")

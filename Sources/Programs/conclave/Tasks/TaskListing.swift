@@ -12,7 +12,7 @@ enum TaskListing {
 
     static let causeFlags = [
         Flag.boolean("cause", nil, "Also show why tasks fail or wait, on standard error; the default on a terminal"),
-        CauseWatch.noOutput,
+        Flags.noOutput,
     ]
 
     /// A service that is not found has been reported with the table.
@@ -76,7 +76,7 @@ enum TaskListing {
         let isFull = session.parsed.has("no-trunc")
         let isBare = session.parsed.has("no-resolve")
         var previous = ""
-        for shown in activeFirst(tasks).map(session.causes.quietened) {
+        for shown in activeFirst(tasks) {
             let task = shown.task ?? StoredTask()
             let status = task.status ?? TaskStatus()
             let name = isBare ? "\(task.serviceID).\(task.position)" : task.name

@@ -61,7 +61,13 @@ enum OffboardCommand {
     ///
     /// - Returns: whether the cluster keeps track of that.
     static func advise(afterRemovalOf name: String, _ session: Session) -> Bool {
-        guard let all = try? listLeftovers(of: name, session.askDaemon).leftovers else { return false }
+        let all: [Leftover]
+        do { all = try listLeftovers(of: name, session.askDaemon).leftovers } catch {
+            session.printWarning(
+                "the access has ended, but what \(name) may know or have left could not be listed: \(error.message)")
+            session.printNote("next, as an administrator: conclave user offboard \(name)")
+            return false
+        }
         guard !all.isEmpty else { return true }
         session.printNote(all.sentence(about: name, bytes: 2000).printable)
         session.printNote("next: conclave user offboard \(name)")

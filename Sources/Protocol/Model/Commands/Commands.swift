@@ -125,6 +125,8 @@ public struct TaskChange: Message {
     public var successorNode = NodeID.none
     /// Sets `StoredTask.handover`; one without a stage removes it. Level 13.
     @Boxed public var handover: Handover?
+    /// The versions of secrets that were found in the task's log. Level 13.
+    public var logged: [SourceVersion] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -142,6 +144,7 @@ public struct TaskChange: Message {
         try coder.bool(9, "records_homes", &recordsHomes)
         try coder.bytes(10, "successor_node", &successorNode)
         try coder.message(11, "handover", &_handover)
+        try coder.messages(12, "logged", &logged)
         try coder.unknown(&unknown)
     }
 }

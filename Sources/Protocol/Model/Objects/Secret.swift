@@ -150,6 +150,8 @@ public struct DriverAuthor: Message {
     public var userID = UserID.none
     /// Outlives the user's row.
     public var name = ""
+    /// The user has changed the settings at level 13 or later, so a deployer's driver can't reach the leader's loopback.
+    public var avoidsLoopback = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -158,6 +160,7 @@ public struct DriverAuthor: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "user_id", &userID)
         try coder.string(2, "name", &name)
+        try coder.bool(3, "avoids_loopback", &avoidsLoopback)
         try coder.unknown(&unknown)
     }
 }

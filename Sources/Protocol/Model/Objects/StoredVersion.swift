@@ -76,6 +76,11 @@ public struct StoredVersion: Message {
         get { if case .detailed(let details) = rare { details.certificateWarning } else { .zero } }
         set { if newValue != certificateWarning { rare.details.certificateWarning = newValue } }
     }
+    /// The first services in whose logs it was found. Level 13.
+    @inlinable public var loggedBy: [String] {
+        get { if case .detailed(let details) = rare { details.loggedBy } else { [] } }
+        set { if newValue != loggedBy { rare.details.loggedBy = newValue } }
+    }
     public var unknown = UnknownFields()
 
     /// Most versions have none of these. Behind one pointer, they halve the room of a version and the cost of its copy.
@@ -94,6 +99,7 @@ public struct StoredVersion: Message {
         @usableFromInline @Boxed var template: TemplateNames?
         @usableFromInline @Boxed var obtained: Obtained?
         @usableFromInline var certificateWarning = Timestamp.zero
+        @usableFromInline var loggedBy: [String] = []
 
         @usableFromInline
         init() {}
@@ -113,6 +119,7 @@ public struct StoredVersion: Message {
             try coder.message(15, "obtained", &_obtained)
             try coder.message(20, "template", &_template)
             try coder.uint64(21, "certificate_warning", &certificateWarning)
+            try coder.strings(22, "logged_by", &loggedBy)
         }
     }
 

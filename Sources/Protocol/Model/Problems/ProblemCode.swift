@@ -173,6 +173,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A secret or config has expired, and is still in use.
     /// - Remedy: [Give it a new value](../Users/Secrets/Rotation.md).
     case valueExpired = "value-expired"
+    /// A program has written a secret's value to its log, and that version is still in use.
+    /// - Remedy: [Stop the program from printing it, and then rotate the secret](../Users/Secrets/ValuesInLogs.md).
+    case valueInLog = "value-in-log"
     /// A rollout is waiting for your decision.
     /// - Remedy: [Resume or abort it](../Users/Secrets/Rotation.md).
     case rolloutPaused = "rollout-paused"
@@ -298,7 +301,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
             .credentialRevived, .notificationFailed, .accessRemains, .driverHeld, .nameClaimed, .linkKept,
-            .proxyBlind, .serviceKeepsEnding, .serviceCannotRestart, .changeStalled, .unclassified:
+            .proxyBlind, .serviceKeepsEnding, .serviceCannotRestart, .changeStalled, .valueInLog, .unclassified:
             .warning
         }
     }

@@ -349,6 +349,8 @@ public struct ReportTasks: Message {
     public var demands: GrantDemands?
     /// The answers to the withdrawals that the leader asked about.
     public var withdrawals: [Withdrawal] = []
+    /// Level 13.
+    public var logged: [LoggedValue] = []
 
     @inlinable
     public init() {}
@@ -361,6 +363,7 @@ public struct ReportTasks: Message {
         try coder.messages(4, "held", &held)
         try coder.message(5, "demands", &demands)
         try coder.messages(6, "withdrawals", &withdrawals)
+        try coder.messages(7, "logged", &logged)
         coder.dropUnknown()
     }
 }

@@ -138,6 +138,35 @@ public struct LogLine: Message {
     }
 }
 
+extension LogLine {
+    /// A longer line is split into pieces of this size, as in Docker.
+    package static let longestBytes = 16 * 1024
+
+    /// 0 for standard output, and 1 for standard error.
+    package var stream: Int { error ? 1 : 0 }
+}
+
+/// A version of a secret that a node has found in its task's log. Level 13. `LoggedValue` in `proto/session.proto`.
+@frozen
+public struct LoggedValue: Message {
+    public var taskID = TaskID.none
+    public var secretID = SecretID.none
+    public var version: UInt64 = 0
+    /// `false`: the log has a password or a key from inside the value.
+    public var isWhole = false
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "task_id", &taskID)
+        try coder.bytes(2, "secret_id", &secretID)
+        try coder.uint64(3, "version", &version)
+        try coder.bool(4, "is_whole", &isWhole)
+        coder.dropUnknown()
+    }
+}
+
 /// Ends the output of one task or, with END, of all tasks. Sent with END by the requester, it cancels the stream. Type
 /// 57. `LogsEnd` in `proto/session.proto`.
 @frozen

@@ -1,0 +1,115 @@
+import Bytes
+import Masking
+import Model
+import Platform
+import Wire
+import Worker
+
+/// The searches of a node's running tasks. One log is read at a time, so that many starts don't flood the engine.
+struct LogSearches {
+    var byTask: [TaskID: LogSearch] = [:]
+    var timers: [TaskID: any Platform.Timer] = [:]
+    var due: ArraySlice<TaskID> = []
+    var isReading = false
+}
+
+// MARK: - Values in the tasks' logs
+
+extension AgentDriver {
+    /// Begins a search when a task runs with values, and again when it gets others.
+    func followLogSearch(of id: TaskID) {
+        guard let held = agent.task(id), held.phase == .running, held.task.kind != .grant else { return }
+        if logSearches.byTask[id] == nil {
+            guard held.values.contains(where: { $0.value.count >= SearchedValues.shortestBytes }) else { return }
+            logSearches.byTask[id] = LogSearch(of: held)
+        } else if logSearches.byTask[id]?.followVersions(of: held, at: environment.time.wallClock) != true {
+            return
+        }
+        scheduleLook(at: id)
+    }
+
+    /// Searches the last lines of a program that has ended by itself, while the node still has its values.
+    func endLogSearch(of id: TaskID) {
+        logSearches.timers.removeValue(forKey: id)?.cancel()
+        guard let search = logSearches.byTask.removeValue(forKey: id), let held = agent.task(id), !held.isStopping
+        else { return }
+        searchLog(of: held, LogSearch.lastLines, atMost: LogSearch.budgetBytes) { [weak self] found, _, _ in
+            self?.reportLogged(search.found + found, by: id)
+        }
+    }
+
+    private func scheduleLook(at id: TaskID) {
+        logSearches.timers.removeValue(forKey: id)?.cancel()
+        guard let pause = logSearches.byTask[id]?.takePause() else { return }
+        logSearches.timers[id] = environment.time.after(pause) { [weak self] in
+            self?.logSearches.timers[id] = nil
+            self?.logSearches.due.append(id)
+            self?.takeNextLook()
+        }
+    }
+
+    private func takeNextLook() {
+        while !isShut, !logSearches.isReading, let id = logSearches.due.popFirst() {
+            guard let search = logSearches.byTask[id], let held = agent.task(id) else { continue }
+            // After a restart, the values arrive one by one.
+            guard search.bytesLeft > 0, held.hasShownValues else {
+                finishLook(at: id)
+                continue
+            }
+            logSearches.isReading = true
+            let start = environment.time.wallClock
+            searchLog(of: held, search.query, atMost: search.bytesLeft) { [weak self] found, bytes, isComplete in
+                guard let self else { return }
+                logSearches.byTask[id]?.recordLook(finding: found, in: bytes, begunAt: isComplete ? start : nil)
+                finishLook(at: id)
+                environment.time.atEndOfTurn { [weak self] in
+                    self?.logSearches.isReading = false
+                    self?.takeNextLook()
+                }
+            }
+        }
+    }
+
+    /// All findings are reported each time, since a report may be lost, or reach a leader that can't record it yet.
+    private func finishLook(at id: TaskID) {
+        reportLogged(logSearches.byTask[id]?.found ?? [], by: id)
+        if logSearches.timers[id] == nil { scheduleLook(at: id) }
+    }
+
+    private func reportLogged(_ values: [LoggedValue], by id: TaskID) {
+        if !values.isEmpty { stepAgent(.runner(id, .logged(values))) }
+    }
+
+    private func searchLog(
+        of held: HeldTask, _ query: LogQuery, atMost limit: Int,
+        done: @escaping ([LoggedValue], _ bytes: Int, _ isComplete: Bool) -> Void
+    ) {
+        let (id, values) = (held.task.id, held.values)
+        var searched: SearchedValues?
+        var finders = [ValueFinder(), ValueFinder()]
+        var origins: Set<SearchedValues.Origin> = []
+        var bytes = 0
+        readLog(of: id, query) { lines in
+            // Most looks find no new output, and need no forms.
+            guard !lines.isEmpty else { return true }
+            let forms = searched ?? SearchedValues(values.map { SearchedValues.Value($0.value) })
+            searched = forms
+            for line in lines { bytes += finders[line.stream].appendLine(line.data).count + 1 }
+            for stream in finders.indices {
+                origins.formUnion(finders[stream].newMatches(of: forms).compactMap(\.origin))
+            }
+            return bytes < limit
+        } done: { failure in
+            let found = origins.sorted { ($0.value, $0.isWhole ? 1 : 0) < ($1.value, $1.isWhole ? 1 : 0) }.map {
+                origin in
+                var value = LoggedValue()
+                value.taskID = id
+                value.secretID = values[origin.value].secretID
+                value.version = values[origin.value].version
+                value.isWhole = origin.isWhole
+                return value
+            }
+            done(found, bytes, failure == nil)
+        }
+    }
+}

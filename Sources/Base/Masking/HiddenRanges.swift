@@ -1,0 +1,43 @@
+import Bytes
+
+/// The positions of one stream that are to be masked, until their lines have been shown.
+package struct HiddenRanges {
+    /// In order, and apart.
+    private var ranges: ArraySlice<Range<Int>> = []
+
+    package init() {}
+
+    package var isEmpty: Bool { ranges.isEmpty }
+
+    package mutating func insert(_ matches: [ValueFinder.Match]) {
+        guard !matches.isEmpty else { return }
+        var merged: [Range<Int>] = []
+        for range in (ranges + matches.map(\.range)).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            if let last = merged.last, range.lowerBound <= last.upperBound {
+                merged[merged.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
+            } else {
+                merged.append(range)
+            }
+        }
+        ranges = merged[...]
+    }
+
+    /// Takes the stream's lines in order.
+    ///
+    /// - Parameter place: as `ValueFinder.appendLine` has returned it.
+    /// - Returns: the line with `***` for each hidden range; `nil`: it has none.
+    package mutating func masking(_ line: Bytes, at place: Range<Int>) -> Bytes? {
+        defer { ranges = ranges.drop { $0.upperBound <= place.upperBound } }
+        let hidden = ranges.prefix { $0.lowerBound < place.upperBound }.filter { $0.overlaps(place) }
+        guard !hidden.isEmpty else { return nil }
+        var shown: [UInt8] = []
+        var offset = 0
+        for range in hidden.map({ $0.clamped(to: place) }) {
+            shown += line.slice(offset..<range.lowerBound - place.lowerBound)
+            shown += "***".utf8
+            offset = range.upperBound - place.lowerBound
+        }
+        shown += line.slice(offset..<line.count)
+        return Bytes(shown)
+    }
+}
