@@ -202,7 +202,10 @@ def loopback():
             postgres += " --driver-opt role=shop --driver-opt host="
             vault = "--driver vault --seed token=token --driver-opt path=secret/shop --driver-opt field=v"
             attempts = [postgres + host for host in ["localhost", "2130706433", "::ffff:127.0.0.1", "/run", "db,"]]
-            attempts += [f"{vault} {at('x.localhost')}", f"{vault} {at(OUTSIDE)} --driver-opt proxy=0:8900"]
+            attempts += [
+                f"{vault} --driver-opt address=http://x.localhost:8900",
+                f"{vault} --driver-opt address=http://{OUTSIDE} --driver-opt proxy=0:8900",
+            ]
             for options in attempts:
                 ann.is_refused(f"conclave secret create {options} shop_near", "can't reach the leader's loopback")
             if flags:

@@ -97,6 +97,25 @@ import Wire
         #expect([crashed, scaled, labelled, drained].map(\.holds) == [[], [], [], [60]])
     }
 
+    @Test(arguments: [(2, 0), (20, 24)] as [(UInt64, UInt64)])
+    mutating func `after a long hold, a task serves until its clients have tried again`(held: UInt64, serves: UInt64)
+        throws
+    {
+        start()
+        update { $0.task?.forceUpdate = 1 }
+        try endOldTask()
+        world.now = world.now.adding(milliseconds: held * 1000)
+        world.settle()
+        let task = try #require(newest?.id)
+        let ready = try #require(world.observed[task]?.since)
+        update { $0.task?.forceUpdate = 2 }
+        for _ in 0..<60 where newest?.id == task {
+            world.now = world.now.adding(milliseconds: 1000)
+            world.plan()
+        }
+        #expect((serves...serves + 3).contains(ready.milliseconds(until: world.now) / 1000))
+    }
+
     @Test mutating func `stopping a stack ends the hold of a restart`() {
         start { $0.labels[StackLabel.namespace] = "shop" }
         update { $0.task?.forceUpdate = 1 }

@@ -59,6 +59,24 @@ extension Orchestrator {
         return true
     }
 
+    /// Whether a service's only task must serve on, because the clients that waited for it have yet to try again.
+    ///
+    /// A client doubles its pauses, so after a long hold its next try may be as long away. If another hold had begun by
+    /// then, a series of rotations would keep it waiting until it gives up. A rollback does not wait.
+    mutating func awaitsHeldClients(at occupied: Occupied, of service: Service) -> Bool {
+        guard let task = occupied.active.first, let until = task.heldUntil, view.runs(task),
+            service.updateStatus?.state != .rollbackStarted, let longest = holdMilliseconds(of: service)
+        else { return false }
+        let ready = view.status(task).since
+        let held = longest - min(longest, ready.milliseconds(until: until))
+        let end = ready.adding(milliseconds: held + PlanLimits.retryMilliseconds)
+        // A later start was stamped by a clock that ran ahead.
+        guard held > PlanLimits.retryMilliseconds, ready <= view.time, view.time < end else { return false }
+        awaitsTasks = true
+        plan.wake(at: end)
+        return true
+    }
+
     /// Whether a successor may be created beside a position's task. First that task's node is asked where it listens.
     mutating func knowsListeners(at occupied: Occupied, of service: Service) -> Bool {
         guard let task = occupied.active.first, holdMilliseconds(of: service) != nil,

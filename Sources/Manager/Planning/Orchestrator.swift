@@ -352,6 +352,7 @@ extension Orchestrator {
         let replaced = Set(decision.replace)
         for var occupied in positions where replaced.contains(occupied.position) {
             guard !plan.isFull else { return false }
+            if positions.count == 1, awaitsHeldClients(at: occupied, of: service) { continue }
             if supervisor.startsFirst {
                 if knowsListeners(at: occupied, of: service) { createTask(service, &occupied) }
             } else {

@@ -34,6 +34,8 @@ package enum PlanLimits {
     package static let startingMilliseconds: UInt64 = 60_000
     /// How long a start-first successor waits for the ports of its predecessor, whose node answers in milliseconds.
     static let listenersMilliseconds: UInt64 = 2_000
+    /// A client's first tries to connect are at most this far apart.
+    static let retryMilliseconds: UInt64 = 4_000
     /// How long an update waits for a task to end, in addition to its grace period.
     package static let stoppingMilliseconds: UInt64 = 60_000
     /// How long a node that has returned may take to stop an orphan, in addition to the task's grace period.
