@@ -72,6 +72,15 @@ struct SecureAgainTests {
         """
     }
 
+    @Test func `a renamed service keeps a password that has left the variable file`() throws {
+        func file(_ name: String) -> String { "services: {\(name): {image: \(name), environment: {API_TOKEN: $TOKEN}}}" }
+        var project = Project()
+        try project.secure(file("app"), dotEnv: "TOKEN=abcdef123456")
+        let template = try #require(project.variable("API_TOKEN", of: "app"))
+        try project.secure(file("web"))
+        #expect(project.variable("API_TOKEN", of: "web") == template && project.values.count == 1)
+    }
+
     @Test(arguments: ["running", "last file", "name"])
     func `a retired password is not stored again, and the login keeps its seed`(record: String) throws {
         var project = Project()

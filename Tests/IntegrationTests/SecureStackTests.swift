@@ -110,6 +110,34 @@ struct SecureStackTests {
         }
     }
 
+    @Test func `a copy whose override or last password is gone is no longer deployed`() throws {
+        let project = try Project("stalecopy")
+        defer { project.cluster.tearDown() }
+        func write(_ variables: String) throws {
+            try project.write("services: {app: {\(Project.task), environment: {\(variables)}}}", to: "compose.yml")
+        }
+        func secureAndDeploy() throws -> (said: String, variables: [String]) {
+            let said = try project.must("stack secure --yes shop")
+            try project.must("stack deploy --wait shop")
+            return (said, try project.variables(of: "shop_app.1").map { String(decoding: $0, as: UTF8.self) }.sorted())
+        }
+        try write("V_TOKEN: abcdef123456")
+        try project.must("stack secure --yes shop")
+        try project.must("stack deploy --wait -c compose.secure.yml shop")
+
+        try write("V_TOKEN: $V_TOKEN")
+        try project.write("services: {app: {environment: {V_STAGE: dev}}}", to: "compose.override.yml")
+        let overridden = try secureAndDeploy()
+        #expect(overridden.said.contains("V_STAGE") && overridden.variables == ["V_STAGE=dev", "V_TOKEN=abcdef123456"])
+        try FileManager.default.removeItem(at: project.cluster.base.appending(path: "compose.override.yml"))
+        #expect(try secureAndDeploy().variables == ["V_TOKEN=abcdef123456"])
+        try write("V_STAGE: new")
+        #expect(try secureAndDeploy().variables == ["V_STAGE=new"])
+
+        // The start of a stopped stack is not the rollback that came before its stop.
+        for verb in ["rollback", "stop", "restart"] { try project.must("stack \(verb) shop") }
+    }
+
     @Test(arguments: Effort.seeds(UInt64(1)...4))
     func `each variable arrives in the task byte for byte`(seed: UInt64) throws {
         let project = try Project("bytes\(seed)")

@@ -35,6 +35,18 @@ struct StackDriverTests {
         return leader
     }
 
+    @Test func `a login is retired at the database's new name once the old one is gone`() throws {
+        var leader = try Self.deployed()
+        var renamed = Self.login()
+        renamed.driver?.options["host"] = "pg"
+        leader.world.deploy(Self.stack + [World.part("pg")], secrets: [renamed])
+        let call = HookCall(secret: leader.login.id, version: 1, program: .retire, since: .zero)
+        #expect(leader.world.store.driverAtRenamedServer(for: call) == nil)
+        let old = try #require(leader.world.store.service(named: "shop_db"))
+        leader.world.run(.removeService(RemoveService { $0.id = old.id }))
+        #expect(leader.world.store.driverAtRenamedServer(for: call)?.options["host"] == "pg")
+    }
+
     // MARK: - A stopped server
 
     @Test func `a rotation and the checks wait for a stopped database without a problem, and follow its start`() throws

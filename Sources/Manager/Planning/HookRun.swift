@@ -64,9 +64,10 @@ package struct HookRun: Sendable {
         cluster = store.cluster?.id ?? .none
         if secret.isCertificate, call.program == .obtain { authority = store.authority }
         if secret.authority != nil, call.program == .obtain { namesInUse = store.certifiedNames }
-        // A credential is retired with the driver and options that created it.
+        // A credential is retired with the driver and options that created it, as long as their server exists.
         program =
-            secret[version: call.version]?.obtained?.driver ?? secret.spec?.driver
+            store.driverAtRenamedServer(for: call) ?? secret[version: call.version]?.obtained?.driver
+            ?? secret.spec?.driver
             ?? Driver { ($0.name, $0.options) = (secret.hook, secret.rotationSpec.hookOptions) }
         let bound = isGenerating ? [] : secret.boundServices(in: program.options)
         servers = bound.map { ServerState($0, in: store, around.observed, leader: around.leader, at: time) }

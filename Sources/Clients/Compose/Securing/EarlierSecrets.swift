@@ -72,6 +72,7 @@ package struct EarlierSecrets {
         for spec in (last?.services ?? []) + running {
             addService(spec, key: String(spec.name.dropFirst(stack.count + 1)), of: stack)
         }
+        followRenames(in: files, reader, from: (last?.services ?? []) + running)
         let used = usedKeys
         logins = logins.filter { used.contains($0.key) }
     }
@@ -88,6 +89,24 @@ package struct EarlierSecrets {
             if isSecured, !keys.isEmpty { templates[service, default: [:]][name] = text }
         }
         servers[service] = StackDatabase(spec, key: service)?.server
+    }
+
+    /// A new service takes over the variables of one that the files no longer have, if it has the same image, or
+    /// variables of the same names. Otherwise a password that has left `.env` would arrive empty.
+    private mutating func followRenames(in files: [StackReader.File], _ unused: StackReader, from specs: [ServiceSpec]) {
+        var reader = try? unused.renewed()
+        let services = (try? reader?.merged(files, interpolates: false))?["services"]?.pairs ?? []
+        let keyed = specs.map { (key: String($0.name.dropFirst(unused.context.stack.count + 1)), spec: $0) }
+        let gone = keyed.filter { old in !services.contains { $0.key == old.key } }
+        for new in services where !keyed.contains(where: { $0.key == new.key }) {
+            let written = StandIns.environment(of: new.value)
+            for old in gone {
+                let isSameImage = old.spec.task?.container.map { $0.image == new.value["image"]?.text } == true
+                for (name, template) in templates[old.key] ?? [:] where isSameImage || written[name] != nil {
+                    templates[new.key, default: [:]][name] = template
+                }
+            }
+        }
     }
 
     // MARK: - Variables

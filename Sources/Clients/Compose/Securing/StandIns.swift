@@ -87,7 +87,7 @@ struct StandIns {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    private static func environment(of service: YAMLNode?) -> YAMLMapping {
+    static func environment(of service: YAMLNode?) -> YAMLMapping {
         switch service?["environment"]?.content {
         case .sequence(let items)?: Merging.pairs(items)
         case .mapping(let mapping)?: mapping

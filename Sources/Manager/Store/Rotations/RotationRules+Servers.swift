@@ -56,6 +56,19 @@ extension ReplicatedStore {
     /// The services that the managers must be able to reach.
     package var reachedServices: Set<ServiceID> { Set(boundServices.keys.compactMap { indexes.services.byName[$0] }) }
 
+    /// The present driver, if it is to retire a credential whose service is gone, and differs only by naming another one.
+    /// That is how a renamed database looks. If the new server has other data, the retirement finds nothing to remove.
+    package func driverAtRenamedServer(for call: HookCall) -> Driver? {
+        guard call.program == .retire, let secret = secrets[call.secret], let present = secret.spec?.driver,
+            let obtained = secret[version: call.version]?.obtained, var earlier = obtained.driver
+        else { return nil }
+        let servers = secret.boundServices(in: earlier.options)
+        let isGone = !servers.isEmpty && servers.allSatisfy { service(boundAs: $0) == nil }
+        earlier.options["host"] = present.options["host"]
+        let isSameButForHost = earlier == present && obtained.seedNames == secret.rotationSpec.seeds
+        return isGone && isSameButForHost && !secret.boundServices(in: present.options).isEmpty ? present : nil
+    }
+
     /// Whether `source` belongs to a set whose driver or hook connects to the service of this name.
     func isServed(_ source: Source, by service: String) -> Bool {
         guard !boundServices.isEmpty, case .secret(let id) = source, let heads = boundServices[service.folded] else {

@@ -89,7 +89,8 @@ struct SecureCommand {
         let secured = SecuredStack(found, moving: reuse.credentials, rotating: plan?.logins ?? [])
 
         let isDry = session.parsed.has("dry-run")
-        if !secured.moved.isEmpty {
+        let isChanged = !secured.moved.isEmpty || !copies.obsoletePaths(secured).isEmpty
+        if isChanged {
             copies.showDifference(to: secured)
             if !isDry { try save(secured, reuse, stored, copies) }
         }
@@ -99,11 +100,12 @@ struct SecureCommand {
         if let plan, let schedule {
             report.showLogins(planned: plan.logins, undecided: plan.undecided, schedule: schedule)
         }
-        guard !secured.moved.isEmpty else { return 0 }
+        guard isChanged else { return 0 }
         guard !isDry else {
             session.printNote("Nothing was changed (--dry-run)")
             return Session.changesPending
         }
+        guard !secured.moved.isEmpty else { return 0 }
         let changed = copies.outputs(of: secured).map(\.name)
         report.showNextSteps(changed: Set(changed), hasFilesValues: reuse.hasFilesValues)
         return 0

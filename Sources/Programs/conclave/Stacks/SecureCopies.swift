@@ -10,12 +10,17 @@ struct SecureCopies {
     private let session: Session
     /// The texts of the existing copies, by the names of the project's files.
     private var lastTexts: [String: [UInt8]] = [:]
+    /// The project's files that are gone, and whose copies a deploy without `-c` would still read.
+    private var missing: [String] = []
 
     init(of files: StackFiles, _ session: Session) throws(Failure) {
         self.files = files
         self.session = session
-        for file in files.files where unsafe access(Self.path(for: file.name), F_OK) == 0 {
-            lastTexts[file.name] = try ValueInput.text(Self.path(for: file.name), limit: YAMLLimits.bytes)
+        if !session.parsed.isGiven("compose-file") {
+            missing = try StackFileSearch(variables: files.reader.context.variables).missingPaths
+        }
+        for name in files.files.map(\.name) + missing where unsafe access(Self.path(for: name), F_OK) == 0 {
+            lastTexts[name] = try ValueInput.text(Self.path(for: name), limit: YAMLLimits.bytes)
         }
     }
 
@@ -31,26 +36,35 @@ struct SecureCopies {
     var lastFiles: [StackReader.File] {
         guard !lastTexts.isEmpty else { return [] }
         return files.files.map { StackReader.File(name: $0.name, text: lastTexts[$0.name] ?? $0.text) }
+            + missing.map { StackReader.File(name: $0, text: lastTexts[$0] ?? []) }
     }
 
     /// The new texts that need a copy, under their originals' names. An existing copy is renewed even if its original has no
     /// credential any more, since a deploy would take it.
     func outputs(of secured: SecuredStack) -> [StackReader.File] {
-        zip(files.files, secured.files).filter { $0.text != $1.text || lastTexts[$0.name] != nil }.map(\.1)
+        guard !secured.moved.isEmpty else { return [] }
+        return zip(files.files, secured.files).filter { $0.text != $1.text || lastTexts[$0.name] != nil }.map(\.1)
+    }
+
+    /// The paths of the copies that a deploy must no longer read: their file is gone, or the stack has no credential left.
+    func obsoletePaths(_ secured: SecuredStack) -> [String] {
+        (secured.moved.isEmpty ? lastTexts.keys.sorted() : missing).map(Self.path)
     }
 
     // MARK: - Replacing
 
-    /// The paths of the existing copies that get another text.
+    /// The paths of the existing copies that get another text, or are removed.
     private func replacedPaths(_ secured: SecuredStack) -> [String] {
-        secured.files.filter { file in lastTexts[file.name].map { $0 != file.text } == true }
-            .map { Self.path(for: $0.name) }
+        outputs(of: secured).filter { file in lastTexts[file.name].map { $0 != file.text } == true }
+            .map { Self.path(for: $0.name) } + obsoletePaths(secured)
     }
 
     func showDifference(to secured: SecuredStack) {
         let names = replacedPaths(secured).map(files.shortName).joined(separator: " and ")
         guard !names.isEmpty else { return }
-        guard let lines = secured.difference(from: lastFiles)?.lines else {
+        // An override that gets its first copy was no part of the last secure stack.
+        let added = outputs(of: secured).map(\.name).dropFirst().filter { lastTexts[$0] == nil }
+        guard let lines = secured.difference(from: lastFiles.filter { !added.contains($0.name) })?.lines else {
             return session.print("The last \(names) is not a valid stack file, and can't be compared\n")
         }
         guard !lines.isEmpty else {
@@ -86,6 +100,10 @@ struct SecureCopies {
             }
             // The new file gets its original's permissions, since it has whatever could not be moved.
             try Self.write(file.text, to: path, withModeOf: file.name)
+        }
+        for path in obsoletePaths(secured) {
+            guard unsafe rename(path, path + ".previous") == 0 else { throw Self.unwritable(path) }
+            session.printNote("\(files.shortName(path)) is no longer needed, and is kept as \(files.shortName(path)).previous")
         }
         // A deploy warns of a copy that is older than its original.
         for file in outputs(of: secured) { _ = unsafe utimensat(AT_FDCWD, Self.path(for: file.name), nil, 0) }

@@ -114,7 +114,6 @@ struct SecureReport {
         if !places.isEmpty {
             session.print("The old values are still in \(places.joined(separator: "; ")), and in any copies.")
         }
-        // A file without a password of its own stays, as the source of the next run.
         let withValues = Set(secured.writtenPlaces.map(\.file))
         showOldVariables(andFiles: files.files.map(\.name).filter(withValues.contains))
         session.print(
@@ -130,9 +129,12 @@ struct SecureReport {
         let unused = Dictionary(grouping: variables.filter { !$0.isUsed }, by: \.file).sorted { $0.key < $1.key }.map {
             "\($0.value.map(\.name).joined(separator: ", ").printable) from \(files.shortName($0.key))"
         }
-        let removals = unused + replaced.map(files.shortName)
-        if !removals.isEmpty {
-            session.print("After the deploy, remove \(removals.joined(separator: ", and remove ")).")
+        if !unused.isEmpty { session.print("After the deploy, remove \(unused.joined(separator: ", and remove ")).") }
+        if !replaced.isEmpty {
+            session.print(
+                "After the deploy, replace each password in \(replaced.map(files.shortName).joined(separator: " and ")) "
+                    + "with a variable of its own, such as ${DB_PASSWORD}. It needs no value, since stack secure reuses "
+                    + "the stored one.")
         }
         for kept in variables where kept.isUsed {
             session.print("Keep \(kept.name.printable) in \(files.shortName(kept.file)): the new file still uses it.")

@@ -41,6 +41,9 @@ struct StackFileSearch {
             try: "put the project's file here, or name it with -c")
     }
 
+    /// The files that are gone, and have left only their copy.
+    var missingPaths: [String] { originals.filter(Self.isOnlyCopy) }
+
     /// The files for every other command. Where a file and its copy both exist, the running stack decides.
     func choosePaths(for context: StackContext, _ session: Session) throws(Failure) -> [String] {
         let paths = originals.map { Self.hasCopy($0) ? SecureCopies.path(for: $0) : $0 }

@@ -56,8 +56,8 @@ struct StackSteering {
 
     /// Sends the order, and names the services that it changes.
     ///
-    /// - Returns: the stack's services after the order, and those of them that it has changed.
-    private func steer(_ action: StackAction) throws(Failure) -> (all: [Service], changed: [Service]) {
+    /// - Returns: the stack's services after the order, those of them that it has changed, and whether any was stopped.
+    private func steer(_ action: StackAction) throws(Failure) -> (all: [Service], changed: [Service], wasStopped: Bool) {
         let wereStopped = Set(try StackCommands.stackServices(stack, session).filter(\.isStopped).map(\.id))
         let reply = try session.askDaemon(.steerStack(SteerStack { ($0.stack, $0.action) = (stack, action) }))
         let services = try StackCommands.stackServices(stack, session).sorted { $0.name.precedesNaturally($1.name) }
@@ -69,13 +69,13 @@ struct StackSteering {
             let verb = service.isStopped ? "Stopping" : wereStopped.contains(service.id) ? "Starting" : "Restarting"
             session.printNote("\(verb) service \(service.name)")
         }
-        return (services, changed)
+        return (services, changed, !wereStopped.isEmpty)
     }
 
     // MARK: - Starting and restarting
 
     private func runStack(_ action: StackAction) throws(Failure) -> Int32 {
-        let (all, changed) = try steer(action)
+        let (all, changed, wasStopped) = try steer(action)
         if changed.isEmpty {
             let state = action == .start ? "is not stopped" : "has no service that keeps running"
             session.printNote("Stack \(stack.printable) \(state)")
@@ -89,7 +89,7 @@ struct StackSteering {
         let code = ordered.isEmpty ? 0 : try HoldWatch.awaitOrder(of: ordered, session)
         guard code == 0 else { return code }
         // An update that was rolled back before the stop is no failure of the start.
-        let isRollback = action == .start
+        let isRollback = action == .start || wasStopped
         return try Convergence.awaitConvergence(
             for: awaited.map(\.name), isRollback: isRollback, ignoresHold: true, session)
     }
